@@ -23,7 +23,7 @@ const REGISTRY: &str = "crates/types/protocol/tests/it/registry.rs";
 const ERROR_CODE: &str = "crates/types/base/src/error_code.rs";
 const MARK: &str = "// Written by `cargo xtask codegen` from";
 
-/// A module of the protocol crate: every message of one folder of the specification.
+/// A module of the protocol crate: all messages in one directory of the specification.
 pub struct Module {
     pub name: &'static str,
     folder: &'static str,
@@ -127,7 +127,7 @@ fn read_modules(spec: &Path) -> Result<Vec<Module>, String> {
     Ok(modules)
 }
 
-/// Generated files of before that nothing generates any more.
+/// Previously generated files that are no longer generated.
 fn orphans(root: &Path, files: &BTreeMap<PathBuf, String>) -> Result<Vec<PathBuf>, String> {
     let mut found = Vec::new();
     for (name, ..) in MODULES {
@@ -143,8 +143,8 @@ fn orphans(root: &Path, files: &BTreeMap<PathBuf, String>) -> Result<Vec<PathBuf
     Ok(found)
 }
 
-/// Formats every file, in one run of rustfmt over copies. Only index files go alone, through a pipe: rustfmt would
-/// follow their `mod` lines to files that do not lie beside the copies.
+/// Formats all files in one rustfmt run over temporary copies. Index files are piped one by one instead, because rustfmt would follow
+/// their `mod` lines to files that are not next to the copies.
 fn format_sources(files: &mut BTreeMap<PathBuf, String>) -> Result<(), String> {
     let folder = std::env::temp_dir().join(format!("headwater-codegen-{}", std::process::id()));
     let (indexes, leaves): (Vec<_>, Vec<_>) = files.values_mut().partition(|text| text.contains("mod "));

@@ -1,10 +1,10 @@
-//! `cargo xtask config`: asks Apache Kafka's own `ConfigDef` about every configuration key and compares our table with
-//! its answers: types, defaults, rules, importance, scopes, synonyms, and what becomes of some sixty values each.
+//! `cargo xtask config`: compares our table of settings with Apache Kafka's `ConfigDef`: types, defaults, validators, importance,
+//! scopes, synonyms, and the result of parsing about sixty values for each setting.
 //!
-//! Then the cases of whole node configurations in `crates/types/base/testdata/node_config.txt`, which the tests of
-//! `base` run, are put to `KafkaConfig`; `--update` writes its outcomes into the file.
+//! It also runs `KafkaConfig` on the node configurations in `crates/types/base/testdata/node_config.txt`, which the tests of `base`
+//! use. `--update` writes Kafka's results into that file.
 //!
-//! The questions are asked by the Java programs in `conformance/oracles/config/`, run from source with the reference's jars.
+//! The Java programs in `conformance/oracles/config/` do the queries. They run from source with Kafka's jars.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -35,7 +35,7 @@ pub fn run(arguments: &[String]) -> Outcome {
     Err(format!("{} differences\n{}", differences.len(), differences.join("\n")))
 }
 
-/// Where `./test` puts the reference's jars, if they are there.
+/// The directory where `./test` installs Kafka's jars, if it exists.
 pub fn reference_jars() -> Option<PathBuf> {
     let cache = match std::env::var_os("HEADWATER_CACHE") {
         Some(cache) => PathBuf::from(cache),
@@ -60,7 +60,7 @@ fn ask(jars: &Path, program: &str, arguments: &[&str]) -> Outcome {
     String::from_utf8(output.stdout).map_err(|error| error.to_string())
 }
 
-/// One line for each answer that is not ours.
+/// One line for each difference between Kafka's results and ours.
 fn compare(facts: &str) -> Vec<String> {
     let mut differences = Vec::new();
     let mut asked = BTreeSet::new();
@@ -86,7 +86,7 @@ fn compare(facts: &str) -> Vec<String> {
     }
     let ours =
         node::definitions().map(|row| ("node", row)).chain(topic::definitions().map(|row| ("topic", row)));
-    // The reference has a table of its own for what cannot be set in a file (`QuotaConfig.brokerQuotaConfigs`).
+    // Kafka defines dynamic-only settings in a separate table (`QuotaConfig.brokerQuotaConfigs`).
     for (table, row) in
         ours.filter(|(_, row)| !row.name.starts_with("headwater.") && !row.dynamic_only && !row.extension)
     {
@@ -108,7 +108,7 @@ fn probe(row: &Definition, value: &str) -> String {
     }
 }
 
-/// A row in the form in which `ConfigFacts` prints the reference's.
+/// Formats a definition as `ConfigFacts` prints Kafka's.
 fn describe(table: &str, row: &Definition) -> String {
     let default = match row.default {
         Fallback::Required => "<required>",
@@ -129,7 +129,7 @@ fn describe(table: &str, row: &Definition) -> String {
             let texts: Vec<String> = synonyms.iter().map(|it| format!("{}*{}", it.name, it.factor)).collect();
             texts.join(" ")
         }
-        // The reference's programs do not tell of these tables.
+        // The Java programs do not print group and client metrics settings.
         Scope::Group | Scope::ClientMetrics => String::new(),
     };
     debug_assert_eq!(table == "topic", row.scope == Scope::Topic);
@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_is_the_references() {
+    fn the_settings_table_matches_the_reference() {
         if reference_jars().is_none() {
             eprintln!("skipped: the reference's jars are not there; `./test` fetches them");
             return;
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_answer_is_found() {
+    fn a_differing_result_is_found() {
         let right = "probe\ttopic\tretention.ms\t-2\terror Invalid value -2 for configuration retention.ms: Value must be at least -1";
         let of_right = compare(right);
         let wrong = compare(&right.replace("at least", "below"));

@@ -1,7 +1,7 @@
 //! `cargo xtask layers`: imports only point downward.
 //!
-//! Every crate of the workspace has a row: its floor, the crates of ours it may name, and what it may take from others.
-//! A new edge is an edit of [`table`] and says why in its commit. Within a crate, see [`modules`].
+//! Every workspace crate has a row with its layer and its allowed workspace and third-party dependencies. A new dependency needs an
+//! edit of [`table`], justified in the commit message. For imports within a crate, see [`modules`].
 
 mod modules;
 mod table;
@@ -12,14 +12,14 @@ use std::path::Path;
 use self::table::LAYERS;
 use crate::{Outcome, workspace_root};
 
-/// One crate: folder, crates of ours it may use, crates of others it may use.
+/// A crate's directory, and its allowed workspace and third-party dependencies.
 struct Row {
     folder: &'static str,
     ours: &'static [&'static str],
     others: &'static [&'static str],
 }
 
-/// The directories of `crates`, from the lowest floor up.
+/// The directories of `crates`, from the lowest layer up.
 const FLOORS: &[&str] = &["types", "core", "shell", "services", "connectors", "apps", "testing"];
 
 /// Services reach a broker only through the client, so that they also work in front of Apache Kafka.
@@ -88,7 +88,7 @@ fn check(manifests: &BTreeMap<String, String>) -> Vec<String> {
                 findings.push(format!("{folder}: may not use {name}"));
             }
         }
-        // `syn` is named there only to give it the same features in every build.
+        // `syn` is a build dependency only to give it the same features in every build.
         if dependencies(text, "build-dependencies").iter().any(|name| name != "syn")
             || text.contains("build = ")
         {
@@ -101,7 +101,7 @@ fn check(manifests: &BTreeMap<String, String>) -> Vec<String> {
     findings
 }
 
-/// Nobody imports from the same position upward: the table lists a crate behind all that it uses.
+/// Checks that the table lists each crate after all its dependencies.
 fn check_order() -> Vec<String> {
     let position = |name: &str| LAYERS.iter().position(|row| row.folder.rsplit('/').next() == Some(name));
     let mut findings = Vec::new();
@@ -115,7 +115,7 @@ fn check_order() -> Vec<String> {
     findings
 }
 
-/// No row may allow an edge to a higher floor, from a service to the broker, or between the broker's crates and schemas.
+/// No row may allow a dependency on a higher layer, of a service on the broker, or of the broker's crates on `schema`.
 fn check_floors(rows: &[Row]) -> Vec<String> {
     let floor = |row: &Row| FLOORS.iter().position(|floor| row.folder.split('/').nth(1) == Some(floor));
     let find = |name: &str| rows.iter().find(|row| row.folder.rsplit('/').next() == Some(name));
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn services_and_the_broker_do_not_know_each_other() {
+    fn services_and_the_broker_do_not_depend_on_each_other() {
         let row = |folder, ours| Row { folder, ours, others: &[] };
         let rows = [
             row("crates/shell/client", &[]),

@@ -14,10 +14,10 @@ use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-/// What a task says when it is done or has failed.
+/// A task's success or failure message.
 type Outcome = Result<String, String>;
 
-/// One row: the name of the task, how to call it, and its entry point (given the arguments behind the name).
+/// A task's name, usage line and entry point, which gets the arguments after the name.
 struct Task {
     name: &'static str,
     usage: &'static str,
@@ -67,13 +67,13 @@ fn main() -> ExitCode {
     }
 }
 
-/// Says a line on the standard output, for programs that read it.
+/// Prints a line to standard output, for programs that parse it.
 fn say(line: &str) {
-    // A reader that is gone is no reason to fail.
+    // A closed pipe is not an error.
     let _ = writeln!(std::io::stdout(), "{line}");
 }
 
-/// The root folder of the workspace.
+/// The root directory of the workspace.
 fn workspace_root() -> PathBuf {
     let own = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
     own.parent().expect("xtask lies directly under the root").to_path_buf()

@@ -35,7 +35,7 @@ mod tests {
     use super::snake;
 
     #[test]
-    fn names_become_snakes() {
+    fn names_are_converted_to_snake_case() {
         for (name, expected) in [
             ("FetchRequest", "fetch_request"),
             ("KRaftVersionRecord", "kraft_version_record"),

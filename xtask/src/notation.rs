@@ -9,8 +9,7 @@
 //!   Name string 0+
 //! ```
 //!
-//! Fields of a structure stand indented below the field that uses it first; shared structures follow the message.
-//! Text behind `#` is a comment.
+//! A struct's fields are indented below the first field that uses it; shared structs follow the message. `#` starts a comment.
 
 use std::fmt::{self, Display, Write as _};
 
@@ -35,7 +34,7 @@ impl Versions {
         Ok(Some(Self { first: number(first)?, last: number(last)? }))
     }
 
-    /// The versions in both.
+    /// The versions that are in both ranges.
     pub fn intersect(self, other: Self) -> Option<Self> {
         let both = Self { first: self.first.max(other.first), last: self.last.min(other.last) };
         (both.first <= both.last).then_some(both)
@@ -52,7 +51,7 @@ impl Display for Versions {
     }
 }
 
-/// One message.
+/// The schema of a message.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Message {
     /// `request`, `response`, `header`, `data`, `metadata`, `coordinator-key` or `coordinator-value`.
@@ -75,7 +74,7 @@ pub struct Structure {
     pub fields: Vec<Field>,
 }
 
-/// One field.
+/// The schema of a field.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Field {
     pub name: String,
@@ -225,7 +224,7 @@ mod tests {
     use super::parse;
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn the_notation_round_trips() {
         let text = "request AlphaRequest key 7 versions 1-4 flexible 2+ listeners broker,controller unstable\n  \
                     Name string 0+ null 3+ tag 0 = null ignorable\n  Items []Item 1-2\n    Id int32 1+ = -1\n  \
                     Plain string 0+ = \"\" inflexible\nstruct Shared 2+\n  X uuid 2\n";

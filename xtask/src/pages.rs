@@ -1,5 +1,5 @@
-//! `cargo xtask pages`: writes the tables of keys in `docs/reference/configuration.md` from the rows of `headwater-base`, which also
-//! know what is implemented. `--check` only compares, and so does a test.
+//! `cargo xtask pages`: generates the settings tables in `docs/reference/configuration.md` from the definitions in `headwater-base`,
+//! which also record what is implemented. `--check` only compares, and so does a test.
 
 use headwater_base::config::{Check, Definition, Fallback, Kind, Scope, Support, group, node, topic};
 
@@ -9,9 +9,9 @@ const PAGE: &str = "docs/reference/configuration.md";
 const BEGIN: &str = "<!-- keys:begin -->\n";
 const END: &str = "<!-- keys:end -->";
 
-/// Kafka changes what begins so while a broker runs, this build does not (`check_broker_change`).
+/// Prefixes of settings that are dynamic in Kafka but not in Headwater (`check_broker_change`).
 const FIXED: &[&str] = &["listeners", "listener.security.protocol.map", "ssl."];
-/// These can be changed all the same, for one listener of one broker.
+/// Exceptions to `FIXED`: these settings are dynamic for one listener of one broker.
 const PER_LISTENER: &[&str] = &["ssl.key.password", "ssl.keystore.", "ssl.truststore."];
 
 pub fn run(arguments: &[String]) -> Outcome {
@@ -33,7 +33,7 @@ pub fn run(arguments: &[String]) -> Outcome {
     Ok(format!("wrote {PAGE}"))
 }
 
-/// The page with these tables between its marks.
+/// Replaces the text between the page's markers with `tables`.
 fn with_tables(page: &str, tables: &str) -> Option<String> {
     let (before, rest) = page.split_once(BEGIN)?;
     let (_, after) = rest.split_once(END)?;
@@ -106,7 +106,7 @@ fn names(rows: &[&Definition], support: Support) -> String {
     if names.is_empty() { "none".to_owned() } else { names.join(", ") }
 }
 
-/// What may be set, in few words.
+/// A short description of a setting's valid values.
 fn values(row: &Definition) -> String {
     let coded = |texts: &[&str]| texts.iter().map(|it| format!("`{it}`")).collect::<Vec<_>>().join(", ");
     match row.check {
@@ -133,7 +133,7 @@ fn default(row: &Definition) -> String {
     match row.default {
         Fallback::Required => "required".to_owned(),
         Fallback::Null | Fallback::Text("") => "–".to_owned(),
-        // The largest numbers of Java's types stand for "no limit".
+        // The maximum of a Java type means "no limit".
         Fallback::Text("2147483647" | "9223372036854775807" | "1.7976931348623157E308") => {
             "no limit".to_owned()
         }
@@ -141,7 +141,7 @@ fn default(row: &Definition) -> String {
     }
 }
 
-/// Of a node's key, whether it changes while the node runs; of another, which key of the node it overrides.
+/// For a node setting, its dynamic update mode; for other settings, the node setting that they override.
 fn where_else(row: &Definition) -> String {
     match row.scope {
         Scope::ReadOnly => "–".to_owned(),
@@ -168,14 +168,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_has_the_keys_of_the_code() {
+    fn the_configuration_page_is_up_to_date() {
         if let Err(why) = run(&["--check".to_owned()]) {
             panic!("{why}");
         }
     }
 
     #[test]
-    fn a_key_stands_where_its_support_says() {
+    fn settings_are_listed_by_support_level() {
         let text = tables();
         let (used, rest) = text.split_once("### Known, without effect").expect("three parts");
         let (ignored, refused) = rest.split_once("### Refused").expect("three parts");

@@ -1,7 +1,7 @@
-//! `spec`: takes the facts (names, types, versions, defaults, tags) out of the message definitions in the reference's
-//! jars and writes them in our own notation. Nothing else of the definitions is taken.
+//! `spec`: extracts the facts (names, types, versions, defaults, tags) from the message definitions in Kafka's jars and writes them in
+//! our own notation. Nothing else is copied from the definitions.
 //!
-//! Run it when the reference's version changes; its output is committed and is all that `codegen` reads.
+//! Run it when the Kafka version changes; its output is committed and is all that `codegen` reads.
 
 mod definition;
 mod errors;
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use crate::notation::Message;
 
-/// The jars with definitions, and the folder of the specification that takes them.
+/// The jars with message definitions, each with its directory in the specification.
 const SOURCES: &[(&str, &str)] = &[
     ("kafka-clients", ""),
     ("kafka-metadata", "metadata"),
@@ -68,7 +68,7 @@ fn order(kind: &str) -> u8 {
     u8::from(kind == "response" || kind == "coordinator-value")
 }
 
-/// `01_fetch.txt` holds request and response of one key; records stand in a folder of their module.
+/// A message's file. `01_fetch.txt` has the request and response of one API; records go in their module's directory.
 fn file_of(folder: &str, message: &Message) -> PathBuf {
     let stem = match message.kind.as_str() {
         "request" => message.name.trim_end_matches("Request"),
@@ -102,7 +102,7 @@ mod tests {
     use std::path::PathBuf;
 
     #[test]
-    fn the_committed_specification_is_the_references() {
+    fn the_committed_specification_matches_the_reference() {
         let cache = std::env::var_os("HEADWATER_CACHE").map(PathBuf::from);
         let cache = cache.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
         let Some(jars) = cache.map(|cache| cache.join("kafka-4.3.1/libs")).filter(|jars| jars.is_dir())

@@ -1,4 +1,4 @@
-//! `cargo xtask test`, by its short name `./test`: all tests, ring by ring, several side by side where the machine has room.
+//! `cargo xtask test`, or `./test`: runs all test suites, in parallel if the machine has capacity.
 
 mod changed;
 mod controls;
@@ -31,26 +31,26 @@ const USAGE: &str = "All tests. Installs what it needs into a cache folder by it
 HEADWATER_CACHE (default ~/.cache/headwater) keeps what is fetched; it can be deleted at any time. CARGO_TARGET_DIR as always.
 Ends with the line `N passed, N failed`, and with an exit code other than 0 if anything failed.";
 
-/// What was asked for.
+/// The parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Wanted {
     /// `--help`.
     Help,
-    /// Rings; all, if none is named.
+    /// The named suites, or all if none is named.
     Rings { quick: bool, names: Vec<String> },
-    /// The rings that the checkout's changes can affect.
+    /// The suites that the checkout's changes can affect.
     Changed { quick: bool },
-    /// Many cases of one area.
+    /// `--full`: many more cases of one area.
     Full { area: String, limit: Duration },
 }
 
-/// Where things are.
+/// The directories of a test run.
 struct Places {
     /// The root of the repository.
     root: PathBuf,
-    /// What is fetched, and results of `--full`.
+    /// The cache for downloads and the results of `--full`.
     cache: PathBuf,
-    /// What is built.
+    /// Cargo's target directory.
     target: PathBuf,
 }
 
@@ -64,16 +64,16 @@ impl Places {
         Ok(Self { root, cache, target })
     }
 
-    /// What the rings' lines find in their environment.
+    /// The environment variables for the suites' commands.
     fn environment(&self) -> Vec<(&'static str, String)> {
         let tools = self.cache.join("cargo-tools/bin").display().to_string();
         let path = std::env::var("PATH").unwrap_or_default();
         vec![
             ("PATH", format!("{tools}:{path}")),
             ("CARGO_TERM_COLOR", "never".to_owned()),
-            // Tests that compare with the reference fail where it is missing, instead of being skipped.
+            // Tests that compare with Apache Kafka fail if it is missing, instead of being skipped.
             ("HEADWATER_REQUIRE_REFERENCE", "1".to_owned()),
-            // The native client checks itself as the unit tests built it.
+            // The native client's checks reuse the build profile of the unit tests.
             ("PROFILE", "checked".to_owned()),
         ]
     }

@@ -1,8 +1,8 @@
-//! `cargo xtask tidy`: the house rules that a machine can check, as an ordinary test too.
+//! `cargo xtask tidy`: checks the project's coding rules. It also runs as an ordinary test.
 //!
-//! Calls that a floor must not make, files and functions that grew too long, files that no module names, words that
-//! promise something for later, machine-specific paths, a list of failures (`docs/development/failures.md`) that the tests disagree
-//! with. What is excused is a row in `ALLOWED` with its reason; a row that excuses nothing any more is an error as well.
+//! It reports calls that are banned in a layer, overlong files and functions, files outside the module tree, markers of unfinished
+//! work, machine-specific paths, and mismatches between `docs/development/failures.md` and the tests. Each exemption is a row in
+//! `ALLOWED` with its reason; an unused exemption is also an error.
 
 mod dead;
 mod failures;
@@ -17,20 +17,20 @@ use std::path::Path;
 use crate::{Outcome, workspace_root};
 use source::Source;
 
-/// One broken rule at one place.
+/// One rule violation.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Finding {
     /// Path from the root of the workspace, with slashes.
     path: String,
     /// Line, from 1; 0 for the whole file.
     line: usize,
-    /// The rule's short name, by which it can be excused.
+    /// The rule's short name, as used in exemptions.
     rule: &'static str,
-    /// What was found.
+    /// A description of the violation.
     what: String,
 }
 
-/// One excuse: files that begin with `path` may break `rule`, for this reason.
+/// An exemption: files whose path starts with `path` may violate `rule`.
 struct Allowed {
     path: &'static str,
     rule: &'static str,
@@ -146,7 +146,7 @@ fn check(root: &Path, sources: &[Source]) -> Result<Vec<Finding>, String> {
     Ok(findings)
 }
 
-/// Takes out what is excused and adds the excuses that nobody needs.
+/// Removes exempt findings, and adds a finding for each unused exemption.
 fn excuse(findings: Vec<Finding>, allowed: &[Allowed]) -> Vec<Finding> {
     let covers =
         |row: &Allowed, finding: &Finding| finding.path.starts_with(row.path) && finding.rule == row.rule;
@@ -168,14 +168,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_house_is_tidy() {
+    fn the_workspace_passes_tidy() {
         if let Err(findings) = run(&[]) {
             panic!("{findings}");
         }
     }
 
     #[test]
-    fn excuses_are_used_up() {
+    fn exemptions_apply_and_unused_ones_are_reported() {
         let finding = Finding { path: "a/b.rs".to_owned(), line: 3, rule: "size", what: String::new() };
         let row = |path, rule| Allowed { path, rule, reason: "because" };
         assert_eq!(excuse(vec![finding.clone()], &[row("a/", "size")]), []);

@@ -43,7 +43,7 @@ fn api_name(request: &Message) -> &str {
     request.name.trim_end_matches("Request")
 }
 
-/// An API that is served nowhere would be a mistake of the specification, which the compiler then refuses.
+/// The listener constant of an API. An API without listeners is a specification error, and yields code that does not compile.
 fn listeners(request: &Message) -> &'static str {
     let serves = |name: &str| request.listeners.iter().any(|listener| listener == name);
     match (serves("broker"), serves("controller")) {

@@ -3,7 +3,7 @@
 use super::layout::{self, Layouts, element, is_array, is_struct, member};
 use crate::notation::{Field, Versions};
 
-/// When something holds, seen from inside of a structure that exists in some versions.
+/// A condition on the message version, simplified for the versions of the enclosing struct.
 #[derive(Clone, PartialEq)]
 pub enum When {
     Always,
@@ -12,7 +12,7 @@ pub enum When {
 }
 
 impl When {
-    /// When a version of `outer` lies in `inner`.
+    /// The condition that a version in `outer` is also in `inner`.
     pub fn within(inner: Option<Versions>, outer: Versions) -> Self {
         let Some(both) = inner.and_then(|inner| inner.intersect(outer)) else { return Self::Never };
         match (both.first == outer.first, both.last == outer.last) {
@@ -23,7 +23,7 @@ impl When {
         }
     }
 
-    /// As a Rust condition.
+    /// The condition as a Rust expression.
     pub fn condition(&self) -> &str {
         match self {
             Self::Always => "true",
@@ -32,7 +32,7 @@ impl When {
         }
     }
 
-    /// As a condition that may stand beside others.
+    /// The flexible-version condition as an operand: a constant, or the local variable `flex`.
     pub fn flexible(&self) -> &str {
         match self {
             Self::If(_) => "flex",
@@ -41,7 +41,7 @@ impl When {
     }
 }
 
-/// What every expression about one field needs to know.
+/// The context for generating a field's expressions.
 pub struct Place<'a> {
     pub layouts: &'a Layouts<'a>,
     /// The versions of the structure around the field.
@@ -62,7 +62,7 @@ impl Place<'_> {
     fn nullable(&self, field: &Field) -> Option<String> {
         let nullable = field.nullable?;
         let present = field.versions.intersect(self.versions)?;
-        // Inside the field's own versions the question is only whether null is allowed too.
+        // The field is known to be present here, so the condition only tests nullability.
         Some(When::within(Some(nullable), present).condition().to_string())
     }
 

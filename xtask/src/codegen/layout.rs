@@ -1,4 +1,4 @@
-//! What the structures of a message look like in Rust: versions in which they exist, types, defaults, smallest size.
+//! The Rust layout of a message's structs: their versions, types, defaults and minimum size.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,9 @@ use crate::notation::{Field, Message, Versions};
 /// One Rust structure to be generated.
 pub struct Layout<'a> {
     pub name: &'a str,
-    /// The versions in which it can occur.
+    /// The versions in which the struct can occur.
     pub versions: Versions,
-    /// The fields of those versions; a field that only gone versions had is left out.
+    /// The fields of those versions. Fields that exist only in removed versions are omitted.
     pub fields: Vec<&'a Field>,
 }
 
@@ -49,7 +49,7 @@ impl<'a> Layouts<'a> {
         Ok(())
     }
 
-    /// Whether a structure of a response tells of errors, in itself or in what it holds.
+    /// Whether a response struct contains an error code, directly or in a nested struct.
     pub fn has_error_codes(&self, name: &str) -> bool {
         self.message.kind == "response"
             && self.by_name.get(name).is_some_and(|index| {

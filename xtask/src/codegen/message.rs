@@ -89,7 +89,7 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
     Ok(())
 }
 
-/// Of a response's structure that holds error codes, or structures with error codes: the walk over them all.
+/// Generates the visitor over all error codes of a response struct, including nested ones.
 fn error_codes(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) {
     if !layouts.has_error_codes(layout.name) {
         return;
@@ -137,7 +137,7 @@ fn tagged<'a>(layout: &Layout<'a>) -> Vec<&'a Field> {
     fields
 }
 
-/// When a tagged field exists, seen from inside of the flexible versions of its structure.
+/// The condition that a tagged field exists, given a flexible version of its struct.
 fn when_tagged(field: &Field, layout: &Layout<'_>, place: &Place<'_>) -> When {
     let flexible = place.layouts.message.flexible.and_then(|flexible| flexible.intersect(layout.versions));
     When::within(Some(field.versions), flexible.unwrap_or(layout.versions))
@@ -205,7 +205,7 @@ fn writing(layout: &Layout<'_>, place: &Place<'_>) -> Result<String, String> {
     for field in &layout.fields {
         let when = When::within(Some(field.versions), layout.versions);
         let write = match field.name.as_str() {
-            // The time is known only when the answer leaves, so the writer notes where it goes.
+            // The throttle time is known only when the response is sent, so the writer records its position.
             "ThrottleTimeMs" => format!("w.throttle_time(self.{});", member(field)),
             _ => place.write(field),
         };

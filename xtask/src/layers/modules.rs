@@ -1,10 +1,10 @@
-//! Within a crate the compiler allows modules to import each other in circles, and what is tied together so can neither be read nor taken
-//! out alone. So the top-level modules of the crates in [`CRATES`] import each other in one direction.
+//! The compiler allows import cycles within a crate, but modules in a cycle cannot be understood or extracted separately. So the
+//! top-level modules of the crates in [`CRATES`] must not form cycles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// Crates that are held to it.
+/// The crates that are checked for import cycles.
 const CRATES: &[&str] = &[
     "crates/apps/headwater",
     "crates/shell/broker",
@@ -14,13 +14,13 @@ const CRATES: &[&str] = &[
     "crates/shell/tls",
 ];
 
-/// The commands of the binary are held to the same rule among themselves.
+/// The binary's command modules must not form cycles either.
 const COMMANDS: &str = "crates/apps/headwater/src/commands";
 
-/// For each module those that it imports, each with a file that does so.
+/// For each module, the modules that it imports, each with one importing file.
 type Imports = BTreeMap<String, BTreeMap<String, String>>;
 
-/// Looks through all crates.
+/// Reports the import cycles of all checked crates.
 pub(super) fn check(root: &Path) -> Result<Vec<String>, String> {
     let mut findings = Vec::new();
     for folder in CRATES {
@@ -46,7 +46,7 @@ fn as_own_crate(path: PathBuf, text: &str) -> (PathBuf, String) {
     (path, text)
 }
 
-/// All Rust files below a folder, with their paths from `source` on.
+/// Collects all Rust files below a directory, with paths relative to `source`.
 fn collect(source: &Path, folder: &Path, files: &mut Vec<(PathBuf, String)>) -> Result<(), String> {
     let failed = |error: std::io::Error| format!("{}: {error}", folder.display());
     for entry in std::fs::read_dir(folder).map_err(failed)? {
@@ -61,7 +61,7 @@ fn collect(source: &Path, folder: &Path, files: &mut Vec<(PathBuf, String)>) -> 
     Ok(())
 }
 
-/// Reads the imports out of files that are named from `src` on. Tests may import what they like.
+/// Extracts the imports of files whose paths are relative to `src`. Tests are exempt.
 fn imports(files: &[(PathBuf, String)]) -> Imports {
     let module = |path: &Path| path.iter().next().map(|first| first.to_string_lossy().replace(".rs", ""));
     let modules: BTreeSet<String> = files.iter().filter_map(|(path, _)| module(path)).collect();
@@ -80,7 +80,7 @@ fn imports(files: &[(PathBuf, String)]) -> Imports {
     imports
 }
 
-/// What stands behind `crate::` outside of comments and of the tests at the end.
+/// The names that follow `crate::`, except in comments and the trailing test module.
 fn named(text: &str) -> impl Iterator<Item = String> {
     let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
     let code: String = code.lines().filter_map(|line| line.split("//").next()).collect::<Vec<_>>().join("\n");
@@ -99,7 +99,7 @@ fn named(text: &str) -> impl Iterator<Item = String> {
     names.into_iter()
 }
 
-/// A finding for each circle, with one of the files that close it.
+/// A finding for each cycle, with one of the files that cause it.
 fn circles(imports: &Imports) -> Vec<String> {
     let mut findings = Vec::new();
     let mut known = BTreeSet::new();
@@ -116,7 +116,7 @@ fn circles(imports: &Imports) -> Vec<String> {
     findings
 }
 
-/// The shortest way over imports between two modules, both included.
+/// The shortest import path between two modules, including both.
 fn way(imports: &Imports, from: &str, to: &str) -> Option<Vec<String>> {
     let mut ways = vec![vec![from.to_owned()]];
     let mut seen = BTreeSet::from([from.to_owned()]);
@@ -156,12 +156,12 @@ mod tests {
             circles(&imports(&files.map(|(path, text)| as_own_crate(path.into(), text)))).len()
         };
         assert_eq!(cycles("use crate::commands::run;"), 1);
-        // The shared module of that name is not the command.
+        // `crate::storage` is the shared module, not the command.
         assert_eq!(cycles("use crate::storage;"), 0);
     }
 
     #[test]
-    fn a_circle_is_found() {
+    fn a_module_cycle_is_found() {
         let files = [
             ("lib.rs", "mod a; mod b; mod c;"),
             ("a.rs", "use crate::b::B;"),

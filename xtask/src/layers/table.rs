@@ -13,32 +13,32 @@ pub(super) const LAYERS: &[Row] = &[
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
     Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &[] },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
-    // The metadata log is cut by the rule of every partition.
+    // The metadata log is truncated by the same rule as any partition.
     Row { folder: "crates/core/raft", ours: &["base", "protocol", "records", "replica"], others: &[] },
     Row { folder: "crates/core/metadata", ours: &["base", "protocol"], others: &["imbl"] },
-    // Primitives of the logins: hashes, and comparisons whose time tells nothing. A crate of its own, so that a program with our
-    // client compiles nothing of the server.
+    // Authentication primitives: hashes and constant-time comparison. A separate crate, so that users of our client compile no server
+    // code.
     Row {
         folder: "crates/core/login",
         ours: &["base"],
         others: &["base64", "hmac", "pbkdf2", "serde_json", "sha2", "subtle"],
     },
-    // The names in certificates become users by regular expressions.
+    // Regular expressions map certificate names to users.
     Row {
         folder: "crates/core/security",
         ours: &["base", "login", "metadata"],
         others: &["hmac", "regex", "sha2", "subtle"],
     },
-    // Quotas are decided where they are in force: by the controller for changes of the metadata, by the broker for the rest.
+    // The controller enforces mutation quotas, and the broker all others.
     Row { folder: "crates/core/quota", ours: &["metadata"], others: &[] },
-    // Keeps of a SCRAM credential what checks it, not what would log in.
+    // The controller stores only the keys that verify a SCRAM proof, not the salted password.
     Row {
         folder: "crates/core/controller",
         ours: &["base", "protocol", "metadata", "security", "quota"],
         others: &["imbl"],
     },
     Row { folder: "crates/core/coordinator", ours: &["base", "protocol", "metadata"], others: &[] },
-    // Members choose topics by regular expression; `regex` takes time linear in the text and no more memory than told.
+    // Members subscribe by regular expression; `regex` runs in linear time and bounded memory.
     Row {
         folder: "crates/core/group",
         ours: &["base", "protocol", "metadata", "coordinator"],
@@ -101,7 +101,7 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["base", "protocol", "login", "runtime"],
         others: &["tracing"],
     },
-    // The one crate that knows a TLS library, and the key stores of Java. `base` has the order of Java's maps.
+    // The only crate that uses a TLS library and reads Java key stores. `base` provides Java's map order.
     Row {
         folder: "crates/shell/tls",
         ours: &["base", "runtime", "link"],
@@ -123,7 +123,7 @@ pub(super) const LAYERS: &[Row] = &[
             "x509-parser",
         ],
     },
-    // Asks identity providers. `ring` checks their signatures; TLS has it anyway.
+    // Calls identity providers. `ring` verifies their signatures, and TLS already depends on it.
     Row {
         folder: "crates/shell/oauth",
         ours: &["base", "login", "runtime", "link", "tls"],
@@ -322,12 +322,13 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["connect-data", "connector-api", "change-events", "database"],
         others: &["base64", "jiff", "regex", "serde_json", "tokio", "tracing"],
     },
-    // Notifications are posted with hyper. `ring` has the digest of a sent batch.
+    // The shared HTTP client is built on hyper and reqwest.
     Row {
         folder: "crates/services/http-client",
         ours: &["macros", "base", "connect-data", "connector-api", "tls"],
         others: &["http-body-util", "httpdate", "hyper", "hyper-util", "reqwest", "serde_json", "tokio"],
     },
+    // `ring` computes the digest of a sent batch.
     Row {
         folder: "crates/connectors/connector-outbox",
         ours: &["connect-data", "connector-api", "database", "http-client"],
@@ -466,8 +467,8 @@ pub(super) const LAYERS: &[Row] = &[
         ],
         others: &["clap", "tracing", "tracing-subscriber"],
     },
-    // Asks clusters through the client only; `log` and what lies below it are for the tools that read a directory.
-    // `comfy-table` lays columns out for a terminal; it takes nothing but tables of Unicode.
+    // Reaches clusters only through the client; `log` and its dependencies are for tools that read log directories. `comfy-table` lays
+    // out terminal columns and depends only on Unicode tables.
     Row {
         folder: "crates/apps/tools",
         ours: &["base", "protocol", "records", "log", "login", "group", "runtime", "client"],
@@ -526,11 +527,11 @@ pub(super) const LAYERS: &[Row] = &[
             "rcgen",
         ],
     },
-    // Judges any cluster; its own clients are ours.
+    // Checks the history of any cluster, using our client.
     Row { folder: "crates/testing/history", ours: &["runtime", "client"], others: &[] },
-    // For tests only; dev-dependencies may point to any floor.
+    // For tests only; dev-dependencies may point to any layer.
     Row { folder: "crates/testing/testkit", ours: &[], others: &[] },
-    // Writes good requests to make bad ones of them.
+    // Encodes valid requests and mutates them into invalid ones.
     Row {
         folder: "crates/testing/hostile",
         ours: &["base", "protocol", "records", "testkit"],
@@ -541,7 +542,7 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["streams"],
         others: &["serde", "serde_json", "tokio"],
     },
-    // The load generator shares nothing with what it measures.
+    // The load generator shares no code with the broker that it measures.
     Row { folder: "crates/testing/lean", ours: &[], others: &["lz4_flex", "rustix", "zstd"] },
     Row { folder: "xtask", ours: &["base"], others: &["flate2", "serde_json"] },
 ];

@@ -1,4 +1,4 @@
-//! One definition (JSON with `//` comments) to the model of the notation.
+//! Converts one of Kafka's message definitions (JSON with `//` comments) to the notation's model.
 
 use serde_json::Value;
 
@@ -45,7 +45,7 @@ fn fields(json: &Value) -> Result<Vec<Field>, String> {
 fn field(json: &Value) -> Result<Field, String> {
     let name = string(json, "name")?.to_string();
     let tagged = versions(json, "taggedVersions")?;
-    // A tagged field may leave its versions to those of the tag.
+    // A tagged field without `versions` uses its `taggedVersions`.
     let versions_of =
         versions(json, "versions")?.or(tagged).ok_or_else(|| format!("{name} has no versions"))?;
     if tagged.is_some_and(|tagged| tagged != versions_of) {

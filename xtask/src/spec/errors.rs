@@ -1,4 +1,4 @@
-//! The error codes: asked of the reference's own class by a few lines of Java.
+//! Extracts the error codes from Kafka's `Errors` class with a small Java program.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,6 +1,6 @@
-//! `--changed`: which rings the changes in a checkout can affect.
+//! `--changed`: selects the suites that the changes in a checkout can affect.
 //!
-//! The selection errs on the side of running: a file that no rule knows selects every ring.
+//! The selection is conservative: a file that matches no rule selects every suite.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::rings::{BINARY, Crates, Ring, with_prerequisites};
 
-/// What the crates depend on.
+/// The workspace's dependency graph.
 pub struct Workspace {
     /// The crates by directory, each with the directories of the crates that it or its tests depend on.
     crates: BTreeMap<String, Vec<String>>,
@@ -18,19 +18,19 @@ pub struct Workspace {
     page_readers: Vec<(String, String)>,
 }
 
-/// What has changed, sorted by what it can affect.
+/// The changed files, classified by what they can affect.
 #[derive(Debug, Default)]
 pub struct Changes {
     /// Directories of crates with a changed file.
     crates: BTreeSet<String>,
-    /// Those among them whose library or program has changed, and not only their tests.
+    /// The crates whose library or program has changed, and not only their tests.
     built: BTreeSet<String>,
     /// Changed files outside of crates.
     others: Vec<String>,
 }
 
 impl Workspace {
-    /// Asks cargo.
+    /// Reads the graph from `cargo metadata`.
     pub fn read(root: &Path) -> Result<Self, String> {
         let text = output(root, "cargo", &["metadata", "--no-deps", "--format-version", "1"])?;
         let metadata: Value =
@@ -66,7 +66,7 @@ impl Workspace {
         Ok(Self { crates: crates.collect(), page_readers: page_readers.collect() })
     }
 
-    /// Sorts changed files.
+    /// Classifies changed files.
     pub fn changes(&self, files: &[String]) -> Changes {
         let mut changes = Changes::default();
         for file in files {
@@ -112,7 +112,7 @@ impl Workspace {
         found
     }
 
-    /// The rings that these changes can affect, with the rings that they need.
+    /// The suites that these changes can affect, with their prerequisites.
     pub fn select(&self, changes: &Changes) -> Vec<String> {
         with_prerequisites(|ring| self.affects(changes, ring))
             .iter()
@@ -123,7 +123,7 @@ impl Workspace {
     fn affects(&self, changes: &Changes, ring: &Ring) -> bool {
         let is_rebuilt =
             |named: &[&str], uses_services| !self.closure(named, uses_services).is_disjoint(&changes.built);
-        // A control knows its files itself, and is spared if none of them has changed.
+        // A control suite hashes its own input files, and is skipped later if none has changed.
         let by_crates = ring.files.is_some()
             || match ring.crates {
                 Crates::All => !changes.crates.is_empty(),
@@ -137,7 +137,7 @@ impl Workspace {
     }
 }
 
-/// Whether a file outside of the crates can affect a ring.
+/// Whether a file outside of the crates can affect a suite.
 fn reads(ring: &Ring, file: &str) -> bool {
     if ring.name == "tidy" {
         return true;
@@ -151,12 +151,12 @@ fn reads(ring: &Ring, file: &str) -> bool {
         ["conformance", "controls", _] => false,
         // The services' suites import each other's modules.
         ["conformance", "services", ..] if names(2) => true,
-        // Rust tests that compare with the reference run the Java programs of these directories.
+        // Rust tests that compare with Apache Kafka run the Java programs of these directories.
         ["conformance", "oracles" | "scenarios" | "services", _, _, ..] => {
             names(3) || ring.name == "lint-others" || ring.name == "reference" && file.ends_with(".java")
         }
         ["conformance", ..] => ring.run.contains("conformance/") || ring.name == "reference",
-        // The browser's rings see the committed assets, which are in a crate.
+        // The browser suites use the committed assets, which are in a crate.
         ["web", ..] => ring.run.starts_with("web/") || ring.name == "unit" && file.ends_with("/types.ts"),
         ["bench", _, ..] => names(2) || ring.name == "lint-others",
         ["packaging" | "examples", ..] => {
@@ -196,7 +196,7 @@ mod tests {
     use crate::workspace_root;
 
     #[test]
-    fn rings_name_crates_that_exist() {
+    fn suites_name_crates_that_exist() {
         let workspace = Workspace::read(&workspace_root()).expect("the workspace");
         for ring in RINGS {
             let named = match &ring.crates {
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_selects_the_rings_that_it_can_affect() {
+    fn a_change_selects_the_suites_that_it_can_affect() {
         let workspace = Workspace::read(&workspace_root()).expect("the workspace");
         let cases = [
             ("docs/start/tour.md", "docs tidy build install", "unit kills simulation"),
@@ -232,7 +232,7 @@ mod tests {
             ("docs/process/sql-functions.md", "unit docs", "kills"),
             ("docs/develop/rust.md", "doctests", "kills"),
             ("xtask/cargo-checked", "unit kills", ""),
-            // The broker validates records with it.
+            // The broker validates records with `subjects`.
             ("crates/core/subjects/src/lib.rs", "unit registry schemas kills", "simulation"),
             ("conformance/scenarios/kills/kills.py", "kills lint-others", "unit streams reference"),
             ("conformance/oracles/log/Compact.java", "reference", "kills"),

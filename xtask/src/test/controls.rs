@@ -1,28 +1,28 @@
-//! Which rings passed with which files.
+//! Records which control suites, the runs against Apache Kafka, have passed with which files.
 //!
-//! What a check says of Apache Kafka stays true as long as neither of the two changes. So a run repeats only the controls whose files
-//! were edited since. `conformance/controls/RING.txt` holds what has passed, a line each: the ring or one of its clients, and the hash of
-//! the files that its checks use. A ring that passes writes it, and it is committed.
+//! A control's result stays valid until its checks or Kafka change, so a run repeats only the controls whose files were edited.
+//! `conformance/controls/SUITE.txt` has a line for the suite or for each of its clients, with the hash of the files that passed. A
+//! passing suite writes that file, and it is committed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use super::rings::{Client, Ring};
 
-/// What every control uses: where things are, the clients' versions, and the reference's launcher.
+/// The inputs of every control: the environment script, the clients' versions, and Kafka's launcher.
 const ALWAYS: &[&str] = &["lib/env.sh", "lib/requirements.txt", "lib/node", "reference"];
 
-/// What a ring checks with the reference, and what of it has passed with the files as they are.
+/// The current file hashes of a control suite, and the hashes with which it last passed.
 pub struct Control {
     memory: PathBuf,
-    /// The ring's name, or those of its clients, each with the hash of its files.
+    /// The suite's name, or those of its clients, each with the hash of its files.
     hashes: BTreeMap<&'static str, String>,
-    /// The lines that are remembered.
+    /// The recorded hashes of the last passing run.
     passed: BTreeMap<String, String>,
 }
 
 impl Control {
-    /// Reads the files of a ring; none if its result depends on more than files.
+    /// Hashes a suite's files; `None` if its result depends on more than files.
     pub fn of(root: &Path, ring: &Ring) -> Result<Option<Self>, String> {
         let Some(files) = ring.files else { return Ok(None) };
         let mut hashes = BTreeMap::new();
@@ -41,7 +41,7 @@ impl Control {
         Ok(Some(Self { memory, hashes, passed }))
     }
 
-    /// All names, or those alone that have not passed with these files.
+    /// The suite or client names. With `edited_only`, only those that have not passed with the current files.
     pub fn names(&self, edited_only: bool) -> Vec<&'static str> {
         let hashes = self.hashes.iter();
         hashes
@@ -50,7 +50,7 @@ impl Control {
             .collect()
     }
 
-    /// Notes that all of it has passed: what did not run now had passed before.
+    /// Records all current hashes as passed. Clients that were skipped had passed before.
     pub fn remember(&self) -> Result<(), String> {
         let told = |error: std::io::Error| format!("{}: {error}", self.memory.display());
         if let Some(folder) = self.memory.parent() {
@@ -61,7 +61,7 @@ impl Control {
     }
 }
 
-/// The hash of some files and folders, and of what they use of `lib/`.
+/// The hash of some files and directories, and of the parts of `lib/` that they use.
 fn hash<'n>(root: &Path, named: impl Iterator<Item = &'n str>) -> Result<String, String> {
     let conformance = &root.join("conformance");
     let mut files = BTreeSet::new();
@@ -93,9 +93,9 @@ fn hash<'n>(root: &Path, named: impl Iterator<Item = &'n str>) -> Result<String,
     Ok(format!("{:016x}", hash.0))
 }
 
-/// Whether a text names a file or folder of `lib/`: by its path, or as a Python module.
+/// Whether a text refers to a file or directory of `lib/`, by path or as a Python module.
 fn uses(text: &str, name: &str) -> bool {
-    // The installer changes no answer; the versions that it reads are in `ALWAYS`.
+    // The installer affects no result; the versions that it reads are in `ALWAYS`.
     if name == "install" {
         return false;
     }
@@ -113,7 +113,7 @@ fn uses(text: &str, name: &str) -> bool {
     })
 }
 
-/// All files at or below a path, without prose and without what programs leave behind.
+/// Collects all files at or below a path, except Markdown, `__pycache__` and `node_modules`.
 fn collect(path: &Path, files: &mut BTreeSet<PathBuf>) -> Result<(), String> {
     if !path.is_dir() {
         if path.extension().is_none_or(|extension| extension != "md") {
@@ -139,16 +139,15 @@ fn read(file: &Path) -> Result<Vec<u8>, String> {
     std::fs::read(file).map_err(|error| format!("{}: {error}", file.display()))
 }
 
-/// FNV-1a of 64 bits: tells edited files from others, and guards against nobody.
+/// 64-bit FNV-1a, for detecting edits. It is not a cryptographic hash.
 pub struct Fnv(pub u64);
 
 impl Fnv {
-    /// Nothing hashed.
     pub fn new() -> Self {
         Self(0xcbf2_9ce4_8422_2325)
     }
 
-    /// Adds some bytes and their end.
+    /// Hashes `bytes` and their length.
     pub fn add(&mut self, bytes: &[u8]) {
         for byte in bytes.iter().copied().chain(bytes.len().to_le_bytes()) {
             self.0 = (self.0 ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
@@ -169,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_a_control_uses_counts() {
+    fn only_a_controls_inputs_affect_its_hash() {
         let root = std::env::temp_dir().join(format!("headwater-controls-{}", std::process::id()));
         let write = |path: &str, text: &str| {
             let file = root.join("conformance").join(path);
@@ -225,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn rings_name_files_that_exist() {
+    fn suites_name_files_that_exist() {
         for ring in RINGS {
             if let Err(why) = Control::of(&workspace_root(), ring) {
                 panic!("{}: {why}", ring.name);

@@ -22,7 +22,7 @@ fn suites_build_only_with_cargo_checked() {
         assert!(!builds_separately(ring.run), "{}", ring.name);
         for script in ring.run.split_whitespace().filter(|word| word.ends_with("/run")) {
             let text = std::fs::read_to_string(root.join(script)).expect(script);
-            // This one runs cargo only to record its requests again.
+            // The ACL script runs cargo only to record its requests again.
             let is_exempt = script == "conformance/oracles/acls/run";
             assert!(is_exempt || !text.lines().any(builds_separately), "{script}");
         }

@@ -1,6 +1,6 @@
-//! `--full AREA`: many more cases than a usual run has time for, in parts, so that the next call goes on where this one ended.
+//! `--full AREA`: runs many more cases than a normal run, split into parts so that the next invocation can resume.
 //!
-//! What passed and failed is kept by commit and part in the cache folder. Uncommitted changes count as a commit of their own.
+//! Results are stored by commit and part in the cache directory. Uncommitted changes count as a separate commit.
 
 mod areas;
 
@@ -18,11 +18,11 @@ use super::process::{Ended, Running, TIMED_OUT};
 use super::sums::{Sums, failures, skipped, sums};
 use crate::Outcome;
 
-/// One area.
+/// A test area of `--full`.
 struct Area {
     name: &'static str,
     what: &'static str,
-    /// Run before the first part of a call.
+    /// The build commands, run before the first part of each invocation.
     build: &'static [&'static str],
     parts: Parts,
 }
@@ -95,7 +95,7 @@ pub fn run(places: &Places, name: &str, limit: Duration) -> Outcome {
     }
     let parts = area.parts.all();
     for part in &parts {
-        // A part that would not end in time is left for the next call; one always runs.
+        // Leave a part that would exceed the time limit to the next invocation, but always run one.
         let is_late = longest > Duration::ZERO && begun.elapsed() + longest > limit;
         if is_late || results.of(&part.key)?.is_some() {
             continue;
@@ -145,7 +145,7 @@ fn wait(
     }
 }
 
-/// What is known of an area at this commit: lines `PART PASSED FAILED SECONDS`.
+/// An area's stored results for this commit: lines of `PART PASSED FAILED SECONDS`.
 struct Results {
     folder: PathBuf,
     file: PathBuf,
@@ -201,7 +201,7 @@ impl Results {
     }
 }
 
-/// The commit that is checked out, with a hash of what is changed since.
+/// The current commit id, with a hash of any uncommitted changes.
 fn commit(root: &Path) -> Result<String, String> {
     let git = |arguments: &[&str]| {
         let output = Command::new("git").args(arguments).current_dir(root).output();

@@ -1,4 +1,4 @@
-//! A ring's process: bash with the ring's line, its output in a file, its time and what it took of the processor.
+//! Runs a suite's command in bash, logs its output to a file, and measures its elapsed and CPU time.
 
 use std::fs::File;
 use std::io;
@@ -6,32 +6,32 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// Clock ticks a second in `/proc/PID/stat`; the same on all Linux platforms that Rust knows.
+/// Clock ticks per second in `/proc/PID/stat`; the same on all Linux platforms that Rust supports.
 pub const TICKS_PER_SECOND: u64 = 100;
 
 /// The exit code of a process that was stopped at its time limit.
 pub const TIMED_OUT: i32 = 124;
 
-/// A process that runs.
+/// A running suite process.
 pub struct Running {
     child: Child,
     begun: Instant,
     log: PathBuf,
 }
 
-/// How a process ended.
+/// The result of a finished process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ended {
-    /// Its exit code; 128 and more after a signal.
+    /// The exit code; 128 or more after a signal.
     pub code: i32,
-    /// Time on the clock.
+    /// The elapsed time.
     pub took: Duration,
-    /// Processor time of it and of all children that it waited for.
+    /// The CPU time of the process and of all children that it waited for.
     pub processor: Duration,
 }
 
 impl Running {
-    /// Starts `line` in `folder`. After `limit` it is told to end, and ended 20 seconds later.
+    /// Starts `line` in `folder`. The process gets SIGTERM after `limit`, and SIGKILL 20 seconds later.
     pub fn start(
         line: &str,
         folder: &Path,
@@ -40,7 +40,7 @@ impl Running {
         environment: &[(&str, String)],
     ) -> io::Result<Self> {
         let output = File::create(log)?;
-        // In the foreground, so that Ctrl-C reaches all; the scripts stop what they started when they are told to end.
+        // `--foreground` lets Ctrl-C reach all processes. On SIGTERM, the scripts stop their own children.
         let child = Command::new("timeout")
             .args(["--foreground", "--kill-after=20", &limit.as_secs().to_string(), "bash", "-c", line])
             .current_dir(folder)
@@ -52,14 +52,14 @@ impl Running {
         Ok(Self { child, begun: Instant::now(), log: log.to_owned() })
     }
 
-    /// Where its output is.
+    /// The path of the log file.
     pub fn log(&self) -> &Path {
         &self.log
     }
 
-    /// How it ended, if it has.
+    /// The result, if the process has exited.
     pub fn ended(&mut self) -> io::Result<Option<Ended>> {
-        // A process that has ended keeps its times until it is waited for.
+        // A zombie's CPU times stay in `/proc` until it is reaped.
         let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.child.id()))?;
         let Some((state, processor)) = times(&stat) else { return Ok(None) };
         if state != 'Z' {
@@ -73,10 +73,10 @@ impl Running {
 
 /// State and processor time, children included, of a line of `/proc/PID/stat`.
 fn times(stat: &str) -> Option<(char, Duration)> {
-    // The name of the program stands in parentheses and may contain anything.
+    // The program name is in parentheses and may contain any character.
     let mut fields = stat.rsplit_once(')')?.1.split_whitespace();
     let state = fields.next()?.chars().next()?;
-    // Behind the state: 10 others, then utime, stime, cutime, cstime.
+    // After the state come 10 other fields, then utime, stime, cutime, cstime.
     let ticks: u64 = fields.skip(10).take(4).filter_map(|field| field.parse::<u64>().ok()).sum();
     Some((state, Duration::from_millis(ticks * 1000 / TICKS_PER_SECOND)))
 }
@@ -86,14 +86,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_found_behind_any_name() {
+    fn times_are_parsed_after_any_program_name() {
         let stat = "7 (a) b) Z 1 7 7 0 -1 4228100 500 900 0 0 150 50 1000 300 20 0 1 0 99 0 0";
         assert_eq!(times(stat), Some(('Z', Duration::from_secs(15))));
         assert_eq!(times("nonsense"), None);
     }
 
     #[test]
-    fn a_process_tells_its_code_and_its_output_stays() {
+    fn a_process_reports_its_exit_code_and_logs_its_output() {
         let log = std::env::temp_dir().join(format!("headwater-xtask-{}.log", std::process::id()));
         let folder = std::env::temp_dir();
         let words = [("WORD", "hello".to_owned())];

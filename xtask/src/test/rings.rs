@@ -1,4 +1,4 @@
-//! What a ring of `./test` is. [`table`] lists them.
+//! The definition of a test suite of `./test`. [`table`] lists the suites.
 
 mod table;
 
@@ -12,17 +12,17 @@ pub const BINARY: &str = "crates/apps/headwater";
 /// How a suite shares the machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Load {
-    /// It has timeouts, and starts when CPUs are idle.
+    /// The suite has timeouts, and starts when CPUs are idle.
     Shared,
-    /// It has timeouts, and can use two CPUs by itself, with many JVMs or a browser. Two such suites would starve each other.
+    /// The suite has timeouts, and can use two CPUs, with many JVMs or a browser. Two such suites would starve each other.
     Heavy,
-    /// It only computes, as a compiler does, and gets the CPU time that other suites leave.
+    /// The suite is CPU-bound, like a compiler, and gets the CPU time that other suites leave.
     Background,
-    /// It measures latencies, so nothing runs beside it.
+    /// The suite measures latencies, so it runs alone.
     Alone,
 }
 
-/// When a ring runs without being named.
+/// When a suite runs without being named.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum When {
     /// In every run.
@@ -33,39 +33,37 @@ pub enum When {
     InRotation,
 }
 
-/// Which crates a ring tests, by their directories.
+/// The crates that a suite tests, by directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Crates {
     /// Any file of any crate.
     All,
-    /// What these crates and their dependencies build.
+    /// The non-test code of these crates and their dependencies.
     Programs(&'static [&'static str]),
-    /// The same for these crates, and their tests.
+    /// Like `Programs`, plus the tests of these crates.
     Tests(&'static [&'static str]),
-    /// The binary without its services, and what these crates build.
+    /// The binary without its services, plus the non-test code of these crates.
     Broker(&'static [&'static str]),
 }
 
-/// One ring.
+/// A test suite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ring {
-    /// Its name in reports and on the command line.
+    /// The suite's name in reports and on the command line.
     pub name: &'static str,
-    /// What it asks of the machine.
     pub load: Load,
-    /// When it runs.
     pub when: When,
-    /// The suites that produce what it needs. They run first, and must pass.
+    /// The prerequisite suites, which run first and must pass.
     pub after: &'static [&'static str],
-    /// The crates whose changes can affect it, for `--changed`.
+    /// The crates whose changes can affect the suite, for `--changed`.
     pub crates: Crates,
-    /// Set where the result depends on nothing but these files, as with runs against Apache Kafka: it runs again when one of them is
-    /// edited. Files and folders below `conformance/`, beside what they use of `lib/`; from the root with a slash before them.
+    /// Set if the result depends only on these files and directories and what they use of `lib/`, as in runs against Apache Kafka. The
+    /// suite reruns when one changes. Paths are relative to `conformance/`, or with a leading slash to the root.
     pub files: Option<&'static [&'static str]>,
     /// With `files`: clients that are checked one by one, so that an edit of one does not repeat the others.
     pub clients: &'static [Client],
-    /// A line for bash, run in the root of the repository. `$quick` is 1 with `--quick`, else empty; `$clients` are those of `clients`
-    /// that have to run.
+    /// A bash command, run in the repository root. `$quick` is 1 with `--quick`, else empty; `$clients` lists the `clients` that have
+    /// to run.
     pub run: &'static str,
 }
 
@@ -92,7 +90,7 @@ pub fn with_prerequisites(is_wanted: impl Fn(&Ring) -> bool) -> Vec<&'static Rin
     selected
 }
 
-/// The rings' names.
+/// The suites' names.
 pub fn listed() -> String {
     let names: Vec<&str> = RINGS.iter().map(|ring| ring.name).collect();
     format!("rings: {}", names.join(" "))
@@ -118,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn rings_follow_rings_that_exist_and_stand_before_them() {
+    fn prerequisites_exist_and_are_listed_first() {
         for (at, ring) in RINGS.iter().enumerate() {
             for name in ring.after {
                 assert!(RINGS[..at].iter().any(|other| other.name == *name), "{} after {name}", ring.name);

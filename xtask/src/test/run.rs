@@ -1,4 +1,4 @@
-//! Runs rings side by side as the machine has room, and tells what became of each.
+//! Runs suites in parallel as capacity allows, and reports their results.
 
 use std::fmt::Write as _;
 use std::path::PathBuf;
@@ -14,20 +14,20 @@ use super::schedule::{Machine, next};
 use super::sums::{Sums, failed_setup, failures, skipped, sums};
 use crate::Outcome;
 
-/// How often it is looked whether a ring has ended.
+/// The interval at which running suites are polled.
 const LOOK: Duration = Duration::from_millis(100);
 /// A suite that runs longer than this hangs, and is stopped.
 const TIMEOUT: Duration = Duration::from_secs(20 * 60);
-/// The same for a background suite, which may get little CPU time.
+/// The timeout of a background suite, which may get little CPU time.
 const BACKGROUND_TIMEOUT: Duration = Duration::from_secs(80 * 60);
 /// The idle policy yields the CPU at once, and the nice value makes `/proc/stat` count the time separately.
 const LOWER_PRIORITY: &str = "renice -n 19 -p $$ >/dev/null; chrt --idle --pid 0 $$";
 /// How often the running suites are printed.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
-/// A second try begins no later than this.
+/// A failed set-up is retried only within this time from the start of the run.
 const LAST_SECOND_TRY: Duration = Duration::from_secs(3_600);
 
-/// One run of the rings.
+/// The state of one test run.
 struct Run<'a> {
     places: &'a Places,
     logs: PathBuf,
@@ -39,25 +39,25 @@ struct Run<'a> {
     failed_rings: Vec<&'static str>,
 }
 
-/// A ring under way.
+/// A running suite.
 struct Active {
     ring: &'static Ring,
     process: Running,
     /// Why the set-up of the first try failed, if this is the second.
     first: Option<String>,
     control: Option<Control>,
-    /// What `$clients` stands for.
+    /// The value of `$clients`.
     clients: String,
 }
 
-/// Which rings run.
+/// The suites to run.
 #[derive(Clone, Copy)]
 pub enum Selection<'a> {
-    /// All that are due.
+    /// All suites that are due.
     All,
-    /// Those of these that are due: `--quick` and the controls' memory still apply.
+    /// The listed suites, except those that `--quick` or a control's recorded pass excludes.
     Among(&'a [String]),
-    /// These, and their prerequisites.
+    /// The listed suites and their prerequisites.
     Named(&'a [String]),
 }
 
@@ -163,7 +163,7 @@ impl Run<'_> {
         );
     }
 
-    /// Starts a ring, unless its result is known. What is named runs always.
+    /// Starts a suite unless it has passed with the same files. A suite named on the command line always runs.
     fn begin(&mut self, ring: &'static Ring, may_spare: bool) -> Result<Option<Active>, String> {
         // After a failed build, the suite would test the programs of an earlier one.
         if let Some(failed) = ring.after.iter().find(|name| self.failed_rings.contains(name)) {
@@ -194,7 +194,7 @@ impl Run<'_> {
             .map_err(|error| format!("{}: {error}", ring.name))
     }
 
-    /// A ring has ended: it is told of, or begun once more.
+    /// Reports a finished suite, or restarts it after a failed set-up.
     fn end(&mut self, one: Active, ended: Ended) -> Result<Option<Active>, String> {
         let log = one.process.log().to_owned();
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();
@@ -248,7 +248,7 @@ fn current_crate(log: &str) -> Option<&str> {
     })
 }
 
-/// What is told of a ring that has ended.
+/// The report line of a finished suite.
 fn line(ring: &Ring, ended: Ended, sums: Sums, repeated: bool) -> String {
     let (took, processor) = (ended.took.as_secs(), ended.processor.as_secs());
     let mut line = format!(
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_told_of_a_ring() {
+    fn the_report_line_has_counts_times_and_marks() {
         let ended = Ended { code: 0, took: Duration::from_secs(400), processor: Duration::from_secs(30) };
         let ring = Ring { name: "unit", ..super::super::rings::RING };
         let told = line(&ring, ended, Sums { passed: 5, failed: 0 }, true);

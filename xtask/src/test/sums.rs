@@ -1,15 +1,13 @@
-//! What a ring's output says of its checks.
+//! Extracts check counts and failures from a suite's output.
 
-/// Checks that passed and failed.
+/// The numbers of passed and failed checks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sums {
-    /// Passed.
     pub passed: u64,
-    /// Failed.
     pub failed: u64,
 }
 
-/// The sums of a ring: its last line `N passed, N failed`, else those of cargo's tests added up, else its exit code alone.
+/// A suite's counts: from its last `N passed, N failed` line, else from cargo's test summaries, else from its exit code.
 pub fn sums(output: &str, code: i32) -> Sums {
     let (mut own, mut cargo) = (None, None::<Sums>);
     for line in output.lines() {
@@ -55,8 +53,8 @@ pub fn failures(output: &str, count: usize) -> Vec<&str> {
     shown.map(|(_, line)| line).take(count).collect()
 }
 
-/// Why a ring could not set up what it tests against, if that happened before any check failed. Only then may it run again: any other
-/// failure may be a lost record, and a second try would hide it.
+/// The reason why a suite's set-up failed, if that happened before any check failed. Only then may the suite run again: any other
+/// failure may be a lost record, and a retry would hide it.
 pub fn failed_setup(output: &str) -> Option<&str> {
     output
         .lines()
@@ -64,7 +62,7 @@ pub fn failed_setup(output: &str) -> Option<&str> {
         .find_map(|line| line.strip_prefix("SETUP FAILED: "))
 }
 
-/// Why a ring was skipped: `skip` of `conformance/lib/env.sh` ended it, and no check had failed.
+/// The reason why a suite was skipped, if `skip` of `conformance/lib/env.sh` ended it and no check had failed.
 pub fn skipped(output: &str, code: i32) -> Option<&str> {
     let reason = output.lines().find_map(|line| line.strip_prefix("SKIPPED: "));
     reason.filter(|_| code == 77 && failures(output, 1).is_empty())
@@ -88,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sums_come_from_the_ring_or_cargo_or_the_exit_code() {
+    fn sums_come_from_the_suite_or_cargo_or_the_exit_code() {
         let cargo = "test result: ok. 3 passed; 0 failed; 1 ignored;\ntest result: FAILED. 4 passed; 2 failed; 0 ignored;\n";
         let cases = [
             ("a: 2 passed, 0 failed (3 s)\n7 passed, 1 failed\n", 1, 7, 1),
@@ -110,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn what_failed_is_shown() {
+    fn failure_lines_are_extracted() {
         let output = "ok a\n  kcat: FAIL b why\nFAIL c\ntest x::y ... FAILED\ntest x::z ... ok\nthread 'q' panicked at z.rs:1\nthe message\nerror[E0001]: no\nfine: all\n";
         assert_eq!(
             failures(output, 10),

@@ -6,9 +6,9 @@ use super::rings::{Ring, When};
 
 struct Tool {
     name: &'static str,
-    /// The suite that needs it, or that installs for others with it.
+    /// The suite that needs the tool, possibly to install other suites' dependencies.
     suite: &'static str,
-    /// A line for bash that succeeds if the tool is usable.
+    /// A bash command that succeeds if the tool is usable.
     probe: &'static str,
     source: Source,
 }

@@ -1,11 +1,11 @@
-//! Files that no module names: they are not compiled, so nobody notices when they rot.
+//! Finds files that no `mod` declaration includes. They are not compiled, so their errors go unnoticed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Finding;
 use super::source::Source;
 
-/// Walks the module tree of every crate and reports the files it never comes to.
+/// Walks the module tree of every crate and reports unreachable files.
 pub fn check(sources: &[Source], findings: &mut Vec<Finding>) {
     let by_path: BTreeMap<&str, &Source> =
         sources.iter().map(|source| (source.path.as_str(), source)).collect();
@@ -30,7 +30,7 @@ pub fn check(sources: &[Source], findings: &mut Vec<Finding>) {
     }
 }
 
-/// Files from which a compiler starts.
+/// Whether a file is a crate root.
 fn is_root(path: &str) -> bool {
     let direct = |folder: &str| path.rsplit_once('/').is_some_and(|(parent, _)| parent.ends_with(folder));
     path.ends_with("/src/lib.rs")
@@ -41,7 +41,7 @@ fn is_root(path: &str) -> bool {
         || ["/tests", "/benches", "/examples", "/src/bin"].iter().any(|folder| direct(folder))
 }
 
-/// Where the modules that a file names lie.
+/// The directory that contains a file's submodules.
 fn folder_of_modules(path: &str) -> String {
     let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
     match name {
@@ -51,7 +51,7 @@ fn folder_of_modules(path: &str) -> String {
     }
 }
 
-/// Names behind `mod` that are followed by a semicolon.
+/// The names in `mod name;` declarations.
 fn modules(code: &str) -> Vec<&str> {
     code.split(';')
         .filter_map(|statement| {

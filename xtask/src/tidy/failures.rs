@@ -1,4 +1,5 @@
-//! `docs/development/failures.md` beside the tests: a row says whether a test shows it, and a test that names a row names one that exists.
+//! Checks `docs/development/failures.md` against the tests: each row says correctly whether a test covers it, and each row id in a test
+//! name exists.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -8,7 +9,7 @@ use super::source::Source;
 
 const PAGE: &str = "docs/development/failures.md";
 
-/// What the last cell of a row begins with when no test shows it. The reason follows.
+/// The prefix of a row's last cell if no test covers it. The reason follows.
 const UNTESTED: &str = "–";
 
 /// Compares the page with the names of all tests.
@@ -18,7 +19,7 @@ pub fn check(root: &Path, sources: &[Source], findings: &mut Vec<Finding>) -> Re
     Ok(())
 }
 
-/// A row's number in small letters, its line, and whether it says that no test shows it.
+/// Maps each row's lower-case id to its line number and whether it is marked untested.
 fn rows(page: &str) -> BTreeMap<String, (usize, bool)> {
     let mut rows = BTreeMap::new();
     for (index, line) in page.lines().enumerate() {
@@ -56,7 +57,7 @@ fn compare(rows: &BTreeMap<String, (usize, bool)>, sources: &[Source], findings:
     }
 }
 
-/// A letter and up to two digits.
+/// Whether `text` is a row id: a letter and one or two digits.
 fn is_number(text: &str) -> bool {
     let mut characters = text.chars();
     characters.next().is_some_and(|letter| letter.is_ascii_lowercase())
@@ -64,7 +65,7 @@ fn is_number(text: &str) -> bool {
         && characters.all(|digit| digit.is_ascii_digit())
 }
 
-/// Functions behind `#[test]`, with their lines.
+/// The `#[test]` functions, with their line numbers.
 fn tests(code: &str) -> Vec<(usize, &str)> {
     let mut found = Vec::new();
     let mut is_test = false;
@@ -93,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn list_and_tests_that_agree_are_in_order() {
+    fn matching_rows_and_tests_are_accepted() {
         let tests = "#[test]\nfn d1_d3_torn() {}\n#[test]\nfn u64_is_read_as_a_name_of_a_type() {}";
         assert_eq!(
             findings(tests),

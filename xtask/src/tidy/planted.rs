@@ -28,7 +28,7 @@ pub fn check(source: &Source, findings: &mut Vec<Finding>) {
     }
 }
 
-/// Whether the bug at `at` is in the first condition of such a statement.
+/// Whether the bug at `at` is the first condition of a standalone `if` without `else`.
 fn is_statement(code: &str, at: usize) -> bool {
     let begin = code[..at].rfind([';', '{', '}']).map_or(0, |before| before + 1);
     let Some(open) = code[at..].find('{').map(|found| at + found) else { return false };
@@ -41,7 +41,7 @@ fn is_statement(code: &str, at: usize) -> bool {
         && after_block(&code[open..]).is_some_and(|rest| !rest.trim_start().starts_with("else"))
 }
 
-/// What follows the block with which `code` begins.
+/// The text after the block that starts `code`.
 fn after_block(code: &str) -> Option<&str> {
     let mut depth = 0_usize;
     let end = code.find(|character| {

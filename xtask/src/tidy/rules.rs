@@ -1,22 +1,22 @@
-//! Calls that a floor must not make.
+//! Calls that are banned in each layer.
 
 use super::Finding;
 use super::source::Source;
 
-/// Where a file stands.
+/// The layer of a source file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Floor {
-    /// `types` and `core`, and the `machine/` folders of shell crates: pure.
+    /// `types`, `core` and the `machine/` directories of shell crates, which do no I/O.
     Pure,
-    /// Shell crates other than `runtime`, and the simulation: only through `runtime`.
+    /// Shell crates other than `runtime`, and the simulation. They reach the system only through `runtime`.
     Shell,
-    /// The one crate of the product that names the system and the executor.
+    /// The only product crate that calls the operating system and the executor directly.
     Runtime,
     /// Services: they run on tokio in a process of their own, with clocks, files and hash maps.
     Services,
-    /// What people run, and project tasks.
+    /// Executables and project tasks.
     Apps,
-    /// The load generator. It knows none of our crates, so that it cannot share their errors, and asks the system itself.
+    /// The load generator. It uses none of our crates, so that it cannot share their bugs, and makes its own system calls.
     Generator,
 }
 
@@ -37,8 +37,7 @@ fn floor(path: &str) -> Floor {
     }
 }
 
-/// A banned piece of code: the rule's name, what is looked for (as whole words), where it is banned, and what to do
-/// instead.
+/// A ban: the rule's name, the banned tokens (matched as whole words), the layers that it applies to, and the alternative.
 struct Ban {
     rule: &'static str,
     tokens: &'static [&'static str],
@@ -131,7 +130,7 @@ const BANS: &[Ban] = &[
     },
 ];
 
-/// Looks for banned code in what ships.
+/// Finds banned tokens in non-test code.
 pub fn check(source: &Source, findings: &mut Vec<Finding>) {
     let floor = floor(&source.path);
     for ban in BANS.iter().filter(|ban| ban.floors.contains(&floor)) {
@@ -148,7 +147,7 @@ pub fn check(source: &Source, findings: &mut Vec<Finding>) {
     }
 }
 
-/// True when the token stands in the line and is not a part of a longer name.
+/// Whether `line` contains `token`, other than as part of a longer name.
 fn has_word(line: &str, token: &str) -> bool {
     let is_name = |c: char| c.is_alphanumeric() || c == '_';
     line.match_indices(token).any(|(at, _)| {

@@ -1,4 +1,4 @@
-//! Files and functions that grew too long. Generated code may be as long as it likes.
+//! Limits the length of files and functions. Generated code is exempt.
 
 use super::Finding;
 use super::source::{Source, item_end};

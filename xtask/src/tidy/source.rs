@@ -1,4 +1,4 @@
-//! Rust sources as the rules see them: code without comments, texts and tests, line for line where it was.
+//! Prepares Rust sources for the rules: blanks comments, string literals and tests, and preserves line numbers.
 
 use std::path::{Path, PathBuf};
 
@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 pub struct Source {
     /// Path from the root of the workspace, with slashes.
     pub path: String,
-    /// The file as it is.
+    /// The unmodified contents.
     pub text: String,
-    /// The code alone: comments and the insides of texts are blanks, lines stay where they are.
+    /// `text` with comments and the contents of literals blanked. Line numbers are unchanged.
     pub code: String,
     /// `code` without what is compiled for tests only.
     pub product: String,
@@ -17,7 +17,6 @@ pub struct Source {
 }
 
 impl Source {
-    /// Takes a file apart.
     pub fn new(path: String, text: String) -> Self {
         let code = blank_comments_and_texts(&text);
         let is_test = path.ends_with("/tests.rs")
@@ -48,7 +47,7 @@ pub fn relative(root: &Path, file: &Path) -> String {
     file.strip_prefix(root).unwrap_or(file).to_string_lossy().replace('\\', "/")
 }
 
-/// All files below a folder, sorted, without build output and hidden folders.
+/// All files below a directory, sorted, without build output, caches and `.git`.
 pub fn walk(folder: &Path) -> Result<Vec<PathBuf>, String> {
     let mut files = Vec::new();
     let mut folders = vec![folder.to_path_buf()];
@@ -63,7 +62,7 @@ pub fn walk(folder: &Path) -> Result<Vec<PathBuf>, String> {
                     folders.push(path);
                 }
             } else if name != ".git" {
-                // A second work tree has a file of that name, which says where its repository is.
+                // In a linked git worktree, `.git` is a file with the repository's path.
                 files.push(path);
             }
         }
@@ -72,7 +71,7 @@ pub fn walk(folder: &Path) -> Result<Vec<PathBuf>, String> {
     Ok(files)
 }
 
-/// Replaces comments and what stands between quotes by blanks.
+/// Replaces comments and the contents of literals with spaces.
 fn blank_comments_and_texts(text: &str) -> String {
     let bytes = text.as_bytes();
     let mut out = Vec::with_capacity(bytes.len());
@@ -94,7 +93,7 @@ fn blank_comments_and_texts(text: &str) -> String {
             at += 1;
             continue;
         };
-        // The quotes stay, so that a text is still seen as one.
+        // Keep the quotes, so that a literal is still recognizable.
         for (index, byte) in rest[..length].iter().enumerate() {
             let edge = (index == 0 || index + 1 == length) && matches!(byte, b'"' | b'\'');
             out.push(if edge || *byte == b'\n' { *byte } else { b' ' });
@@ -175,7 +174,7 @@ fn character(rest: &[u8]) -> usize {
     }
 }
 
-/// Blanks every item behind `#[cfg(test)]`.
+/// Blanks every item marked `#[cfg(test)]`.
 fn blank_tests(code: &str) -> String {
     let mut out = code.as_bytes().to_vec();
     let mut from = 0;
@@ -192,7 +191,7 @@ fn blank_tests(code: &str) -> String {
     String::from_utf8_lossy(&out).into_owned()
 }
 
-/// Where the item that begins at `start` ends: behind its block, or behind its semicolon.
+/// The end of the item that begins at `start`: the position after its block or semicolon.
 pub fn item_end(code: &[u8], start: usize) -> usize {
     let mut depth = 0usize;
     let mut brackets = 0usize;
@@ -219,7 +218,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_code_is_seen() {
+    fn comments_and_literals_are_blanked() {
         let text = "let a = \"std::fs\"; // std::fs\n/* std::fs /* x */ */ let b = '\"'; let c: &'a str = r#\"std\"fs\"#;";
         let code = blank_comments_and_texts(text);
         assert!(!code.contains("std") && !code.contains("fs"), "{code}");
@@ -232,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn tests_are_no_product() {
+    fn test_items_are_excluded_from_product_code() {
         let text = "fn a() {}\n#[cfg(test)]\nmod tests {\n    fn b() { if true {} }\n}\nfn c() {}\n#[cfg(test)]\nuse x;\nfn d() {}";
         let source = Source::new("crates/core/x/src/lib.rs".to_owned(), text.to_owned());
         assert!(source.code.contains("fn b"));

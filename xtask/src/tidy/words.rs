@@ -1,4 +1,4 @@
-//! Words that promise something for later, and names that belong to somebody's machine.
+//! Finds markers of unfinished work, and machine-specific paths and host names.
 
 use std::path::Path;
 
@@ -31,14 +31,14 @@ const LOCAL: &[(&str, &str)] = &[
 /// Pronouns that hide the subject of a sentence. The services were written without them and stay so.
 const VAGUE: &[&str] = &["whoever", "nobody", "somebody"];
 
-/// Endings of the files whose words are looked at.
+/// The extensions of the files to check.
 const TEXTS: &[&str] =
     &["rs", "toml", "md", "txt", "py", "java", "go", "js", "mjs", "ts", "svelte", "sh", "yml", "yaml", ""];
 
 /// Directories with built files, which contain other projects' code.
 const BUILT: &[&str] = &["crates/services/console/assets/", "web/build/", "web/.svelte-kit/"];
 
-/// Looks at every text file of the project.
+/// Checks every text file of the project.
 pub fn check(root: &Path, findings: &mut Vec<Finding>) -> Result<(), String> {
     for file in walk(root)? {
         let extension = file.extension().map(|it| it.to_string_lossy().into_owned()).unwrap_or_default();
@@ -49,7 +49,7 @@ pub fn check(root: &Path, findings: &mut Vec<Finding>) -> Result<(), String> {
         if BUILT.iter().any(|directory| path.starts_with(directory)) {
             continue;
         }
-        // A binary file has no words.
+        // Skip binary files.
         if let Ok(text) = std::fs::read_to_string(&file) {
             check_text(&path, &text, findings);
         }

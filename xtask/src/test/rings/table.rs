@@ -1,4 +1,4 @@
-//! The rings of `./test`, in the order in which they may begin. A new ring is a row.
+//! The suites of `./test`, in the order in which they may start. A new suite is a row.
 
 use super::{BINARY, Client, Crates, Load, Ring, When};
 
@@ -25,7 +25,7 @@ const BROKER: Ring = Ring { crates: Crates::Broker(&[]), ..RING };
 /// A connector and a real server that is slow to install or to start.
 const HEAVY_SERVER: Ring = Ring { when: When::InRotation, after: WITH_TESTS, ..RING };
 
-/// Other people's clients, those that take long first.
+/// Third-party clients, slowest first.
 const CLIENTS: &[Client] = &[
     Client("crossing", EXCHANGING),
     Client("java", &[]),
@@ -41,7 +41,7 @@ const CLIENTS: &[Client] = &[
     Client("platformatic", &[]),
 ];
 
-/// Clients that read what others have written.
+/// The clients that consume each other's records.
 const EXCHANGING: &[&str] = &[
     "aiokafka",
     "confluent-kafka",
@@ -55,7 +55,7 @@ const EXCHANGING: &[&str] = &[
     "sarama",
 ];
 
-/// Clients whose processes are members of groups.
+/// The clients that run as consumer group members.
 const MEMBERS: &[Client] = &[
     Client("aiokafka", &[]),
     Client("confluent-kafka", &[]),
@@ -68,7 +68,7 @@ const MEMBERS: &[Client] = &[
     Client("sarama", &[]),
 ];
 
-/// All rings.
+/// All suites.
 pub const RINGS: &[Ring] = &[
     Ring {
         name: "install",
@@ -98,8 +98,8 @@ pub const RINGS: &[Ring] = &[
         when: When::Usually,
         after: &["install", "build"],
         files: Some(&["/Cargo.lock", "/deny.toml"]),
-        // The advisory database is a git repository that not every machine reaches; what the crates' own data tell is checked here.
-        // It looks at the crates of every platform, also those that no build here has fetched.
+        // Advisories are skipped, because not every machine can reach their git repository. `cargo fetch` is needed because cargo-deny
+        // checks the crates of every platform, including those that no local build has fetched.
         run: "conformance/lib/install deny && cargo fetch --quiet --locked && cargo deny --offline check bans licenses sources",
         ..RING
     },
@@ -223,7 +223,7 @@ pub const RINGS: &[Ring] = &[
     Ring {
         name: "first-hour",
         after: &["install", "build"],
-        // What a newcomer copies and where he puts the program: helpers for tests, and the container image.
+        // The artifacts that new users start with: test helpers, the container image and packages.
         run: "conformance/scenarios/testing/run && conformance/scenarios/container/run && conformance/scenarios/packages/run",
         ..RING
     },
@@ -250,7 +250,7 @@ pub const RINGS: &[Ring] = &[
         ..BROKER
     },
     Ring { name: "acls", run: "conformance/oracles/acls/run headwater", ..BROKER },
-    // The pages' commands as they stand, in a home and a network of their own.
+    // Runs the manual's commands verbatim, with a separate home directory and network.
     Ring { name: "docs", crates: Crates::All, run: "conformance/scenarios/docs/run", ..RING },
     Ring { name: "flights", run: "conformance/scenarios/flights/run headwater", ..BROKER },
     Ring { name: "registry", run: "conformance/services/registry/run headwater serializers kills", ..RING },
@@ -304,7 +304,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/scenarios/streams/run headwater exactly_once_v2",
         ..BROKER
     },
-    // Random topologies beside the test driver of Kafka Streams.
+    // Compares random topologies with the test driver of Kafka Streams.
     Ring {
         name: "topology",
         after: WITH_TESTS,
@@ -519,7 +519,7 @@ pub const RINGS: &[Ring] = &[
         name: "control-mixed",
         load: Load::Heavy,
         when: When::Usually,
-        // Our client is among the load, and judges.
+        // Needs the build: our client generates part of the load and checks the result.
         after: &["install", "build"],
         files: Some(&["scenarios/mixed"]),
         run: "FAULTS=4 conformance/scenarios/mixed/run apache sample failovers",
@@ -528,7 +528,7 @@ pub const RINGS: &[Ring] = &[
     Ring {
         name: "control-kills",
         when: When::Usually,
-        // The load generator reads what is there in the end.
+        // Needs the build: the load generator reads the records back at the end.
         after: &["install", "build"],
         files: Some(&["scenarios/kills"]),
         run: "conformance/scenarios/kills/run apache 3",
