@@ -1,5 +1,5 @@
-//! Delegation tokens (KIP-48, `DelegationTokenManager`). The metadata has no secret of a token: its password is made of its id and of a key
-//! that all nodes have in their files.
+//! Delegation tokens (KIP-48, `DelegationTokenManager`). The metadata contains no token secrets: a token's password is derived from its
+//! id and a key in every node's configuration.
 
 use headwater_base::Principal;
 use headwater_base::config::node::SaslMechanism;
@@ -22,13 +22,13 @@ impl SecretKey {
         hmac(SaslMechanism::ScramSha512, self.0.as_bytes(), id.as_bytes())
     }
 
-    /// Whether this is it.
+    /// Whether `shown` is the token's HMAC, compared in constant time.
     #[must_use]
     pub fn is_hmac(&self, id: &str, shown: &[u8]) -> bool {
         self.hmac(id).ct_eq(shown).into()
     }
 
-    /// What checks a login with that token. This takes milliseconds.
+    /// Derives the SCRAM credential that authenticates the token. This takes milliseconds.
     #[must_use]
     pub fn credential(&self, mechanism: SaslMechanism, id: &str, random: [u8; 26]) -> ScramCredential {
         let (password, salt) = (base64::encode(&self.hmac(id)), scram::salt(&random));
@@ -37,13 +37,13 @@ impl SecretKey {
     }
 }
 
-/// Whether a token's time is over.
+/// Whether a token is past its expiry time or maximum lifetime.
 #[must_use]
 pub fn has_expired(token: &DelegationTokenRecord, wall_clock_ms: i64) -> bool {
     token.expiration_timestamp.min(token.max_timestamp) < wall_clock_ms
 }
 
-/// Who a client is that has logged in with a token.
+/// The identity of a client that authenticated with this token.
 #[must_use]
 pub fn holder(token: &DelegationTokenRecord) -> Option<Authenticated> {
     let user = Principal::parse(&token.owner)?.name.into_owned();

@@ -1,4 +1,4 @@
-//! The messages of one login, whatever the mechanism (`javax.security.sasl.SaslServer`).
+//! The server side of a SASL exchange, for all mechanisms (`javax.security.sasl.SaslServer`).
 
 use std::fmt;
 
@@ -8,39 +8,39 @@ use headwater_metadata::scram::ScramCredential;
 use crate::bearer::{self, InvalidToken};
 use crate::{plain, scram};
 
-/// Where users and their secrets are kept.
+/// The server's credential store.
 pub trait Credentials {
     /// The password of a user of PLAIN.
     fn password(&self, user: &str) -> Option<&str>;
 
-    /// What is stored of a SCRAM user.
+    /// The stored credential of a SCRAM user.
     fn scram(&self, mechanism: SaslMechanism, user: &str) -> Option<ScramCredential>;
 
-    /// What checks a login with a delegation token that has not expired, and who that is then.
+    /// The SCRAM credential and the owner of an unexpired delegation token.
     fn delegation_token(
         &self,
         mechanism: SaslMechanism,
         id: &str,
     ) -> Option<(ScramCredential, Authenticated)>;
 
-    /// Whose a token of OAUTHBEARER is.
+    /// Validates an OAUTHBEARER token and returns its user.
     ///
     /// # Errors
-    /// Why it is not taken.
+    /// The reason why the token is rejected.
     fn bearer(&self, token: &str) -> Result<Authenticated, InvalidToken>;
 
-    /// A secret that stays the same while the node runs: what is shown of users that do not exist comes from it.
+    /// The secret from which decoy SCRAM challenges for unknown users are derived. It is constant while the node runs.
     fn decoy_key(&self) -> [u8; 16];
 }
 
-/// A client that has proved who it is.
+/// The identity of an authenticated client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Authenticated {
     /// The user's name.
     pub user: String,
-    /// When what it has shown expires, in milliseconds since 1970.
+    /// The credential's expiry time, in milliseconds since 1970.
     pub expires_ms: Option<i64>,
-    /// Whether that is a delegation token.
+    /// Whether the credential is a delegation token.
     pub by_delegation_token: bool,
 }
 
@@ -50,29 +50,29 @@ impl Authenticated {
     }
 }
 
-/// What follows a client's message.
+/// The result of processing a client's message.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Step {
-    /// This is answered, and another message expected.
+    /// Send this challenge and wait for another message.
     Continue(Vec<u8>),
-    /// This is answered, and the client is who it says.
+    /// Authentication succeeded.
     Complete {
         /// The last message of the server.
         answer: Vec<u8>,
-        /// Who it is.
+        /// The client's identity.
         client: Authenticated,
     },
 }
 
-/// Letters of a client's text that a log shows.
+/// The maximum number of characters of client-supplied text in a log line.
 const MAX_LETTERS_LOGGED: usize = 128;
 
-/// Why a login failed.
+/// The reason why authentication failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
-    /// What the client is told.
+    /// The error message for the client.
     pub told: String,
-    /// What the node's log says besides; no secret is in it.
+    /// Further detail for the node's log. It contains no secret.
     pub detail: Option<String>,
 }
 
@@ -83,7 +83,7 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// A text that a client has chosen, for the log: cut, and without what could end a line.
+/// Truncates and escapes client-supplied text, so that it cannot break a log line.
 #[must_use]
 pub fn quoted(text: &str) -> String {
     format!("{:?}", text.chars().take(MAX_LETTERS_LOGGED).collect::<String>())
@@ -94,7 +94,7 @@ impl Refusal {
         Self { told, detail: None }
     }
 
-    /// What the reference tells of everything that could say whether a user exists.
+    /// Kafka's generic error for every failure that could reveal whether a user exists.
     pub(crate) fn invalid(mechanism: SaslMechanism, detail: impl Into<String>) -> Self {
         let name = mechanism.name();
         let told = format!(
@@ -103,14 +103,14 @@ impl Refusal {
         Self { told, detail: Some(detail.into()) }
     }
 
-    /// With the user's name, as the client wrote it.
+    /// Adds the user name that the client sent to the log detail.
     pub(crate) fn of_user(self, user: &str) -> Self {
         let detail = self.detail.map_or_else(String::new, |detail| format!("{detail}; "));
         Self { detail: Some(format!("{detail}user {}", quoted(user))), ..self }
     }
 }
 
-/// The server's side of one login. After a [`Refusal`] it takes no more messages.
+/// The server side of one SASL authentication. After a [`Refusal`] it accepts no more messages.
 pub struct Exchange {
     mechanism: SaslMechanism,
     state: State,
@@ -119,34 +119,33 @@ pub struct Exchange {
 enum State {
     First,
     ScramProof(Box<scram::Challenge>),
-    /// The client has been told that its token is not taken, and has to acknowledge that.
+    /// The token was rejected, and the client has to acknowledge the error challenge.
     Refused(Refusal),
     Over,
 }
 
 impl Exchange {
-    /// A login that begins.
+    /// Starts an authentication.
     #[must_use]
     pub fn new(mechanism: SaslMechanism) -> Self {
         Self { mechanism, state: State::First }
     }
 
-    /// Its mechanism.
     #[must_use]
     pub fn mechanism(&self) -> SaslMechanism {
         self.mechanism
     }
 
-    /// Why the login will fail, where that is known before its last message. Some clients leave without sending that.
+    /// The failure, if it is known before the client's last message. Some clients disconnect without sending that message.
     #[must_use]
     pub fn refusal(&self) -> Option<&Refusal> {
         if let State::Refused(refusal) = &self.state { Some(refusal) } else { None }
     }
 
-    /// Takes the client's next message. `random` is fresh each time.
+    /// Processes the client's next message. `random` must be fresh for each call.
     ///
     /// # Errors
-    /// Why the client is refused.
+    /// The reason why authentication failed.
     pub fn step(
         &mut self,
         message: &[u8],
@@ -188,7 +187,7 @@ impl Exchange {
     }
 }
 
-/// Nobody acts in another's name.
+/// Rejects an authorization id that differs from the user name.
 pub(crate) fn check_authorization_id(authorized: &str, user: &str) -> Result<(), Refusal> {
     if authorized.is_empty() || authorized == user {
         return Ok(());

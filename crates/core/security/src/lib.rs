@@ -1,16 +1,15 @@
-//! Who a client is and what it may do: the server's side of SASL logins, and ACLs, as pure rules.
+//! Server-side SASL authentication and ACL authorization, without I/O.
 //!
-//! [`Exchange`] takes the messages of one login and says what to answer, who it was, or why not. [`scram`] makes and checks
-//! SCRAM credentials, [`delegation`] those of delegation tokens, and [`bearer`] says what a token of OAUTHBEARER must claim.
-//! [`acl`] decides by the ACLs of the metadata. [`PrincipalRules`] make users of the names in certificates.
+//! [`Exchange`] processes the messages of one authentication and returns a challenge, an identity or an error. [`scram`] creates and
+//! verifies SCRAM credentials, [`delegation`] those of delegation tokens, and [`bearer`] validates OAUTHBEARER claims. [`acl`]
+//! authorizes by the ACLs in the metadata. [`PrincipalRules`] map certificate names to users.
 //!
 //! Invariants
-//! - Secrets are compared in a time that does not depend on them.
-//! - What a client is told is the same for a user that does not exist and for a wrong password, and so is the message at which
-//!   it is told. Kafka refuses an unknown SCRAM user one message earlier.
+//! - Secrets are compared in constant time.
+//! - An unknown user and a wrong password get the same error at the same step. Kafka rejects an unknown SCRAM user one message earlier.
 //! - No text that leaves this crate has a secret, a salt or a nonce in it.
 //!
-//! What it does not know: connections and requests, where credentials are kept, and randomness (nonces are handed in).
+//! Out of scope: connections and requests, credential storage, and randomness (the caller supplies nonces).
 
 pub mod acl;
 pub mod bearer;

@@ -6,7 +6,7 @@ use subtle::ConstantTimeEq as _;
 
 use crate::exchange::{Credentials, Refusal};
 
-/// Checks the one message, and gives the user's name.
+/// Verifies the client's only message and returns the user name.
 pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<String, Refusal> {
     let text = String::from_utf8_lossy(message);
     let tokens: Vec<&str> = text.splitn(4, '\0').collect();
@@ -20,7 +20,7 @@ pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<Str
         }
     }
     let known = credentials.password(user);
-    // A user that does not exist takes as long as one that does.
+    // Compare even for an unknown user, so that timing does not reveal whether the user exists.
     let is_right = is_same_secret(password, known.unwrap_or_default());
     if !is_right || known.is_none() {
         let refusal = Refusal::told("Authentication failed: Invalid username or password".to_owned());
@@ -30,7 +30,7 @@ pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<Str
     Ok(user.to_owned())
 }
 
-/// Compares in a time that tells nothing about the secret: hashes have one length.
+/// Compares secrets in constant time. Hashing them first hides their length.
 #[must_use]
 pub fn is_same_secret(shown: &str, known: &str) -> bool {
     Sha256::digest(shown.as_bytes()).ct_eq(&Sha256::digest(known.as_bytes())).into()

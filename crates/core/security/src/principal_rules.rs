@@ -1,20 +1,20 @@
-//! Which user the name in a certificate stands for: `ssl.principal.mapping.rules`
+//! Maps a certificate's distinguished name to a user by `ssl.principal.mapping.rules`
 //! (`org.apache.kafka.common.security.ssl.SslPrincipalMapper`).
 //!
-//! Rules stand between commas: `RULE:PATTERN/REPLACEMENT/`, with `L` or `U` behind it for small letters or capitals, and `DEFAULT` for
-//! the whole name. The first one counts whose pattern fits the whole name.
+//! Rules are separated by commas. Each is `RULE:PATTERN/REPLACEMENT/`, optionally followed by `L` or `U` for lower or upper case, or
+//! `DEFAULT` for the whole name. The first rule whose pattern matches the whole name applies.
 
 use std::fmt;
 
 use regex::{Captures, Regex};
 
-/// One rule, as the reference tells it from the next one.
+/// The pattern with which Kafka matches one rule in the list.
 const RULE: &str = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).*?|.*?";
 
 #[derive(Clone, Debug)]
 pub struct PrincipalRules(Vec<Rule>);
 
-/// Why rules cannot be used.
+/// The reason why a rule is invalid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InvalidRule(pub String);
 
@@ -30,9 +30,9 @@ impl std::error::Error for InvalidRule {}
 enum Rule {
     Default,
     Mapped {
-        /// Fits the whole name.
+        /// The pattern, anchored to match the whole name.
         whole: Regex,
-        /// Finds what is replaced, which may be a part of it.
+        /// The unanchored pattern, which finds the parts to replace.
         part: Regex,
         replacement: Vec<Piece>,
         case: Case,
@@ -52,9 +52,9 @@ enum Case {
     Upper,
 }
 
-/// How rules are written.
+/// The compiled patterns of the rule syntax.
 struct Notation {
-    /// Finds them one after the other.
+    /// Splits a list into rules.
     all: Regex,
     single: Regex,
 }
@@ -95,15 +95,15 @@ impl Notation {
 }
 
 impl PrincipalRules {
-    /// Reads rules.
+    /// Parses a comma-separated list of rules.
     ///
     /// # Errors
-    /// The rule that is none, and why.
+    /// Names the invalid rule and the reason.
     pub fn parse(text: &str) -> Result<Self, InvalidRule> {
         Notation::new()?.parse(text)
     }
 
-    /// The user of a name. `None` when no rule fits: such a client is not served.
+    /// The user for a distinguished name. `None` if no rule matches, in which case the client is rejected.
     #[must_use]
     pub fn user(&self, name: &str) -> Option<String> {
         self.0.iter().find_map(|rule| rule.apply(name))
@@ -141,7 +141,7 @@ fn compiled(pattern: &str) -> Result<Regex, InvalidRule> {
         .map_err(|error| InvalidRule(format!("a pattern cannot be used: {error}")))
 }
 
-/// Java's short names of classes stand for ASCII alone.
+/// Restricts `\d`, `\s`, `\w` and their relatives to ASCII, as in Java.
 fn with_ascii_classes(pattern: &str) -> String {
     let (mut text, mut rest) = (String::new(), pattern.chars());
     while let Some(next) = rest.next() {
@@ -160,7 +160,7 @@ fn with_ascii_classes(pattern: &str) -> String {
     text
 }
 
-/// Everything that a pattern finds, as `Matcher.find` does: behind a match there may be an empty one.
+/// All matches of a pattern. As with `Matcher.find`, an empty match may directly follow another match.
 fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
     let (mut all, mut from) = (Vec::new(), 0);
     while let Some(next) = text.get(from..).and_then(|_| pattern.captures_at(text, from)) {
@@ -172,7 +172,7 @@ fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
     all
 }
 
-/// What a replacement says (`Matcher.appendReplacement`).
+/// Parses a replacement into literals and group references (`Matcher.appendReplacement`).
 fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<Piece>, String> {
     let groups = pattern.captures_len() - 1;
     let text = with_literal_references(replacement, groups)?;
@@ -208,8 +208,8 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<Piece>, String> {
     Ok(pieces)
 }
 
-/// Where a pattern has groups, a reference to one that it does not have is text. The reference puts the sign for that where the
-/// first replacement had it, so that a second such reference in one rule comes out wrong there, and here.
+/// If the pattern has groups, escapes references to nonexistent ones. Kafka inserts each backslash at an index of the unescaped string,
+/// so a second such reference in one rule is escaped wrongly. This function reproduces that.
 fn with_literal_references(replacement: &str, groups: usize) -> Result<Vec<char>, String> {
     let original: Vec<char> = replacement.chars().collect();
     let mut text = original.clone();

@@ -5,7 +5,7 @@
 //! client  c=biws,r=NONCE+OURS,p=PROOF            server  v=SIGNATURE
 //! ```
 //!
-//! A user that does not exist is given a salt that stays the same, and is refused like one with a wrong password.
+//! An unknown user gets a stable decoy salt, and is rejected like a user with a wrong password.
 
 use headwater_base::config::node::SaslMechanism;
 use headwater_login::base64;
@@ -16,13 +16,13 @@ use subtle::ConstantTimeEq as _;
 
 use crate::exchange::{Authenticated, Credentials, Refusal, check_authorization_id};
 
-/// How often at most (`ScramMechanism.maxIterations`).
+/// The maximum iteration count (`ScramMechanism.maxIterations`).
 pub const MAX_ITERATIONS: i32 = 16_384;
 
-/// The longest first message. It is kept several times over until the second one comes; clients send about a hundred bytes.
+/// The size limit of a client-first message, of which several copies are kept until the final one. Clients send about 100 bytes.
 const MAX_FIRST_BYTES: usize = 4_096;
 
-/// What is stored of a user: enough to check a login, not to make one.
+/// Derives a user's stored credential, which can verify a client's proof but not produce one.
 #[must_use]
 pub fn credential(
     mechanism: SaslMechanism,
@@ -39,22 +39,22 @@ pub fn credential(
     }
 }
 
-/// A login whose client has named itself and has yet to prove it.
+/// The server's state between the client-first and client-final messages.
 pub(crate) struct Challenge {
     mechanism: SaslMechanism,
     user: String,
-    /// What is stored of the user; for one that does not exist, something that nothing proves.
+    /// The user's credential. For an unknown user, a decoy that no proof matches.
     credential: ScramCredential,
-    /// Who the client is if it proves that; nobody where the user does not exist.
+    /// The client's identity if its proof is valid; `None` for an unknown user.
     client: Option<Authenticated>,
     by_token: bool,
     nonce: String,
-    /// Everything that was said and that the proof covers.
+    /// The start of the `AuthMessage` that the proof signs: the messages exchanged so far.
     said: String,
 }
 
 impl Challenge {
-    /// Reads the client's first message, and answers it.
+    /// Parses the client-first message and builds the server-first message.
     pub(crate) fn new(
         mechanism: SaslMechanism,
         message: &[u8],
@@ -90,7 +90,7 @@ impl Challenge {
         ))
     }
 
-    /// Checks the client's proof. Gives the server's, and who the client is.
+    /// Verifies the client's proof. Returns the server-final message and the client's identity.
     pub(crate) fn check(self, message: &[u8]) -> Result<(Vec<u8>, Authenticated), Refusal> {
         let mechanism = self.mechanism;
         let refuse = |why: &str| Err(Refusal::invalid(mechanism, why).of_user(&self.user));
@@ -118,8 +118,7 @@ impl Challenge {
     }
 }
 
-/// What a user that does not exist is checked against. The salt looks like those that Kafka's tools make, and is the same each
-/// time.
+/// A decoy credential for an unknown user. Its salt is stable and looks like those that Kafka's tools generate.
 fn decoy(mechanism: SaslMechanism, user: &str, key: [u8; 16]) -> ScramCredential {
     let bytes = hmac(SaslMechanism::ScramSha512, &key, format!("{}{user}", mechanism.name()).as_bytes());
     let salt = salt(&bytes[..26]);
@@ -127,7 +126,7 @@ fn decoy(mechanism: SaslMechanism, user: &str, key: [u8; 16]) -> ScramCredential
     ScramCredential { salt, server_key: stored_key.clone(), stored_key, iterations: MIN_ITERATIONS }
 }
 
-/// A salt of random bytes: digits and small letters, as `ScramFormatter.secureRandomBytes` has them.
+/// Maps random bytes to a salt of digits and lower-case letters, like `ScramFormatter.secureRandomBytes`.
 #[must_use]
 pub fn salt(random: &[u8]) -> Vec<u8> {
     random.iter().map(|byte| b"0123456789abcdefghijklmnopqrstuvwxyz"[usize::from(*byte) % 36]).collect()
@@ -140,7 +139,7 @@ struct ClientFirst<'a> {
     nonce: &'a str,
     /// The user is a delegation token's id.
     by_token: bool,
-    /// The message behind its first two fields.
+    /// `client-first-message-bare`: the message without its GS2 header.
     bare: &'a str,
 }
 
@@ -161,7 +160,7 @@ impl<'a> ClientFirst<'a> {
     }
 }
 
-/// `c=…,r=NONCE[,extensions],p=PROOF`: all but the proof, the nonce, the proof.
+/// Parses `c=…,r=NONCE[,extensions],p=PROOF` into the message without the proof, the nonce, and the proof.
 fn client_final(text: &str) -> Option<(&str, &str, Vec<u8>)> {
     let (without_proof, proof) = text.rsplit_once(",p=")?;
     let mut fields = without_proof.split(',');

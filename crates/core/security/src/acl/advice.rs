@@ -1,4 +1,4 @@
-//! The command that would allow what was denied.
+//! Suggests the command that would allow a denied operation.
 
 use headwater_base::acl::{AclBinding, AclOperation, AclResourceType, PatternType};
 use headwater_base::{Principal, Resource};
@@ -48,7 +48,7 @@ fn about(kind: AclResourceType, name: &str) -> String {
     format!(" --{option} {}", quoted(name))
 }
 
-/// A word as a shell takes it. Clients choose names, so that every character must be expected.
+/// Quotes a word for a shell. Clients choose resource names, so any character can occur.
 fn quoted(word: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "_.,:/=@%+-".contains(c);
     if !word.is_empty() && word.chars().all(is_plain) {
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_adds_what_lacks_or_removes_what_denies() {
+    fn the_command_adds_an_allow_acl_or_removes_the_deny_acl() {
         let alice = Principal::user("alice".to_owned());
         let added = command(Rule::NoMatchingAcl, &alice, AclOperation::Read, Resource::Topic("orders"));
         assert_eq!(added, "kafka-acls --add --allow-principal User:alice --operation Read --topic orders");
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn no_name_breaks_out_of_its_word() {
+    fn names_are_quoted_for_the_shell() {
         assert_eq!(quoted(""), "''");
         assert_eq!(quoted("a;b $c"), "'a;b $c'");
         assert_eq!(quoted("a\n'\\é"), r"$'a\x0a\'\\\xc3\xa9'");

@@ -1,4 +1,4 @@
-//! Whether a client may do something with any resource of a type (`Authorizer.authorizeByResourceType`).
+//! Whether a client may perform an operation on at least one resource of a type (`Authorizer.authorizeByResourceType`).
 
 use std::collections::BTreeSet;
 
@@ -10,12 +10,12 @@ use headwater_metadata::acls::AclsImage;
 
 use super::{Client, StandardAuthorizer, is_about};
 
-/// A name that Kafka asks about first, so that super users and `allow.everyone.if.no.acl.found` count.
+/// The resource name that Kafka authorizes first, so that super users and `allow.everyone.if.no.acl.found` apply.
 const SOME_NAME: &str = "hardcode";
 
 impl StandardAuthorizer {
-    /// Whether there is, or could be, a topic with which the client may do an operation. Unlike for a single resource, an operation
-    /// allows no other here.
+    /// Whether the client may perform `operation` on some topic, existing or not. Unlike for a single resource, no operation implies
+    /// another.
     #[must_use]
     pub fn allows_with_some_topic(
         &self,

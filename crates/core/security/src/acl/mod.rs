@@ -1,15 +1,14 @@
-//! Who may do what, by ACLs: the rules of `org.apache.kafka.metadata.authorizer.StandardAuthorizer`.
+//! Authorization by ACLs, with the rules of `org.apache.kafka.metadata.authorizer.StandardAuthorizer`.
 //!
-//! | What there is | Outcome |
-//! |---|---|
+//! | Condition | Outcome |
 //! | the principal is one of `super.users` | allowed |
-//! | an ACL for the resource denies it | denied |
+//! | an ACL for the resource denies the request | denied |
 //! | none does, and one allows it | allowed |
-//! | there are ACLs for the resource, and none is about this | denied |
+//! | the resource has ACLs, but none matches the request | denied |
 //! | there is no ACL for the resource | as `allow.everyone.if.no.acl.found` says |
 //!
-//! An ACL is for a resource that has its name, whose name begins with it (`PREFIXED`), or that has any name (`*`). Kafka's search
-//! misses the ACL for `*` if the resource's own name begins with `*`; here it applies.
+//! An ACL applies to a resource by exact name, by prefix (`PREFIXED`), or by wildcard (`*`). Kafka's search misses the wildcard ACL if
+//! the resource's own name begins with `*`; here it applies.
 
 pub mod advice;
 mod by_resource_type;
@@ -28,27 +27,26 @@ use headwater_metadata::acls::AclsImage;
 
 pub use protected::{NameList, ProtectedResources};
 
-/// Who asks, and from where.
+/// The principal and host of a request.
 #[derive(Clone, Copy, Debug)]
 pub struct Client<'a> {
-    /// Who.
     pub principal: &'a Principal,
-    /// The address, as Java writes it.
+    /// The client's IP address in Java's format.
     pub host: &'a str,
 }
 
-/// Decides by what the node's file says about authorization, and by the ACLs of the metadata.
+/// Authorizes requests by the node's authorizer settings and the ACLs in the metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StandardAuthorizer(pub AuthorizerConfig);
 
-/// Why something is allowed or denied.
+/// The reason for an authorization decision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule<'a> {
     /// The principal is a super user.
     SuperUser,
     /// This ACL decided.
     Acl(&'a AclBinding),
-    /// There are ACLs for the resource, and none of them is about this.
+    /// The resource has ACLs, but none matches the request.
     NoMatchingAcl,
     /// There is no ACL for the resource.
     NoAcl {
@@ -58,7 +56,7 @@ pub enum Rule<'a> {
 }
 
 impl Rule<'_> {
-    /// Whether the client may do what it asks for.
+    /// Whether the request is allowed.
     #[must_use]
     pub fn allows(&self) -> bool {
         match self {
@@ -82,7 +80,7 @@ impl fmt::Display for Rule<'_> {
 }
 
 impl StandardAuthorizer {
-    /// Decides about one operation with one resource.
+    /// Authorizes one operation on one resource.
     #[must_use]
     pub fn authorize<'a>(
         &self,
@@ -133,7 +131,7 @@ fn matching<'a: 'n, 'n>(acls: &'a AclsImage, resource: Resource<'n>) -> impl Ite
     std::iter::once_with(move || literal(acls, kind, name)).flatten().chain(prefixed)
 }
 
-/// The ACLs for exactly this resource and for every resource.
+/// The literal ACLs for this resource name and for the wildcard.
 fn literal<'a>(
     acls: &'a AclsImage,
     kind: AclResourceType,
@@ -144,7 +142,7 @@ fn literal<'a>(
     own.chain(for_all.into_iter().flatten())
 }
 
-/// Whether an ACL is about a client.
+/// Whether an ACL matches the client's principal and host.
 fn is_about(acl: &AclBinding, client: Client<'_>) -> bool {
     let is_named = acl.entry.principal.split_once(':').is_some_and(|(kind, name)| {
         (kind == client.principal.kind && name == client.principal.name)
@@ -153,8 +151,8 @@ fn is_about(acl: &AclBinding, client: Client<'_>) -> bool {
     is_named && (acl.entry.host == WILDCARD || acl.entry.host == client.host)
 }
 
-/// Whether an ACL is about an operation. What allows to do something with a resource also allows to see it; what denies denies
-/// only what it names.
+/// Whether an ACL covers an operation. An ALLOW ACL can imply Describe or DescribeConfigs; a DENY ACL covers only the operation that it
+/// names.
 fn covers(acl: &AclBinding, operation: AclOperation) -> bool {
     use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
     let named = acl.entry.operation;

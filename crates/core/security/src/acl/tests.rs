@@ -1,4 +1,4 @@
-//! Random ACLs: the rules beside a slow model of them, and beside the reference's class itself.
+//! Compares the authorizer with a simple model and with Kafka's `StandardAuthorizer`, on random ACLs.
 
 use headwater_base::acl::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
@@ -60,7 +60,7 @@ fn image(acls: &[AclBinding]) -> Image {
     delta.apply(Provenance { offset: Offset(0), epoch: LeaderEpoch(0), last_timestamp_ms: 0 }).0
 }
 
-/// A case of the tests: some ACLs, and a question about them.
+/// A test case: some ACLs and a request to authorize.
 struct Case {
     acls: Vec<AclBinding>,
     authorizer: StandardAuthorizer,
@@ -99,7 +99,7 @@ impl Case {
         }
     }
 
-    /// What the rules say: for this resource, and for some topic.
+    /// The authorizer's decisions for this resource and for any topic.
     fn outcome(&self) -> (bool, bool) {
         let (image, principal) = (image(&self.acls), Principal::user(self.user.to_owned()));
         let client = Client { principal: &principal, host: self.host };
@@ -111,7 +111,7 @@ impl Case {
         (rule.allows(), some)
     }
 
-    /// The same by going through all ACLs.
+    /// The expected decision for the resource, from a scan of all ACLs.
     fn model(&self) -> bool {
         use AclOperation::{All, Alter, AlterConfigs, Delete, Describe, DescribeConfigs, Read, Write};
         let of_resource = |acl: &&AclBinding| {
@@ -155,7 +155,7 @@ fn s1_the_rules_are_those_of_the_model() {
     assert!(allowed > rounds / 10 && allowed < rounds - rounds / 10, "{allowed} of {rounds} allowed");
 }
 
-/// Apache Kafka's own class is asked the same (`conformance/oracles/acls/Rules.java`); `testdata/acls.txt` has its answers.
+/// `testdata/acls.txt` has the decisions of Kafka's authorizer for the same cases (`conformance/oracles/acls/Rules.java`).
 #[test]
 fn s1_the_rules_are_those_of_the_reference() {
     const ANSWERS: &str = include_str!("../../testdata/acls.txt");
@@ -165,7 +165,7 @@ fn s1_the_rules_are_those_of_the_reference() {
         let (question, answer) = line.rsplit_once('\t').expect("question and answer");
         assert_eq!(question, case.text(), "seed {seed}: write the questions anew");
         let (one, some) = case.outcome();
-        // The reference misses the ACL for `*` here; the model covers these cases.
+        // Kafka misses the ACL for `*` here; the model covers these cases.
         let is_for_all =
             |acl: &AclBinding| acl.pattern.name == "*" && acl.pattern.pattern_type == PatternType::Literal;
         let differs = case.name == "*a" && case.acls.iter().any(is_for_all);
@@ -200,7 +200,7 @@ impl Case {
     }
 }
 
-/// Prints the questions for `conformance/oracles/acls/Rules.java`.
+/// Writes the input cases for `conformance/oracles/acls/Rules.java`.
 #[test]
 #[ignore = "writes what the reference is asked"]
 fn questions() {

@@ -1,4 +1,4 @@
-//! What a token must claim (`BrokerJwtValidator` with the rules of jose4j, `OAuthBearerValidationUtils`).
+//! Validates a token's claims (`BrokerJwtValidator` with the rules of jose4j, `OAuthBearerValidationUtils`).
 
 use std::collections::BTreeSet;
 
@@ -12,10 +12,10 @@ type Result<T> = std::result::Result<T, InvalidToken>;
 
 const UNREADABLE: &str = "its claims cannot be read";
 
-/// Whose a token is whose signature has been checked.
+/// Validates the claims of a token whose signature is already verified, and returns its user.
 ///
 /// # Errors
-/// Why it is not taken.
+/// The reason why the token is rejected.
 pub fn check_signed(token: &Jwt<'_>, rules: &SignedClaims, wall_clock_ms: i64) -> Result<Authenticated> {
     let claims = token.claims().ok_or(UNREADABLE)?;
     let user = subject(&claims, &rules.subject_claim)?.trim();
@@ -34,7 +34,7 @@ pub fn check_signed(token: &Jwt<'_>, rules: &SignedClaims, wall_clock_ms: i64) -
         return Err(format!("its issuer {issuer} is not sasl.oauthbearer.expected.issuer").into());
     }
     check_audience(claims.texts("aud")?, &rules.audiences)?;
-    // A scope of another type is none.
+    // A scope claim of the wrong type counts as absent.
     let scope = claims.texts(&rules.scope_claim).unwrap_or_default().unwrap_or_default();
     let distinct: BTreeSet<&str> = scope.iter().map(|item| item.trim()).collect();
     if distinct.contains("") || distinct.len() < scope.len() {
@@ -43,7 +43,7 @@ pub fn check_signed(token: &Jwt<'_>, rules: &SignedClaims, wall_clock_ms: i64) -
     Ok(holder(user, expires_ms))
 }
 
-/// A token for somebody is not for a listener that does not say who it is.
+/// Checks the audience. A token with an audience is rejected if the listener has no expected audience.
 fn check_audience(named: Option<Vec<&str>>, expected: &[String]) -> Result<()> {
     if named.is_none() && expected.is_empty() {
         return Ok(());
@@ -56,10 +56,10 @@ fn check_audience(named: Option<Vec<&str>>, expected: &[String]) -> Result<()> {
         .into())
 }
 
-/// Whose a token says that it is.
+/// Validates the claims of an unsigned token, and returns the user that it names.
 ///
 /// # Errors
-/// Why it is not taken.
+/// The reason why the token is rejected.
 pub fn check_unsecured(
     token: &Jwt<'_>,
     rules: &UnsecuredClaims,

@@ -1,5 +1,5 @@
-//! OAUTHBEARER (RFC 7628; `OAuthBearerSaslServer`): the client's one message, and what its token must claim. Signatures are checked by who
-//! has the keys.
+//! OAUTHBEARER (RFC 7628; `OAuthBearerSaslServer`): parses the client's message and validates the token's claims. The caller, which has
+//! the keys, verifies signatures.
 
 mod claims;
 #[cfg(test)]
@@ -11,12 +11,12 @@ use headwater_login::jwt::is_bearer_token;
 use crate::{Refusal, scram};
 pub use claims::{check_signed, check_unsecured};
 
-/// Why a token is not taken.
+/// The reason why a token is rejected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InvalidToken {
-    /// For the log; the client is not told.
+    /// The reason for the log. It is not sent to the client.
     pub why: String,
-    /// The scope that it must have, if that is why.
+    /// The required scope, if the token was rejected for lacking it.
     required_scope: Option<String>,
 }
 
@@ -36,7 +36,7 @@ impl From<InvalidToken> for Refusal {
     }
 }
 
-/// `n,[a=AUTHORIZED],^Aauth=Bearer TOKEN^A[KEY=VALUE^A…]^A`. Extensions mean nothing to Kafka's own handlers.
+/// `n,[a=AUTHORIZED],^Aauth=Bearer TOKEN^A[KEY=VALUE^A…]^A`. Kafka's built-in handlers ignore the extensions.
 pub(crate) struct Message<'a> {
     authorized: &'a str,
     pub(crate) token: &'a str,
@@ -66,7 +66,7 @@ impl<'a> Message<'a> {
             .then_some(Self { authorized, token })
     }
 
-    /// Nobody acts in another's name.
+    /// Rejects an authorization id that differs from the token's user.
     pub(crate) fn check_user(&self, user: &str) -> Result<(), Refusal> {
         if self.authorized.is_empty() || self.authorized == user {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The edges of the rules. `conformance/scenarios/security` shows many more tokens to this node and to the reference.
+//! Edge cases of token validation. `conformance/scenarios/security` tests many more tokens against both Headwater and Kafka.
 
 use headwater_base::config::oauth::{SignedClaims, UnsecuredClaims};
 use headwater_login::base64::encode_url;
@@ -8,7 +8,7 @@ use super::*;
 
 const NOW_MS: i64 = 1_000_000;
 
-/// Of two claims with one name the last one counts.
+/// A token whose claims `more` can override, because the last duplicate wins.
 fn token(more: &str) -> String {
     let claims = format!(r#"{{"sub":"alice","iat":900,"exp":1100,"aud":"kafka","iss":"us",{more}}}"#);
     format!("{}.{}.", encode_url(br#"{"alg":"none"}"#), encode_url(claims.as_bytes()))
@@ -50,7 +50,7 @@ fn s4_times_audience_and_issuer_are_checked() {
 }
 
 #[test]
-fn no_change_of_a_byte_and_no_cut_makes_anything_panic() {
+fn corrupt_and_truncated_messages_do_not_panic() {
     let good = format!("n,a=alice,\x01auth=Bearer {}\x01k=v\x01\x01", token(r#""scope":["a"]"#)).into_bytes();
     let unsecured = UnsecuredClaims { subject_claim: "sub".to_owned(), ..UnsecuredClaims::default() };
     let is_taken = |bytes: &[u8]| {

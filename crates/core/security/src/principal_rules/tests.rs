@@ -1,17 +1,17 @@
-//! `testdata/principal_rules.txt` has what the reference makes of rules and names that `testdata/PrincipalRules.java` invents.
+//! `testdata/principal_rules.txt` has Kafka's results for the rules and names that `testdata/PrincipalRules.java` generates.
 
 use super::*;
 
 const SAID: &str = include_str!("../../testdata/principal_rules.txt");
 
 #[test]
-fn names_become_the_references_users() {
+fn mapped_users_match_the_reference() {
     let (notation, mut checked) = (Notation::new().expect("valid"), 0);
     for line in SAID.lines() {
         let parts: Vec<&str> = line.split('\t').collect();
         let [rules, name, expected] = parts[..] else { panic!("{line}") };
         let said = match notation.parse(rules) {
-            // The reference notices it when the rule is first used, which these never are.
+            // Kafka detects a missing group only when the rule is applied, which never happens in these cases.
             Err(why) if why.0.contains("No group") => continue,
             Err(_) => "invalid".to_owned(),
             Ok(rules) => rules.user(name).map_or_else(|| "no rule".to_owned(), |user| format!("={user}")),
@@ -23,7 +23,7 @@ fn names_become_the_references_users() {
 }
 
 #[test]
-fn what_cannot_be_used_says_why() {
+fn invalid_rules_are_rejected_with_a_reason() {
     for (rules, why) in [
         ("RULE:^CN=(.*)$/$1", "unmatched substring"),
         ("DEFAULT, nonsense", "Invalid rule: `nonsense`"),
@@ -36,7 +36,7 @@ fn what_cannot_be_used_says_why() {
     }
 }
 
-/// Whatever stands in a file: it is read or refused, and what is read answers.
+/// Neither parsing arbitrary text nor applying the parsed rules panics.
 #[test]
 fn any_text_is_read_or_refused() {
     const PARTS: [&str; 16] =

@@ -1,4 +1,4 @@
-//! The standard's example, and what a login must not get away with.
+//! The example of RFC 7677, and authentication attempts that must fail.
 
 use super::*;
 use crate::bearer::InvalidToken;
@@ -36,7 +36,7 @@ fn user(mechanism: SaslMechanism, name: &'static str, password: &str) -> Users {
     Users(vec![(mechanism, name, credential(mechanism, &salted, salt, 4096))])
 }
 
-/// A client that does everything right, with this password; `edit` may spoil its last message.
+/// Runs a correct client with this password. `edit` may corrupt its final message.
 fn log_in(
     mechanism: SaslMechanism,
     users: &Users,
@@ -68,8 +68,8 @@ fn log_in(
 }
 
 #[test]
-fn the_standards_example_is_accepted() {
-    // RFC 7677, section 3; the nonce of its server cannot be chosen here, so its messages are checked by themselves.
+fn the_rfc_example_is_accepted() {
+    // RFC 7677, section 3. `Exchange` cannot be given the example's server nonce, so build the challenge directly.
     let users = user(SaslMechanism::ScramSha256, "user", "pencil");
     let (_, _, credential) = &users.0[0];
     let nonce = "rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
@@ -89,7 +89,7 @@ fn the_standards_example_is_accepted() {
 }
 
 #[test]
-fn s3_only_the_right_proof_for_this_very_login_is_accepted() {
+fn s3_only_a_valid_proof_for_this_exchange_is_accepted() {
     for mechanism in [SaslMechanism::ScramSha256, SaslMechanism::ScramSha512] {
         let users = user(mechanism, "a,b=c", "secret");
         let right = log_in(mechanism, &users, "a=2Cb=3Dc", "secret", |last| last);
@@ -121,7 +121,7 @@ fn s3_only_the_right_proof_for_this_very_login_is_accepted() {
 }
 
 #[test]
-fn who_does_not_exist_has_the_same_salt_each_time() {
+fn an_unknown_user_gets_a_stable_salt() {
     let users = user(SaslMechanism::ScramSha256, "alice", "secret");
     let first = |name: &str| {
         let mut exchange = Exchange::new(SaslMechanism::ScramSha256);
@@ -135,7 +135,7 @@ fn who_does_not_exist_has_the_same_salt_each_time() {
 }
 
 #[test]
-fn what_is_no_first_message_is_refused() {
+fn invalid_first_messages_are_rejected() {
     let users = user(SaslMechanism::ScramSha256, "alice", "secret");
     let malformed = "Authentication failed during authentication due to invalid credentials with SASL mechanism SCRAM-SHA-256";
     let other = "Authentication failed: Client requested an authorization id that is different from username";
