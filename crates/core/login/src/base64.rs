@@ -1,9 +1,9 @@
-//! Base64 as SCRAM's messages have it, and as tokens do.
+//! Standard base64 for SCRAM messages, and URL-safe base64 for tokens.
 
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use base64::{Engine as _, alphabet};
 
-/// Bits behind the last byte do not count, as in Java.
+/// Ignores trailing bits after the last byte, as Java does.
 const LENIENT: GeneralPurposeConfig = GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true);
 const STANDARD: GeneralPurpose = GeneralPurpose::new(&alphabet::STANDARD, LENIENT);
 const URL: GeneralPurpose = GeneralPurpose::new(
@@ -11,25 +11,25 @@ const URL: GeneralPurpose = GeneralPurpose::new(
     LENIENT.with_encode_padding(false).with_decode_padding_mode(DecodePaddingMode::Indifferent),
 );
 
-/// The text of some bytes, with padding.
+/// Encodes as standard base64 with padding.
 #[must_use]
 pub fn encode(bytes: &[u8]) -> String {
     STANDARD.encode(bytes)
 }
 
-/// The bytes of such a text; `None` for what is none.
+/// Decodes standard base64; `None` if it is invalid.
 #[must_use]
 pub fn decode(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
-/// The text of some bytes in the letters for URLs, without padding.
+/// Encodes as URL-safe base64 without padding.
 #[must_use]
 pub fn encode_url(bytes: &[u8]) -> String {
     URL.encode(bytes)
 }
 
-/// The bytes of such a text; `None` for what is none.
+/// Decodes URL-safe base64; `None` if it is invalid.
 #[must_use]
 pub fn decode_url(text: &str) -> Option<Vec<u8>> {
     URL.decode(text).ok()
@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_standards_examples_there_and_back() {
+    fn the_rfc_examples_round_trip() {
         let examples = [
             ("", ""),
             ("f", "Zg=="),
@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_base64_is_refused() {
+    fn invalid_base64_is_rejected() {
         for text in ["Z", "Zg=", "Zg==Zg==", "====", "Z===", "Zm9-", "Zg==\n"] {
             assert_eq!(decode(text), None, "{text}");
         }

@@ -1,4 +1,4 @@
-//! The messages of one login, whatever the mechanism (`ScramSaslClient`, `com.sun.security.sasl.PlainClient`).
+//! The client side of a SASL exchange, for all mechanisms (`ScramSaslClient`, `com.sun.security.sasl.PlainClient`).
 //!
 //! ```text
 //! PLAIN   client  NUL user NUL password            server  (nothing)
@@ -17,25 +17,24 @@ use subtle::ConstantTimeEq as _;
 use crate::base64;
 use crate::scram::{MIN_ITERATIONS, hash, hmac, salted_password};
 
-/// How often a server may have a password hashed. Kafka's take at most 16384; this bounds what a false server costs.
+/// The highest SCRAM iteration count accepted. Kafka brokers allow at most 16384; the limit bounds the cost of a malicious server.
 const MAX_ITERATIONS: i32 = 1_000_000;
 
-/// Who logs in, and by what.
+/// A client's SASL credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Credentials {
     /// For PLAIN or SCRAM.
     Password(PasswordLogin),
     /// For OAUTHBEARER.
     Bearer {
-        /// The token.
         token: Secret,
-        /// What is said beside it.
+        /// The SASL extensions sent with the token.
         extensions: BTreeMap<String, String>,
     },
 }
 
 impl Credentials {
-    /// The mechanism that they are for.
+    /// The SASL mechanism of these credentials.
     #[must_use]
     pub fn mechanism(&self) -> SaslMechanism {
         match self {
@@ -45,7 +44,7 @@ impl Credentials {
     }
 }
 
-/// Why what a server says is not believed. Kafka's words; no secret is in it.
+/// The reason why the client rejects a server's message. It uses Kafka's wording and contains no secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Distrust(pub String);
 
@@ -57,20 +56,20 @@ impl fmt::Display for Distrust {
 
 impl std::error::Error for Distrust {}
 
-/// The client's side of one login.
+/// The client side of one SASL authentication.
 pub struct Exchange(State);
 
 enum State {
-    /// Nothing more is said; the server's word is enough.
+    /// The client sends nothing more, and does not verify the server.
     Plain,
     Bearer,
     ScramFirst {
         credentials: PasswordLogin,
         nonce: String,
-        /// The first message behind its first two fields.
+        /// `client-first-message-bare`: the first message without its GS2 header.
         bare: String,
     },
-    /// The server's signature is waited for.
+    /// Waiting for the server's signature, which must equal this value.
     ScramFinal(Vec<u8>),
     Over,
 }
@@ -82,7 +81,7 @@ impl fmt::Debug for Exchange {
 }
 
 impl Exchange {
-    /// Begins a login, and gives its first message. `random` is fresh each time.
+    /// Starts an authentication and returns the first message. `random` must be fresh for each call.
     #[must_use]
     pub fn begin(credentials: &Credentials, random: [u8; 16]) -> (Self, Vec<u8>) {
         let credentials = match credentials {
@@ -107,14 +106,14 @@ impl Exchange {
         (Self(State::ScramFirst { credentials: credentials.clone(), nonce, bare }), first)
     }
 
-    /// Takes the server's next message. Gives what to answer, or nothing when the login is complete.
+    /// Processes the server's next message. Returns the reply, or `None` when authentication is complete.
     ///
     /// # Errors
-    /// Why the server is not believed.
+    /// The server's message is invalid or fails verification.
     pub fn step(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, Distrust> {
         match std::mem::replace(&mut self.0, State::Over) {
             State::Plain => Ok(None),
-            // A refusal is acknowledged; then the server says it again, as an error.
+            // Acknowledge an error challenge; the server then repeats it as an error response.
             State::Bearer => Ok((!message.is_empty()).then(|| vec![1])),
             State::ScramFirst { credentials, nonce, bare } => {
                 let (signature, last) = prove(&credentials, &nonce, &bare, message)?;
@@ -127,7 +126,7 @@ impl Exchange {
     }
 }
 
-/// Answers the server's first message. Gives the signature by which it must prove itself, and the answer.
+/// Processes the server-first message. Returns the expected server signature and the client-final message.
 fn prove(
     credentials: &PasswordLogin,
     own_nonce: &str,
@@ -192,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_that_is_refused_never_completes_a_login() {
+    fn a_rejected_token_never_completes_authentication() {
         let extensions = [("pool".to_owned(), "p".to_owned())].into();
         let credentials = Credentials::Bearer { token: Secret("a.b.c".to_owned()), extensions };
         let (mut exchange, first) = Exchange::begin(&credentials, [0; 16]);
@@ -202,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn plain_says_everything_at_once() {
+    fn plain_needs_one_message() {
         let credentials = Credentials::Password(credentials(SaslMechanism::Plain));
         let (mut exchange, first) = Exchange::begin(&credentials, [0; 16]);
         assert_eq!(first, b"\0user\0pencil");
@@ -223,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn the_standards_example_is_what_is_said() {
+    fn scram_messages_match_the_rfc_example() {
         let mut exchange = example();
         let last = exchange.step(FIRST.as_bytes()).expect("believed").expect("a proof");
         assert_eq!(String::from_utf8_lossy(&last), PROOF);
@@ -232,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_proves_nothing_is_not_believed() {
+    fn invalid_server_messages_are_rejected() {
         for (first, why) in [
             ("r=x,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", "does not start with client nonce"),
             (&FIRST.replace("4096", "4095"), "less than the minimum 4096 for SCRAM-SHA-256"),
@@ -251,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn what_separates_fields_is_escaped_in_names() {
+    fn separators_in_user_names_are_escaped() {
         let credentials =
             PasswordLogin { user: "a,b=c".to_owned(), ..credentials(SaslMechanism::ScramSha512) };
         let (_, first) = Exchange::begin(&Credentials::Password(credentials), [1; 16]);

@@ -1,4 +1,4 @@
-//! JSON Web Tokens (RFC 7519) in their compact form: `HEADER.CLAIMS.SIGNATURE`. Nothing here says that one is to be believed.
+//! JSON Web Tokens (RFC 7519) in their compact form: `HEADER.CLAIMS.SIGNATURE`. This module does not validate them.
 
 use std::collections::BTreeMap;
 
@@ -7,22 +7,21 @@ use serde_json::{Map, Value};
 
 use crate::base64;
 
-/// A token, taken apart.
+/// A parsed token.
 pub struct Jwt<'a> {
-    /// How it is signed.
+    /// The JOSE header, which describes the signature.
     pub header: Map<String, Value>,
     /// The text that the signature covers.
     pub signed: &'a str,
-    /// The signature.
     pub signature: Vec<u8>,
     claims: &'a str,
 }
 
-/// What a token says. An error is a sentence about a claim of another type than it must have.
+/// A token's claims. The accessors return an error message if a claim has the wrong type.
 pub struct Claims(Map<String, Value>);
 
 impl<'a> Jwt<'a> {
-    /// `None` for what has not the form.
+    /// Parses a token; `None` if it is malformed.
     #[must_use]
     pub fn parse(token: &'a str) -> Option<Self> {
         let (signed, signature) = token.rsplit_once('.')?;
@@ -30,13 +29,13 @@ impl<'a> Jwt<'a> {
         Some(Self { header: object(header)?, signed, signature: base64::decode_url(signature)?, claims })
     }
 
-    /// The algorithm that it names.
+    /// The `alg` header.
     #[must_use]
     pub fn algorithm(&self) -> &str {
         self.header.get("alg").and_then(Value::as_str).unwrap_or_default()
     }
 
-    /// Reads the claims; who checks the signature does that before.
+    /// Parses the claims. A caller that verifies the signature does so first.
     #[must_use]
     pub fn claims(&self) -> Option<Claims> {
         object(self.claims).map(Claims)
@@ -53,18 +52,18 @@ impl Claims {
         claim.map(|claim| read(claim).ok_or_else(|| format!("its claim {name} has a wrong type"))).transpose()
     }
 
-    /// A text.
+    /// A string claim.
     ///
     /// # Errors
-    /// See the type.
+    /// The claim has another type.
     pub fn text(&self, name: &str) -> Result<Option<&str>, String> {
         self.get(name, Value::as_str)
     }
 
-    /// A list of texts, or a single one.
+    /// A claim that is a string or a list of strings.
     ///
     /// # Errors
-    /// See the type.
+    /// The claim has another type.
     pub fn texts(&self, name: &str) -> Result<Option<Vec<&str>>, String> {
         self.get(name, |claim| match claim {
             Value::Array(items) => items.iter().map(Value::as_str).collect(),
@@ -72,23 +71,23 @@ impl Claims {
         })
     }
 
-    /// A moment, in milliseconds since 1970.
+    /// A time claim, in milliseconds since 1970.
     ///
     /// # Errors
-    /// See the type.
+    /// The claim is not a number.
     pub fn time_ms(&self, name: &str) -> Result<Option<i64>, String> {
         self.get(name, |claim| claim.as_f64().map(|seconds| (seconds * 1_000.0).round() as i64))
     }
 }
 
-/// Whether a text can be sent as a token, in this form or another (`b64token` of RFC 6750).
+/// Whether `text` has the syntax of a bearer token, JWT or not (`b64token` of RFC 6750).
 #[must_use]
 pub fn is_bearer_token(text: &str) -> bool {
     let text = text.trim_end_matches('=');
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~+/".contains(&byte))
 }
 
-/// A token that nobody has signed.
+/// Creates an unsigned token.
 #[must_use]
 pub fn unsecured(claims: &BTreeMap<String, Claim>, now_ms: i64, lifetime_s: i64) -> String {
     let value = |claim: &Claim| match claim.clone() {

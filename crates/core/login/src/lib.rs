@@ -1,13 +1,13 @@
-//! How a client proves who it is: its side of SASL logins, as pure rules.
+//! The client side of SASL authentication, without I/O.
 //!
-//! An [`Exchange`] makes the messages of one login and checks what the server answers. [`scram`] has what both sides of
-//! SCRAM calculate, [`jwt`] the form of OAUTHBEARER's tokens; the server's side is in `headwater-security`.
+//! An [`Exchange`] builds the messages of one authentication and verifies the server's responses. [`scram`] has the computations that
+//! client and server share, and [`jwt`] the OAUTHBEARER token format. The server side is in `headwater-security`.
 //!
 //! Invariants
-//! - A login by SCRAM ends well only when the server has shown that it knows the user's secret too.
-//! - No text that leaves this crate, but the messages for the server, has a secret in it.
+//! - SCRAM authentication succeeds only after the server has proved that it also knows the user's secret.
+//! - No text that this crate returns contains a secret, except the messages for the server.
 //!
-//! What it does not know: connections and requests, configuration, randomness (nonces are handed in), and what servers keep.
+//! Out of scope: connections and requests, configuration, randomness (the caller supplies nonces), and server-side credentials.
 
 pub mod base64;
 mod exchange;

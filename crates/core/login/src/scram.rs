@@ -1,24 +1,24 @@
-//! What both sides of SCRAM calculate (RFC 5802, RFC 7677; `ScramFormatter`).
+//! The SCRAM computations that client and server share (RFC 5802, RFC 7677; `ScramFormatter`).
 
 use headwater_base::config::node::SaslMechanism;
 use hmac::digest::Digest as _;
 use hmac::{Hmac, Mac as _};
 use sha2::{Sha256, Sha512};
 
-/// How often a password is hashed at least, and when nobody says it (`ScramMechanism.minIterations`).
+/// The minimum and default iteration count (`ScramMechanism.minIterations`).
 pub const MIN_ITERATIONS: i32 = 4_096;
 
 fn is_512(mechanism: SaslMechanism) -> bool {
     mechanism == SaslMechanism::ScramSha512
 }
 
-/// `H` of the standard.
+/// The hash function `H` of RFC 5802.
 #[must_use]
 pub fn hash(mechanism: SaslMechanism, bytes: &[u8]) -> Vec<u8> {
     if is_512(mechanism) { Sha512::digest(bytes).to_vec() } else { Sha256::digest(bytes).to_vec() }
 }
 
-/// `HMAC` of the standard.
+/// The function `HMAC` of RFC 5802.
 #[must_use]
 pub fn hmac(mechanism: SaslMechanism, key: &[u8], bytes: &[u8]) -> Vec<u8> {
     const ANY: &str = "a key of HMAC may have any length";
@@ -33,7 +33,7 @@ pub fn hmac(mechanism: SaslMechanism, key: &[u8], bytes: &[u8]) -> Vec<u8> {
     }
 }
 
-/// `Hi` of the standard: what a password is kept as until it is made a credential.
+/// The function `Hi` of RFC 5802. A credential is derived from its result, the salted password.
 #[must_use]
 pub fn salted_password(mechanism: SaslMechanism, password: &str, salt: &[u8], iterations: i32) -> Vec<u8> {
     let (password, rounds) = (password.as_bytes(), iterations.unsigned_abs());
