@@ -1,12 +1,12 @@
-//! How much of a cluster a client may use: Kafka's client quotas as pure rules.
+//! Kafka's client quotas, without I/O.
 //!
-//! [`limit`] finds the quota that holds for a user and a client id. [`Rate`] measures bytes, shares of time and connections
-//! over the last windows, and says how long a client has to wait until it is within its limit again. [`TokenBucket`] does the
-//! same for changes of the metadata, which are refused instead of delayed.
+//! [`limit`] finds the quota that applies to a user and a client id. [`Rate`] measures bytes, request time and connections over recent
+//! windows, and computes the throttle time that brings a client back within its quota. [`TokenBucket`] does the same for controller
+//! mutations, which are rejected instead of delayed.
 //!
-//! Invariant: a client that obeys the waits gets its limit, whatever it sends at a time.
+//! Invariant: a client that honours its throttle times achieves its quota, whatever its request sizes.
 //!
-//! What it does not know: connections, answers, where quotas are stored and who may change them. Time is handed in.
+//! Out of scope: connections, responses, quota storage and authorization. The caller supplies the time.
 
 mod limits;
 mod rate;

@@ -1,9 +1,8 @@
-//! Which quota holds for a client (`ClientQuotaManager.DefaultQuotaCallback`).
+//! Resolves the quota that applies to a client (`ClientQuotaManager.DefaultQuotaCallback`).
 //!
 //! The first entity of this list that has a quota of the kind decides:
 //!
-//! | user | client id | who shares the limit |
-//! |---|---|---|
+//! | user | client id | quota shared by |
 //! | its own entity | its own, then the default one | all connections of the user with this client id |
 //! | its own entity | – | all connections of the user |
 //! | the default one | its own, then the default one | all connections of the user with this client id |
@@ -14,25 +13,24 @@ use std::collections::BTreeMap;
 
 use headwater_metadata::quotas::{QuotaEntity, QuotasImage};
 
-/// What is limited.
+/// The type of a client quota.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum QuotaKind {
-    /// Bytes of requests that carry records, a second.
+    /// Produce request bytes per second.
     Produce,
-    /// Bytes of records that are fetched, a second.
+    /// Fetched record bytes per second.
     Fetch,
     /// Time that requests take on the node's threads, in per cent of one thread.
     Request,
-    /// Partitions that are created and deleted, a second.
+    /// Partitions created or deleted per second.
     ControllerMutation,
 }
 
 impl QuotaKind {
-    /// All of them.
     pub const ALL: [QuotaKind; 4] =
         [QuotaKind::Produce, QuotaKind::Fetch, QuotaKind::Request, QuotaKind::ControllerMutation];
 
-    /// The key under which the metadata have it (`QuotaConfig`).
+    /// The quota's key in the cluster metadata (`QuotaConfig`).
     #[must_use]
     pub const fn key(self) -> &'static str {
         match self {
@@ -55,14 +53,14 @@ impl QuotaKind {
     }
 }
 
-/// A quota that holds for a client, and whom it shares it with.
+/// The quota that applies to a client, and the connections that share it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Limit {
-    /// The most.
+    /// The upper bound.
     pub value: f64,
-    /// The user whose connections share it; empty if the user does not matter.
+    /// The user whose connections share the quota; empty if all users share it.
     pub user: String,
-    /// The client id whose connections share it; empty if it does not matter.
+    /// The client id whose connections share the quota; empty if all client ids share it.
     pub client_id: String,
 }
 
@@ -78,7 +76,7 @@ fn quota(quotas: &QuotasImage, kind: QuotaKind, user: Part<'_>, client_id: Part<
     Some(quotas.of(&entity)?.get(kind.key())?.0).filter(|value| *value > 0.0)
 }
 
-/// The quota that holds for a user with a client id; both may be empty.
+/// The quota that applies to a user and client id; both may be empty.
 #[must_use]
 pub fn limit(quotas: &QuotasImage, kind: QuotaKind, user: &str, client_id: &str) -> Option<Limit> {
     let of = |user: Part<'_>, client_id: Part<'_>| quota(quotas, kind, user, client_id);
@@ -102,7 +100,7 @@ pub fn limit(quotas: &QuotasImage, kind: QuotaKind, user: &str, client_id: &str)
         .or_else(of_client)
 }
 
-/// New connections a second from each address that has a limit, by the text that names it; `None` for all others.
+/// The connection creation rate quotas by IP address. The key `None` is the default for all other addresses.
 #[must_use]
 pub fn connection_rates(quotas: &QuotasImage) -> BTreeMap<Option<String>, f64> {
     let of_addresses = quotas.iter().filter_map(|(entity, values)| {

@@ -1,14 +1,14 @@
-//! A rate over the last seconds, and how long it is above a limit (`org.apache.kafka.common.metrics.stats.Rate`, `QuotaUtils`).
+//! A windowed rate and its throttle time (`org.apache.kafka.common.metrics.stats.Rate`, `QuotaUtils`).
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
-/// Over what time rates are measured.
+/// The sample windows over which rates are measured.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Windows {
-    /// How many windows count (`quota.window.num`).
+    /// The number of windows (`quota.window.num`).
     pub count: u32,
-    /// How long each of them is (`quota.window.size.seconds`).
+    /// The length of each window (`quota.window.size.seconds`).
     pub length: Duration,
 }
 
@@ -23,20 +23,20 @@ impl Windows {
         u64::try_from(self.length.as_millis()).unwrap_or(u64::MAX).max(1)
     }
 
-    /// All windows together.
+    /// The total length of all windows.
     #[must_use]
     pub fn total(self) -> Duration {
         self.length.saturating_mul(self.count)
     }
 
-    /// What can be taken at once, after silence, without going beyond a limit a second.
+    /// The largest burst that an idle client can send without exceeding `limit` per second.
     #[must_use]
     pub fn burst(self, limit: f64) -> f64 {
         limit * f64::from(self.count.saturating_sub(1)) * self.length.as_secs_f64()
     }
 }
 
-/// What happened in one window.
+/// The sum recorded in one window.
 #[derive(Clone, Copy, Debug)]
 struct Sample {
     begun_ms: u64,
@@ -44,14 +44,14 @@ struct Sample {
     sum: f64,
 }
 
-/// What happened in the last windows. Times are monotonic.
+/// The samples of the recent windows. Times are monotonic.
 #[derive(Clone, Debug, Default)]
 pub struct Rate {
     samples: VecDeque<Sample>,
 }
 
 impl Rate {
-    /// Counts something; less than nothing takes back what was counted.
+    /// Records a value. A negative value undoes an earlier one.
     pub fn record(&mut self, windows: Windows, value: f64, now_ms: u64) {
         self.forget(windows, now_ms);
         match self.samples.back_mut() {
@@ -63,28 +63,28 @@ impl Rate {
         }
     }
 
-    /// What happened a second.
+    /// The current rate per second.
     pub fn per_second(&mut self, windows: Windows, now_ms: u64) -> f64 {
         self.forget(windows, now_ms);
         let sum: f64 = self.samples.iter().map(|sample| sample.sum).sum();
         sum * 1e3 / self.measured_ms(windows, now_ms)
     }
 
-    /// How long nothing must happen until the rate is `limit` again.
+    /// The throttle time: how long the client must be idle until the rate falls to `limit`.
     pub fn excess(&mut self, windows: Windows, limit: f64, now_ms: u64) -> Duration {
         let rate = self.per_second(windows, now_ms);
         if rate <= limit {
             return Duration::ZERO;
         }
         let wait_ms = (rate - limit) / limit * self.measured_ms(windows, now_ms);
-        // Kafka counts such times in 32 bits.
+        // Kafka's throttle times are 32-bit integers.
         Duration::from_millis(wait_ms.min(f64::from(i32::MAX)).round() as u64)
     }
 
-    /// Counts something if that keeps the limit; else says how long to wait, and counts nothing.
+    /// Records a value only if the rate stays within `limit`.
     ///
     /// # Errors
-    /// The time to wait.
+    /// The throttle time, if the value would exceed the limit.
     pub fn take(&mut self, windows: Windows, value: f64, limit: f64, now_ms: u64) -> Result<(), Duration> {
         self.record(windows, value, now_ms);
         let wait = self.excess(windows, limit, now_ms);
@@ -95,7 +95,7 @@ impl Rate {
         Err(wait)
     }
 
-    /// Whether nothing is left of what was counted: a new one would be the same.
+    /// Whether all samples have expired, so that the rate equals a new one.
     pub fn is_idle(&mut self, windows: Windows, now_ms: u64) -> bool {
         self.forget(windows, now_ms);
         self.samples.is_empty()
@@ -109,7 +109,7 @@ impl Rate {
         }
     }
 
-    /// What sums are divided by: never less than all windows but one, so that a burst after silence is let through.
+    /// The time span that the sum is divided by. It is at least all windows but one, which allows a burst after an idle period.
     fn measured_ms(&self, windows: Windows, now_ms: u64) -> f64 {
         let begun_ms = self.samples.front().map_or(now_ms, |sample| sample.begun_ms);
         let elapsed_ms = now_ms.saturating_sub(begun_ms);
@@ -154,7 +154,7 @@ mod tests {
         assert!(rate.is_idle(windows, 16_000));
     }
 
-    /// That holds whatever the client sends at a time, however long it pauses between, and however the windows are set.
+    /// A client achieves its quota with any request sizes, pauses and window settings.
     #[test]
     fn e2_a_client_that_obeys_the_waits_gets_its_limit() {
         for seed in 0..rounds() {
@@ -162,13 +162,13 @@ mod tests {
             let length = Duration::from_secs(1 + random.below(3));
             let windows = Windows { count: 2 + random.below(20) as u32, length };
             let limit = 1e3 * (1 + random.below(100_000)) as f64;
-            // At most a fifth of what can be taken at once.
+            // Each request is at most a fifth of the allowed burst.
             let most = windows.burst(limit) / 5.0;
             let total_ms = windows.total().as_millis() as u64;
             let (mut rate, mut now_ms, mut sum) = (Rate::default(), 1_000_000, 0.0);
             let mut measured = None;
             while now_ms < 1_000_000 + 41 * total_ms {
-                // The first windows are the burst.
+                // Do not measure the first windows, which contain the initial burst.
                 if now_ms >= 1_000_000 + total_ms && measured.is_none() {
                     measured = Some((now_ms, sum));
                 }

@@ -1,11 +1,11 @@
-//! A limit that refuses (`org.apache.kafka.common.metrics.stats.TokenBucket`, KIP-599). Unused tokens are saved, up to the worth of all
-//! windows. A client that owes none may take any number at once, and then has to wait until they are paid for.
+//! A quota that rejects requests (`org.apache.kafka.common.metrics.stats.TokenBucket`, KIP-599). Unused tokens accumulate for at most
+//! all windows. A client with a non-negative balance may take any number at once, and must then wait until the balance is zero again.
 
 use std::time::Duration;
 
 use crate::Windows;
 
-/// What a client has left.
+/// A client's token balance.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct TokenBucket {
     tokens: f64,
@@ -13,7 +13,7 @@ pub struct TokenBucket {
 }
 
 impl TokenBucket {
-    /// A full one.
+    /// A full bucket.
     #[must_use]
     pub fn full(windows: Windows, limit: f64, now_ms: i64) -> Self {
         Self { tokens: most(windows, limit), updated_ms: now_ms }
@@ -25,20 +25,20 @@ impl TokenBucket {
         self.updated_ms = now_ms;
     }
 
-    /// Takes some, whether there are so many or not.
+    /// Takes `count` tokens, even if the balance becomes negative.
     pub fn take(&mut self, windows: Windows, count: f64, limit: f64, now_ms: i64) {
         self.refill(windows, limit, now_ms);
         self.tokens -= count;
     }
 
-    /// How long until nothing is owed; zero if nothing is.
+    /// The time until the balance is no longer negative.
     pub fn debt(&mut self, windows: Windows, limit: f64, now_ms: i64) -> Duration {
         self.refill(windows, limit, now_ms);
         let wait_ms = (-self.tokens / limit * 1e3).clamp(0.0, f64::from(i32::MAX));
         Duration::from_millis(wait_ms.round() as u64)
     }
 
-    /// Whether it is full again: a new one would be the same.
+    /// Whether the bucket is full again, so that it equals a new one.
     pub fn is_idle(&mut self, windows: Windows, limit: f64, now_ms: i64) -> bool {
         self.refill(windows, limit, now_ms);
         self.tokens >= most(windows, limit)
