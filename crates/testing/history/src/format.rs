@@ -1,20 +1,20 @@
-//! The format of a history: text, so that every language can write it and whoever looks for a reason can read it.
+//! The history format. It is text, so that clients in any language can write it and it is readable when debugging.
 //!
 //! ```text
 //! MILLISECONDS CLIENT begin   alone|transaction [STEP; STEP; …]
 //! MILLISECONDS CLIENT add     STEP; …                what the open operation does next
 //! MILLISECONDS CLIENT done    alone|transaction [STEP; …]   with their results, in place of those before
-//! MILLISECONDS CLIENT failed  …                      certainly nothing of it counts
-//! MILLISECONDS CLIENT unknown …                      it may count; so may one that never ends
+//! MILLISECONDS CLIENT failed  …                      the operation had no effect
+//! MILLISECONDS CLIENT unknown …                      it may have taken effect, like one that never ends
 //! ```
 //!
 //! | Step | |
 //! | --- | --- |
 //! | `send t-0 17[@340]` | the record 17 goes to partition 0 of `t`, where it got offset 340; numbers are unique in a partition |
-//! | `poll t-0 17@340 18@342` | what a `read_committed` consumer was given |
-//! | `log t-0 17@340 …` | all that such a consumer gets of the whole partition at the end |
-//! | `end t-0 343` | the end offset that somebody was told |
-//! | `seek t-0` | the consumer goes elsewhere: what it polls next has nothing to do with what it polled before |
+//! | `poll t-0 17@340 18@342` | the records that a `read_committed` consumer received |
+//! | `log t-0 17@340 …` | the final content of the partition, as such a consumer reads it |
+//! | `end t-0 343` | the end offset returned to a client |
+//! | `seek t-0` | the consumer's position changed: its next poll is independent of earlier ones |
 //! | `commit g t-0 18` | the offset 18 is committed for group `g` |
 //! | `fetched g t-0 18` | the group's committed offset; −1 for none |
 //! | `assigned 3 t-0 t-1` | a member was given partitions in generation 3 |
@@ -25,12 +25,12 @@ use std::fmt;
 /// Topic and partition, as `topic-0`.
 pub type Partition = String;
 
-/// A record where it lies.
+/// A record and its offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Placed {
-    /// Where.
+    /// The record's offset.
     pub offset: i64,
-    /// Its number.
+    /// The number that identifies the record.
     pub value: u64,
 }
 
@@ -48,18 +48,18 @@ pub enum Step {
     Producer { id: String },
 }
 
-/// What a line tells.
+/// The type of a history event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EventKind {
     /// An operation begins.
     Begin,
-    /// It does more.
+    /// The open operation adds steps.
     Add,
-    /// It succeeded.
+    /// The operation succeeded.
     Done,
-    /// Nothing of it counts.
+    /// The operation had no effect.
     Failed,
-    /// Nobody knows.
+    /// The operation's outcome is unknown.
     Unknown,
 }
 
@@ -71,18 +71,18 @@ const KINDS: [(&str, EventKind); 5] = [
     ("unknown", EventKind::Unknown),
 ];
 
-/// A line.
+/// One line of a history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// By a clock that all clients share.
+    /// The event's time, on a clock that all clients share.
     pub at_ms: u64,
-    /// Who; a client that begins anew has another number.
+    /// The client's number. A restarted client gets a new one.
     pub client: u32,
-    /// What it tells.
+    /// The event's type.
     pub kind: EventKind,
     /// The operation is a transaction.
     pub transaction: bool,
-    /// What it does.
+    /// The operation's steps.
     pub steps: Vec<Step>,
 }
 
@@ -90,7 +90,7 @@ impl Event {
     /// Reads a line.
     ///
     /// # Errors
-    /// What cannot be understood, in words.
+    /// A description of the syntax error.
     pub fn parse(line: &str) -> Result<Event, String> {
         let wrong = |what: &str| format!("{what} in {line:?}");
         let mut words = line.trim().splitn(4, char::is_whitespace);
@@ -194,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_there_and_back() {
+    fn lines_round_trip() {
         for line in [
             "0 1 begin transaction send t-0 17; commit g t-0 18",
             "1 1 add send t-0 18",

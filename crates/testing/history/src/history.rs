@@ -1,67 +1,67 @@
-//! A history as anomalies look at it: operations with their outcomes, and what is known of each record.
+//! A history indexed for the anomaly checkers: operations with their outcomes, and the writes and reads of each record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::format::{Event, EventKind, Partition, Placed, Step};
 
-/// What became of an operation.
+/// The outcome of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// It succeeded.
+    /// The operation succeeded.
     Done,
-    /// Nothing of it counts.
+    /// The operation had no effect.
     Failed,
-    /// It may count.
+    /// The operation may have taken effect.
     Unknown,
 }
 
-/// From its beginning to its end.
+/// One client operation, from invocation to completion.
 #[derive(Clone, Debug)]
 pub struct Operation {
-    /// Who.
+    /// The client's number.
     pub client: u32,
-    /// When it began.
+    /// The start time.
     pub began_ms: u64,
-    /// When its end was known; `u64::MAX` for never.
+    /// The completion time; `u64::MAX` if the operation never completed.
     pub ended_ms: u64,
-    /// A transaction.
+    /// Whether the operation is a transaction.
     pub transaction: bool,
-    /// What became of it.
+    /// The operation's outcome.
     pub outcome: Outcome,
-    /// What it did.
+    /// The operation's steps.
     pub steps: Vec<Step>,
 }
 
-/// A record on its way.
+/// A record that was sent.
 #[derive(Clone, Copy, Debug)]
 pub struct Write {
     /// The operation, by its index.
     pub operation: usize,
-    /// Where it came to lie, if that was told.
+    /// The acknowledged offset, if any.
     pub offset: Option<i64>,
 }
 
 #[derive(Debug, Default)]
 pub struct History {
-    /// In the order in which they began.
+    /// All operations, ordered by start time.
     pub operations: Vec<Operation>,
-    /// Who sent each record.
+    /// The write of each record, by partition and value.
     pub writes: BTreeMap<Partition, BTreeMap<u64, Write>>,
-    /// All that `read_committed` consumers were given of a partition, by offset.
+    /// The values that `read_committed` consumers received, by partition and offset.
     pub read: BTreeMap<Partition, BTreeMap<i64, BTreeSet<u64>>>,
-    /// What the last reader got of each whole partition.
+    /// The content of each partition in the final read.
     pub logs: BTreeMap<Partition, Vec<Placed>>,
 }
 
 impl History {
-    /// Brings lines together, which may come from several clients' files in any order.
+    /// Parses and merges lines, which may come from several clients' files in any order.
     ///
     /// # Errors
-    /// The first line that cannot be understood, or an end without a beginning.
+    /// The first malformed line, or the completion of an operation that never began.
     pub fn parse(text: &str) -> Result<History, String> {
         let lines = text.lines().filter(|line| !line.trim().is_empty());
         let mut events = lines.map(Event::parse).collect::<Result<Vec<Event>, String>>()?;
-        // Those of one client are in order already.
+        // The stable sort keeps each client's events in order.
         events.sort_by_key(|event| event.at_ms);
         let mut history = History::default();
         let mut open: BTreeMap<u32, usize> = BTreeMap::new();

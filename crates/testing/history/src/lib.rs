@@ -1,7 +1,7 @@
-//! Judges a cluster by what its clients did and were told, whoever the cluster is and whoever the clients are.
+//! Checks a cluster against the operations and results that its clients recorded. Works with any broker and client implementation.
 //!
-//! Clients write a history down, a line for each event ([`format`]). [`History`] brings the lines together, and each of the
-//! [`ANOMALIES`] looks for one thing that must not happen. Their names are those of Jepsen's tests of Kafka, and some are ours.
+//! Clients record a history, one line per event ([`format`]). [`History`] merges the lines, and each of the [`ANOMALIES`] checks for
+//! one anomaly. Most names are from Jepsen's Kafka tests; the others are ours.
 //!
 //! ```
 //! let history = headwater_history::History::parse("
@@ -14,8 +14,8 @@
 //! assert_eq!(found[0].anomaly, "lost-write");
 //! ```
 //!
-//! Invariants: a checker that does not find its own example is a failed test, and a failed run. What an unfinished operation
-//! did counts as possible, never as certain.
+//! Invariants: a checker that misses the anomaly in its own example fails the tests and the run. The effects of an unfinished operation
+//! are possible, never certain.
 //!
 //! What it does not know: brokers, logs, protocols.
 

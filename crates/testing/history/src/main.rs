@@ -1,4 +1,4 @@
-//! `headwater-history`: clients that write down what they do, and the judge. `conformance/scenarios/history/run` kills them and their broker.
+//! `headwater-history`: the recording clients and the checker. `conformance/scenarios/history/run` kills the clients and their broker.
 #![allow(clippy::print_stdout)]
 
 mod clients;
@@ -24,7 +24,7 @@ headwater-history read BOOTSTRAP TOPIC PARTITIONS FILE CLIENT       read_committ
 headwater-history finish BOOTSTRAP TOPIC PARTITIONS FILE CLIENT ID… what is there at the end, with the offsets of each id's group
 Words KEY=VALUE at the end configure the client. With group.id a reader is a member; pause.ms lies between a producer's operations.";
 
-/// Anomalies of a kind that are shown.
+/// The maximum number of occurrences printed per anomaly.
 const SHOWN: usize = 5;
 
 fn main() -> ExitCode {
@@ -54,7 +54,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Prints a line that counts, and what was found.
+/// Checks the history files, and prints the anomalies and a summary line.
 fn check(files: &[&str]) -> Result<(), String> {
     if let Some(blind) = headwater_history::anomalies::blind_to() {
         return Err(format!("FAIL history {blind} is not found in its own example"));

@@ -1,4 +1,4 @@
-//! Writes a client's events down: each line is one write, so that a kill leaves whole lines and at most one that is not.
+//! Records a client's events. Each line is a single write, so a kill leaves at most one incomplete line.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write as _};
@@ -13,7 +13,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// Adds to a file.
+    /// Opens a history file for appending.
     pub fn open(path: &str, client: u32) -> io::Result<Self> {
         let file = OpenOptions::new().create(true).append(true).open(path)?;
         Ok(Self { file, client, transaction: false })
@@ -24,18 +24,18 @@ impl Recorder {
         self.client
     }
 
-    /// An operation begins.
+    /// Records the start of an operation.
     pub fn begin(&mut self, transaction: bool, steps: Vec<Step>) {
         self.transaction = transaction;
         self.write(EventKind::Begin, steps);
     }
 
-    /// It does more, or ends.
+    /// Records more steps of the open operation, or its outcome.
     pub fn write(&mut self, kind: EventKind, steps: Vec<Step>) {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let at_ms = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
         let event = Event { at_ms, client: self.client, kind, transaction: self.transaction, steps };
-        // What is not written down cannot be judged: better no client than one that nobody hears of.
+        // Exit on a write error, because unrecorded operations cannot be checked.
         if self.file.write_all(format!("{event}\n").as_bytes()).is_err() {
             std::process::exit(1);
         }

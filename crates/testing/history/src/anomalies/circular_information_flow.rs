@@ -1,4 +1,4 @@
-//! G1c: transactions read from each other in a circle.
+//! G1c: transactions read each other's records in a cycle.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,7 @@ pub(super) const ROW: Anomaly = Anomaly {
 };
 
 fn find(history: &History) -> Vec<String> {
-    // From whom each transaction has read.
+    // For each transaction, the operations whose records it read.
     let mut sources: BTreeMap<usize, BTreeSet<usize>> = BTreeMap::new();
     for (index, operation) in history.operations.iter().enumerate() {
         if !operation.transaction || operation.outcome == Outcome::Failed {
@@ -33,7 +33,7 @@ fn find(history: &History) -> Vec<String> {
             sources.entry(index).or_default().extend(read.filter(|source| *source != index));
         }
     }
-    // Whoever has no source, or only such, is in no circle.
+    // Repeatedly remove transactions with no remaining source: they cannot be in a cycle.
     loop {
         let known: BTreeSet<usize> = sources.keys().copied().collect();
         let before = sources.values().map(BTreeSet::len).sum::<usize>() + sources.len();

@@ -1,4 +1,4 @@
-//! A group's committed offset goes back, and nobody asked for that.
+//! A group's committed offset decreases although no client committed a lower offset.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,7 @@ fn find(history: &History) -> Vec<String> {
     let mut commits: BTreeMap<(&String, &Partition), Vec<Committed>> = BTreeMap::new();
     for (operation, step) in history.steps().filter(|(it, _)| it.outcome != Outcome::Failed) {
         if let Step::Commit { group, partition, offset } = step {
-            // One whose outcome nobody knows may count at any later time, or never.
+            // A commit with an unknown outcome may take effect at any later time, or never.
             let ended_ms = if operation.outcome == Outcome::Done { operation.ended_ms } else { u64::MAX };
             let committed = Committed { began_ms: operation.began_ms, ended_ms, offset: *offset };
             commits.entry((group, partition)).or_default().push(committed);
@@ -44,7 +44,7 @@ fn find(history: &History) -> Vec<String> {
         let Some(commits) = commits.get(&(group, partition)) else { continue };
         let before = commits.iter().filter(|it| it.ended_ms < operation.began_ms);
         let Some(last) = before.max_by_key(|it| it.began_ms) else { continue };
-        // One that was under way at the same time may have come later.
+        // A concurrent commit may have been applied later.
         let explained = commits.iter().any(|it| it.offset == *offset && it.ended_ms >= last.began_ms);
         let known = last.offset;
         if *offset < known && !explained {

@@ -1,4 +1,4 @@
-//! One record lies at two offsets.
+//! One record is stored at two offsets.
 
 use std::collections::BTreeMap;
 

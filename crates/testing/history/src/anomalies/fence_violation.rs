@@ -22,7 +22,7 @@ pub(super) const ROW: Anomaly = Anomaly {
 };
 
 fn find(history: &History) -> Vec<String> {
-    // Who took each id, and when that was over.
+    // For each transactional id, its producer initializations: start time, end time and client.
     let mut taken: BTreeMap<&String, Vec<(u64, u64, u32)>> = BTreeMap::new();
     for (operation, step) in history.steps().filter(|(it, _)| it.outcome == Outcome::Done) {
         if let Step::Producer { id } = step {

@@ -1,4 +1,4 @@
-//! Two records lie at one offset.
+//! Two different records are seen at the same offset.
 
 use super::Anomaly;
 use crate::history::History;

@@ -1,4 +1,4 @@
-//! G1b: of one transaction's records in a partition a consumer is given some, goes past the others, and never gets them.
+//! G1b: a consumer receives some of a transaction's records in a partition and skips the others.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +25,7 @@ pub(super) const ROW: Anomaly = Anomaly {
 
 fn find(history: &History) -> Vec<String> {
     let mut given: BTreeMap<(u32, &Partition), BTreeMap<u64, i64>> = BTreeMap::new();
-    // What was given before a consumer went elsewhere.
+    // The records that consumers received before a seek.
     let mut earlier = Vec::new();
     for (operation, step) in history.steps() {
         match step {

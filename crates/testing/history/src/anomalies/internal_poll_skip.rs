@@ -1,4 +1,4 @@
-//! Inside one operation a consumer goes past records.
+//! A consumer skips records within one operation.
 
 use super::{Anomaly, skipped};
 

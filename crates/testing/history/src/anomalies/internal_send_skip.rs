@@ -1,4 +1,4 @@
-//! Others write between the records of a transaction. Kafka does not isolate writes.
+//! Other producers' records are interleaved with those of a transaction. Kafka does not isolate writes.
 
 use std::collections::BTreeMap;
 

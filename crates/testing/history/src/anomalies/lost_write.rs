@@ -1,4 +1,4 @@
-//! An acknowledged record is not there, and later ones are read.
+//! An acknowledged record is missing although later records are read.
 
 use std::collections::BTreeSet;
 

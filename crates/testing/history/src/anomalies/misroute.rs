@@ -1,4 +1,4 @@
-//! A record is read where nobody sent it.
+//! A record is read from a partition that it was not sent to.
 
 use super::Anomaly;
 use crate::history::History;

@@ -1,4 +1,4 @@
-//! What must not happen, a file for each, with a small history in which it does.
+//! The anomaly checkers, one per file, each with a small example history.
 
 mod aborted_read;
 mod circular_information_flow;
@@ -30,19 +30,19 @@ use crate::history::History;
 
 /// One kind of anomaly.
 pub struct Anomaly {
-    /// Its name.
+    /// The name used in reports.
     pub name: &'static str,
-    /// What happens.
+    /// A one-line description of the anomaly.
     pub says: &'static str,
-    /// Kafka promises that it does not happen. Others are counted and allowed.
+    /// Whether the anomaly violates a Kafka guarantee. Other anomalies are only counted.
     pub is_bad: bool,
-    /// A history in which it happens, at least once.
+    /// A history that contains the anomaly at least once.
     pub example: &'static str,
-    /// Looks for it.
+    /// Describes each occurrence of the anomaly in a history.
     pub find: fn(&History) -> Vec<String>,
 }
 
-/// All of them.
+/// All anomaly checkers.
 pub const ANOMALIES: &[Anomaly] = &[
     aborted_read::ROW,
     precommitted_read::ROW,
@@ -73,11 +73,11 @@ pub const ANOMALIES: &[Anomaly] = &[
 /// An anomaly that happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
-    /// Its name.
+    /// The anomaly's name.
     pub anomaly: &'static str,
-    /// Whether Kafka promises that it does not happen.
+    /// Whether the anomaly violates a Kafka guarantee.
     pub is_bad: bool,
-    /// How.
+    /// A description of this occurrence.
     pub what: String,
 }
 
@@ -91,7 +91,7 @@ pub fn judge(history: &History) -> Vec<Found> {
     ANOMALIES.iter().flat_map(of_kind).collect()
 }
 
-/// The first anomaly that is not found in its own example: then the judge is worth nothing.
+/// Self-test: returns the first anomaly whose checker does not detect it in its own example.
 #[must_use]
 pub fn blind_to() -> Option<&'static str> {
     let finds = |anomaly: &&Anomaly| {
@@ -100,17 +100,17 @@ pub fn blind_to() -> Option<&'static str> {
     ANOMALIES.iter().find(|anomaly| !finds(anomaly)).map(|anomaly| anomaly.name)
 }
 
-/// Two records that a consumer was given one after the other.
+/// Two records that a consumer received consecutively.
 struct Next<'a> {
     client: u32,
     partition: &'a Partition,
     before: Placed,
     after: Placed,
-    /// In one operation.
+    /// Whether both records were received in the same operation.
     inside: bool,
 }
 
-/// What each consumer was given of a partition, pair by pair, unless it went elsewhere in between.
+/// Each pair of records that a consumer received consecutively from a partition, with no seek in between.
 fn polled(history: &History) -> Vec<Next<'_>> {
     let mut last: BTreeMap<(u32, &Partition), (usize, Placed)> = BTreeMap::new();
     let mut pairs = Vec::new();
@@ -139,7 +139,7 @@ fn polled(history: &History) -> Vec<Next<'_>> {
     pairs
 }
 
-/// Records that lie between two that a consumer was given one after the other, and that others were given.
+/// Finds records that one consumer skipped and other consumers received.
 fn skipped(history: &History, inside: bool) -> Vec<String> {
     let pairs = polled(history).into_iter().filter(|next| next.inside == inside);
     let skips = pairs.filter(|next| next.after.offset > next.before.offset).filter_map(|next| {

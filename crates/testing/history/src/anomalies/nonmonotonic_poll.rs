@@ -1,4 +1,4 @@
-//! A consumer that stays where it is goes back.
+//! A consumer's position moves backwards without a seek.
 
 use super::{Anomaly, polled};
 use crate::history::History;

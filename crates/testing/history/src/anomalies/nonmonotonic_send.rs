@@ -1,4 +1,4 @@
-//! Records of one producer lie in another order than they were sent in.
+//! A producer's records are stored out of send order.
 
 use std::collections::BTreeMap;
 

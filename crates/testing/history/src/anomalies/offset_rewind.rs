@@ -1,4 +1,4 @@
-//! The end of a partition goes back.
+//! A partition's end offset decreases.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The offsets that a transaction committed count, and its records do not; or the other way round.
+//! A transaction's consumer offsets are committed without its records, or vice versa.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ pub(super) const ROW: Anomaly = Anomaly {
 };
 
 fn find(history: &History) -> Vec<String> {
-    // What was fetched last, after everything had ended.
+    // The last fetched offset of each group and partition, after the workload ended.
     let mut last: BTreeMap<(&String, &Partition), (u64, i64)> = BTreeMap::new();
     for (operation, step) in history.steps() {
         if let Step::Fetched { group, partition, offset } = step {
@@ -40,7 +40,7 @@ fn find(history: &History) -> Vec<String> {
         let known = all.iter().all(|(operation, _)| is_there(history, operation).is_some());
         let there = all.iter().filter(|(operation, _)| is_there(history, operation) == Some(true));
         let there: Vec<i64> = there.map(|(_, offset)| *offset).collect();
-        // Only where a group's transactions follow each other does the last one say where it stands.
+        // The last transaction determines the committed offset only if the group's transactions are sequential.
         let grows = there.windows(2).all(|pair| pair[0] < pair[1]);
         if all.is_empty() || !is_over || !grows {
             continue;
@@ -53,7 +53,7 @@ fn find(history: &History) -> Vec<String> {
     found
 }
 
-/// Whether the records of a transaction are there at the end; `None` if nobody looked, or it has none.
+/// Whether a transaction's records are in the final log; `None` if the log was not read or the transaction has no records.
 fn is_there(history: &History, operation: &Operation) -> Option<bool> {
     if operation.outcome == Outcome::Failed {
         return Some(false);

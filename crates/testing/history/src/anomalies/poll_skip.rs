@@ -1,4 +1,4 @@
-//! Between two operations a consumer goes past records.
+//! A consumer skips records between two operations.
 
 use super::{Anomaly, skipped};
 

@@ -1,4 +1,4 @@
-//! A transaction reads what it has sent itself.
+//! A transaction reads its own uncommitted records.
 
 use super::Anomaly;
 use crate::format::Step;

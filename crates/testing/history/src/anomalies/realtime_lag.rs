@@ -1,10 +1,10 @@
-//! How old what is polled may be. No promise is broken by it; the worst case is told.
+//! Reports the longest delay between a record's acknowledgement and its consumption. This violates no guarantee.
 
 use super::Anomaly;
 use crate::format::Step;
 use crate::history::{History, Outcome};
 
-/// Shorter ones are the network.
+/// Shorter delays are attributed to the network and not reported.
 const WORTH_TELLING_MS: u64 = 1_000;
 
 pub(super) const ROW: Anomaly = Anomaly {

@@ -1,4 +1,4 @@
-//! Of a transaction some records are there at the end, and others are not.
+//! The final logs contain only some of a transaction's records.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,7 +25,7 @@ fn find(history: &History) -> Vec<String> {
         .iter()
         .map(|(partition, records)| (partition, records.iter().map(|record| record.value).collect()))
         .collect();
-    // For each transaction what is there, and what is not.
+    // The present and the missing records of each transaction.
     let mut halves: BTreeMap<usize, [Vec<String>; 2]> = BTreeMap::new();
     for (partition, writes) in &history.writes {
         let Some(there) = there.get(partition) else { continue };

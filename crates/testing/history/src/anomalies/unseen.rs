@@ -1,4 +1,4 @@
-//! An acknowledged record was read by nobody until the end.
+//! No consumer has read an acknowledged record by the end of the run.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! G0: in one partition a transaction writes before another, and in the other one behind it. Kafka does not isolate writes.
+//! G0: two transactions write in opposite orders in two partitions. Kafka does not isolate writes.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Clients that write down what they do.
+//! Clients that record their operations in a history.
 
 pub mod read;
 pub mod send;
@@ -11,10 +11,10 @@ use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, PartitionIndex, Result, Runtime, TopicPartition};
 use headwater_history::format::Step;
 
-/// Numbers that each client has for its records and offsets.
+/// The size of each client's range of record values and committed offsets.
 const NUMBERS: u64 = 1_000_000;
 
-/// What all of them work with.
+/// The settings that all clients share.
 pub struct Cluster {
     /// Clocks and threads.
     pub runtime: Runtime,
@@ -22,11 +22,11 @@ pub struct Cluster {
     pub bootstrap: String,
     /// The topic.
     pub topic: String,
-    /// Its number of partitions.
+    /// The topic's partition count.
     pub partitions: i32,
-    /// What the command line lays over each client's configuration.
+    /// Command-line overrides for each client's configuration.
     pub given: Properties,
-    /// Between two operations of a producer.
+    /// The pause between two operations of a producer.
     pub pause: Duration,
 }
 
@@ -47,7 +47,7 @@ impl Cluster {
         (0..self.partitions).map(place).collect()
     }
 
-    /// Where a group stands in the first partition, once no transaction is about to change that.
+    /// Fetches a group's committed offset for the first partition, once no transactional commit is pending.
     async fn fetch_offset(&self, admin: &Admin, group: &str) -> Result<Vec<Step>> {
         let mut steps = Vec::new();
         for (place, found) in admin.list_group_offsets(group, Some(&self.places()[..1]), true).await? {
@@ -57,7 +57,7 @@ impl Cluster {
         Ok(steps)
     }
 
-    /// Makes the topic.
+    /// Creates the topic.
     pub async fn create(&self) -> Result<()> {
         let admin = Admin::from_properties(&self.runtime, &self.with(&[]))?;
         let new = NewTopic { partitions: Some(self.partitions), ..NewTopic::new(&self.topic) };

@@ -13,7 +13,7 @@ use headwater_history::format::{EventKind, Placed, Step};
 use super::Cluster;
 use crate::recorder::Recorder;
 
-/// Reads of the end after which a transaction that is open never ends.
+/// The number of end offset checks after which an open transaction is considered hanging.
 const MAX_TRIES: usize = 600;
 
 impl Cluster {
@@ -32,7 +32,7 @@ impl Cluster {
         Ok(consumer)
     }
 
-    /// The ends of all partitions, as far as consumers of an isolation level may read.
+    /// The end offsets of all partitions at the consumer's isolation level.
     async fn ends(&self, consumer: &Consumer) -> Result<BTreeMap<TopicPartition, i64>> {
         let asked = self.places().into_iter().map(|place| (place, OffsetSpec::Latest)).collect();
         let mut ends = BTreeMap::new();
@@ -43,12 +43,12 @@ impl Cluster {
     }
 }
 
-/// What a poll gave, partition by partition.
+/// Polls once and groups the records by partition.
 async fn poll(consumer: &Consumer, timeout: Duration) -> Result<BTreeMap<String, Vec<Placed>>> {
     let batch = consumer.poll(timeout).await?;
     let mut polled: BTreeMap<String, Vec<Placed>> = BTreeMap::new();
     for record in batch.records() {
-        // A value that is no number was sent by nobody, which is what 0 says.
+        // A non-numeric value is recorded as 0, which no producer sends.
         let text = std::str::from_utf8(record.value().unwrap_or_default()).unwrap_or_default();
         let placed = Placed { offset: record.offset(), value: text.parse().unwrap_or(0) };
         polled.entry(format!("{}-{}", record.topic, record.partition)).or_default().push(placed);
@@ -56,7 +56,7 @@ async fn poll(consumer: &Consumer, timeout: Duration) -> Result<BTreeMap<String,
     Ok(polled)
 }
 
-/// Notes each partition that a member is given: it goes on where its group stands, not where it stood itself.
+/// Records a seek for each assigned partition, because the member resumes from the group's offset, not from its own position.
 #[derive(Clone, Default)]
 struct Seeks(Rc<RefCell<Vec<Step>>>);
 
@@ -68,7 +68,7 @@ impl RebalanceListener for Seeks {
     }
 }
 
-/// Reads until it is killed: all partitions, or with `group.id` as a member.
+/// Consumes until the process is killed: all partitions, or as a group member if `group.id` is set.
 pub async fn read(cluster: &Cluster, mut recorder: Recorder) -> Result<()> {
     let consumer = cluster.consumer("read_committed")?;
     let seeks = Seeks::default();
@@ -87,7 +87,7 @@ pub async fn read(cluster: &Cluster, mut recorder: Recorder) -> Result<()> {
     }
 }
 
-/// Waits until no transaction is open, and writes down what is there.
+/// Waits until no transaction is open, then records the final logs, end offsets and committed offsets.
 pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -> Result<()> {
     let (committed, all) = (cluster.consumer("read_committed")?, cluster.consumer("read_uncommitted")?);
     let mut ends = cluster.ends(&all).await?;
@@ -112,7 +112,7 @@ pub async fn finish(cluster: &Cluster, mut recorder: Recorder, ids: &[String]) -
             logs.entry(partition).or_default().extend(records);
         }
         let positions = committed.positions();
-        // Behind the last records there may be markers alone.
+        // The last records may be followed by transaction markers only.
         if ends.iter().all(|(place, end)| positions.get(place).is_some_and(|at| at.offset >= *end)) {
             break;
         }

@@ -1,4 +1,4 @@
-//! A producer that makes one transaction after the other, with offsets of a group in each.
+//! A producer that runs consecutive transactions, each with a consumer offset commit.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use headwater_history::format::{EventKind, Step};
 use super::{Cluster, NUMBERS};
 use crate::recorder::Recorder;
 
-/// Writes until another producer takes the id, or an error says that this one can do nothing more.
+/// Produces until the producer is fenced or gets a fatal error.
 pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Result<()> {
     let given = cluster.with(&[
         ("transactional.id", id),
@@ -29,7 +29,7 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
         }
     };
     recorder.write(EventKind::Done, taken);
-    // Nobody is a member of it: the offsets are all there is.
+    // The group has no members and only stores offsets.
     let named = cluster.with(&[("group.id", id), ("enable.auto.commit", "false")]);
     let group = Consumer::from_properties(&cluster.runtime, &named)?.group_metadata()?;
     let mut next = u64::from(recorder.client()) * NUMBERS;
@@ -60,8 +60,8 @@ pub async fn write(cluster: &Cluster, mut recorder: Recorder, id: &str) -> Resul
     }
 }
 
-/// A coordinator that has not yet heard of its successor still answers questions, with what it knew. It cannot commit, though: so a commit
-/// for the other partitions leads to the one that counts.
+/// Fetches the committed offset from the current coordinator. A stale coordinator still serves OffsetFetch but cannot commit, so a
+/// commit for the other partitions first leads the client to the current one.
 async fn current_offset(cluster: &Cluster, admin: &Admin, group: &str) -> Result<Vec<Step>> {
     let others = cluster.places().into_iter().skip(1).map(|place| (place, 0_i64.into())).collect();
     for (_, altered) in admin.alter_group_offsets(group, others).await? {
@@ -70,7 +70,7 @@ async fn current_offset(cluster: &Cluster, admin: &Admin, group: &str) -> Result
     cluster.fetch_offset(admin, group).await
 }
 
-/// One transaction, to its end.
+/// Runs one transaction to completion.
 async fn one(
     cluster: &Cluster,
     recorder: &mut Recorder,
@@ -80,9 +80,9 @@ async fn one(
 ) -> Result<()> {
     let mut steps = Vec::new();
     if let Err(error) = fill(cluster, recorder, group, &transaction, next, &mut steps).await {
-        // Its commit was never asked for.
+        // No commit was requested.
         recorder.write(EventKind::Failed, Vec::new());
-        // Whether it can be aborted now or by the next one changes nothing.
+        // The outcome is the same whether the transaction is aborted now or later.
         let _ = transaction.abort().await;
         return Err(error);
     }
@@ -99,7 +99,7 @@ async fn one(
     outcome
 }
 
-/// Whether a commit certainly did not happen. A producer that hears of its fence may have been fenced after an earlier attempt.
+/// Whether a commit definitely failed. A fenced producer's earlier attempt may have succeeded.
 fn is_refusal(error: &Error) -> bool {
     !error.may_have_been_written() && !error.is_fenced()
 }
@@ -126,7 +126,7 @@ async fn fill(
         let offset = Some(delivery.await?.offset).filter(|offset| *offset >= 0);
         steps.push(Step::Send { partition, value, offset });
     }
-    // How far a source was read, as it were.
+    // Simulates the consumed offset of a source topic.
     let (partition, offset) = (format!("{}-0", cluster.topic), i64::try_from(*next).unwrap_or(i64::MAX));
     let commit = Step::Commit { group: group.group.clone(), partition, offset };
     recorder.write(EventKind::Add, vec![commit.clone()]);
