@@ -1,4 +1,4 @@
-//! Frames on many connections, until enough of them have reached the broker.
+//! Sends malformed frames on many connections until the requested number has reached the broker.
 
 use std::fmt;
 use std::io::{self, Write};
@@ -11,15 +11,15 @@ use crate::Options;
 use crate::corpus::{self, Corpus};
 use crate::wire;
 
-/// Frames on one connection.
+/// Frames per connection.
 const FRAMES: u64 = 4;
-/// After how many connections of a thread topics are deleted that came into being.
+/// Each thread deletes accidentally created topics after this many connections.
 const CLEAN_EVERY: u64 = 2_000;
 
-/// What came of it.
+/// The statistics of a run.
 #[derive(Debug, Default)]
 pub struct Attack {
-    /// Frames that were answered, or at which the broker hung up.
+    /// Frames that got a response or made the broker close the connection.
     pub reached: u64,
     answers: u64,
     connections: u64,
@@ -27,20 +27,20 @@ pub struct Attack {
     slow: Vec<Slow>,
 }
 
-/// Frames that were long under way.
+/// A connection whose frames were slow to complete.
 #[derive(Clone, Copy, Debug)]
 pub struct Slow {
-    /// Of the first of them; `--seed` and this repeat them.
+    /// The round of the first frame. Together with `--seed` it reproduces the frames.
     round: u64,
     begun: Instant,
     took: Duration,
 }
 
-/// From when on frames count as long under way: longer than most waits that a request may ask for.
+/// The threshold for slow frames: longer than most wait times that a request can specify.
 const SLOW: Duration = Duration::from_millis(300);
 
 impl Attack {
-    /// The frames that were under way at a moment, as text.
+    /// Describes the slow frames that were in flight at `moment`.
     pub fn at(&self, corpus: &Corpus, moment: Instant) -> Vec<String> {
         let under_way =
             self.slow.iter().filter(|slow| slow.begun <= moment && moment <= slow.begun + slow.took);
@@ -63,7 +63,7 @@ impl fmt::Display for Attack {
     }
 }
 
-/// Attacks until so many frames have reached the broker.
+/// Sends frames until `options.frames` of them have reached the broker.
 pub fn run(options: &Options, threads: usize, corpus: &Arc<Corpus>) -> Result<Attack, String> {
     let reached = Arc::new(AtomicU64::new(0));
     let mut running = Vec::new();
@@ -102,7 +102,7 @@ fn one(
         if took >= SLOW {
             attack.slow.push(Slow { round: first, begun, took });
         }
-        // All were answered, or one more made the broker hang up.
+        // Either every frame got a response, or the next frame made the broker disconnect.
         let here = (answers + 1).min(FRAMES);
         attack.answers += answers;
         attack.reached += here;
@@ -118,7 +118,7 @@ fn one(
     Ok(attack)
 }
 
-/// Sends some frames, says that no more come, and reads what there is to read; how many answers that was.
+/// Sends a few frames, shuts down the write side and reads to the end. Returns the number of responses.
 fn connection(address: &str, corpus: &Corpus, round: &mut u64) -> Result<u64, String> {
     let mut stream = wire::connect(address)?;
     let mut bytes = Vec::new();
@@ -128,7 +128,7 @@ fn connection(address: &str, corpus: &Corpus, round: &mut u64) -> Result<u64, St
     }
     match stream.write_all(&bytes).and_then(|()| stream.shutdown(Shutdown::Write)) {
         Ok(()) => {}
-        // The broker hung up before it had read everything.
+        // The broker disconnected before it had read everything.
         Err(error) if is_gone(&error) => {}
         Err(error) => return Err(error.to_string()),
     }
@@ -142,7 +142,7 @@ fn connection(address: &str, corpus: &Corpus, round: &mut u64) -> Result<u64, St
     }
 }
 
-/// Whether the broker has hung up.
+/// Whether the broker has closed the connection.
 pub fn is_gone(error: &io::Error) -> bool {
     matches!(
         error.kind(),

@@ -1,4 +1,4 @@
-//! Good requests, to be made bad.
+//! Generates valid requests and mutates them.
 
 use std::collections::BTreeMap;
 use std::net::TcpStream;
@@ -21,9 +21,9 @@ use crate::notation::{self, Message};
 use crate::random::Random;
 use crate::wire;
 
-/// The specification of every request, as committed.
+/// The directory of the checked-in protocol specification.
 const SPECIFICATION: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../types/protocol/spec");
-/// The topic that hostile records are for.
+/// The topic that malformed records are sent to.
 pub const TARGET: &str = "target";
 
 /// One API in one version.
@@ -33,7 +33,7 @@ struct Kind {
     message: usize,
 }
 
-/// What can be sent.
+/// The APIs and versions to generate requests for.
 pub struct Corpus {
     kinds: Vec<Kind>,
     messages: Vec<Message>,
@@ -72,7 +72,7 @@ impl Corpus {
         self.kinds.len()
     }
 
-    /// What the frame of a round is made from.
+    /// Names the kind of frame that a round generates.
     pub fn name(&self, round: u64) -> String {
         let kind = &self.kinds[(round % self.kinds.len() as u64) as usize];
         match Random::of("hostile", 0, round).below(16) {
@@ -82,7 +82,7 @@ impl Corpus {
         }
     }
 
-    /// A frame that is bad in some way, or good by chance.
+    /// Generates a round's frame, which is malformed unless it is valid by chance.
     pub fn hostile(&self, round: u64) -> Vec<u8> {
         let mut random = Random::of("hostile", 0, round);
         match random.below(16) {
@@ -91,7 +91,8 @@ impl Corpus {
             2..=4 => records(round, &mut random),
             _ => {
                 let (frame, header) = self.request(round, &mut random);
-                // A damaged header ends early; most of the damage goes where more code reads it. Some requests stay good.
+                // A corrupt header is rejected early, so most mutations go to the body, which reaches more code. Some requests stay
+                // valid.
                 let from = if random.one_in(4) { 4 } else { header };
                 let mut damaged = frame[from..].to_vec();
                 for _ in 0..random.below(3) {
@@ -102,7 +103,7 @@ impl Corpus {
         }
     }
 
-    /// A good request of the next API and version, in turn, and where its body begins.
+    /// Returns a valid request for the next API and version (round-robin), and the position of its body.
     fn request(&self, round: u64, random: &mut Random) -> (Vec<u8>, usize) {
         let kind = &self.kinds[(round % self.kinds.len() as u64) as usize];
         let Kind { key, version, message } = *kind;
@@ -121,20 +122,20 @@ impl Corpus {
     }
 }
 
-/// Bytes behind their length.
+/// Adds the length prefix.
 pub fn framed(body: &[u8]) -> Vec<u8> {
     let mut frame = (body.len() as u32).to_be_bytes().to_vec();
     frame.extend_from_slice(body);
     frame
 }
 
-/// Bytes of nothing.
+/// Random bytes, with or without a length prefix.
 fn noise(random: &mut Random) -> Vec<u8> {
     let bytes: Vec<u8> = (0..4 + random.below(2_000)).map(|_| random.next() as u8).collect();
     if random.one_in(2) { bytes } else { framed(&bytes) }
 }
 
-/// A frame whose length is not its length.
+/// Gives a frame a wrong length prefix.
 fn lie(mut frame: Vec<u8>, random: &mut Random) -> Vec<u8> {
     let real = frame.len() as i32 - 4;
     let lies = [i32::MAX, i32::MIN, -1, 0, real - 1, real + 1, 100 << 20, (100 << 20) + 1, real / 2];
@@ -143,7 +144,7 @@ fn lie(mut frame: Vec<u8>, random: &mut Random) -> Vec<u8> {
     frame
 }
 
-/// Records for a topic that exists, damaged where only the broker can find it.
+/// A Produce request for an existing topic, with the corruption inside the record batch.
 fn records(round: u64, random: &mut Random) -> Vec<u8> {
     let codecs = [Codec::None, Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd];
     let compression = Compression { codec: codecs[random.below(codecs.len())], ..Compression::default() };
@@ -203,7 +204,7 @@ fn requests() -> Result<BTreeMap<i16, Message>, String> {
     let files = std::fs::read_dir(SPECIFICATION).map_err(|error| format!("{SPECIFICATION}: {error}"))?;
     for file in files.flatten().map(|entry| entry.path()).filter(|path| path.is_file()) {
         let text = std::fs::read_to_string(&file).map_err(|error| error.to_string())?;
-        // The list of error codes lies beside the messages.
+        // The directory also contains the list of error codes.
         for message in notation::parse(&text).unwrap_or_default() {
             if let (true, Some(key)) = (message.name.ends_with("Request"), message.key) {
                 found.insert(key, message);
@@ -229,7 +230,7 @@ pub fn create_topic(stream: &mut impl wire::Socket, name: &str) -> Result<(), St
     }
 }
 
-/// Deletes what hostile requests have created by chance; how many topics that were.
+/// Deletes the topics that mutated requests happened to create, and returns their number.
 pub fn clean_up(stream: &mut TcpStream) -> Result<usize, String> {
     let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
     let answer: MetadataResponse = wire::call(stream, ApiKey::Metadata, 9, &request)?;

@@ -1,4 +1,4 @@
-//! Connections that do nothing, and connections that do next to nothing.
+//! Idle connections, and connections that send very slowly.
 
 use std::io::Write;
 use std::net::TcpStream;
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::wire;
 
-/// Opens connections that were served once and then say nothing.
+/// Opens connections that complete one request and then stay idle.
 pub fn idle(address: &str, count: usize) -> Result<Vec<TcpStream>, String> {
     let mut all = Vec::with_capacity(count);
     for _ in 0..count {
@@ -46,7 +46,7 @@ impl Trickle {
         Ok(Trickle { stopping, thread })
     }
 
-    /// How many were still open at the end.
+    /// Stops sending and returns the number of connections still open.
     pub fn stop(self) -> usize {
         self.stopping.store(true, Ordering::Relaxed);
         self.thread.join().unwrap_or(0)

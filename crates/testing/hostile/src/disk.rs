@@ -1,4 +1,4 @@
-//! What the machine's disk does meanwhile: whoever shares it may hold a sync up, and no broker can help that.
+//! Measures disk stalls during the test. Other users of the disk can delay a sync, which is not the broker's fault.
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 /// Time between two syncs.
 const PAUSE: Duration = Duration::from_millis(20);
-/// Shorter ones are not remembered.
+/// Faster syncs are not recorded.
 const NOTABLE: Duration = Duration::from_millis(50);
 
 /// A thread that appends to a file of its own and syncs it, as brokers do.
@@ -19,11 +19,11 @@ pub struct Probe {
     thread: JoinHandle<Syncs>,
 }
 
-/// Syncs that took long: when they began, how long they took.
+/// The start time and duration of each slow sync.
 pub struct Syncs(Vec<(Instant, Duration)>);
 
 impl Probe {
-    /// Writes in `folder`.
+    /// Starts the probe, with its file in the directory `folder`.
     pub fn start(folder: &Path) -> Result<Probe, String> {
         let path = folder.join("probe");
         let file = File::create(&path).map_err(|error| format!("{}: {error}", path.display()))?;
@@ -33,7 +33,7 @@ impl Probe {
             let (mut syncs, mut position) = (Vec::new(), 0);
             while !until.load(Ordering::Relaxed) {
                 let begun = Instant::now();
-                // A disk that fails is the broker's to tell.
+                // Reporting disk errors is left to the broker.
                 let _ = file.write_all_at(&[0; 128], position).and_then(|()| file.sync_data());
                 position += 128;
                 let took = begun.elapsed();
@@ -54,7 +54,7 @@ impl Probe {
 }
 
 impl Syncs {
-    /// How much of a stretch of time the disk kept the probe waiting, in milliseconds.
+    /// The milliseconds of the given interval that the probe spent in slow syncs.
     pub fn held_up_ms(&self, begun: Instant, took: Duration) -> f64 {
         let shared = |(from, lasted): &(Instant, Duration)| {
             let end = (*from + *lasted).min(begun + took);
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_lies_in_the_stretch_counts() {
+    fn only_stalls_within_the_interval_count() {
         let (begun, second) = (Instant::now(), Duration::from_secs(1));
         let syncs =
             Syncs(vec![(begun, 2 * second), (begun + 4 * second, second), (begun + 9 * second, second)]);

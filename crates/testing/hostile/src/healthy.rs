@@ -1,4 +1,4 @@
-//! A client as it should be: it writes a record, reads it back, and takes the time.
+//! A well-behaved client that repeatedly produces a record, fetches it and measures the latency.
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,14 +19,14 @@ use crate::wire;
 /// Time between two rounds.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// A round that took longer than the others.
+/// The slowest round of produce and fetch.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Longest {
     /// Milliseconds until the record was acknowledged.
     pub produce_ms: f64,
-    /// Milliseconds until it was read.
+    /// Milliseconds until the record was fetched.
     pub fetch_ms: f64,
-    /// When it began; nobody's, where there was no round.
+    /// The round's start time; `None` if there was no round.
     pub begun: Option<Instant>,
 }
 
@@ -40,12 +40,12 @@ impl Longest {
     }
 }
 
-/// What the client saw since it was asked last.
+/// The client's statistics since they were last taken.
 #[derive(Clone, Debug, Default)]
 pub struct Seen {
     pub rounds: usize,
     pub errors: usize,
-    /// Sorted, in milliseconds.
+    /// Sorted round latencies, in milliseconds.
     times: Vec<f64>,
     longest: Longest,
     first_error: Option<String>,
@@ -121,7 +121,7 @@ impl Healthy {
         Ok(Healthy { seen, stopping, thread })
     }
 
-    /// What was seen since the last call.
+    /// Returns the statistics and resets them.
     pub fn take(&self) -> Seen {
         let mut seen = std::mem::take(&mut *self.seen.lock().unwrap_or_else(PoisonError::into_inner));
         seen.times.sort_by(f64::total_cmp);
@@ -134,11 +134,11 @@ impl Healthy {
     }
 }
 
-/// Writes one record at acks=all and reads it back; `produced` is when the first was done.
+/// Produces one record with acks=all and fetches it. Sets `produced` to the time of the acknowledgement.
 fn round(stream: &mut impl wire::Socket, number: i64, produced: &mut Instant) -> Result<(), String> {
     let value = format!("round {number}");
     let mut builder = BatchBuilder::new(BatchOptions::default());
-    // Now, or retention takes it away between the two.
+    // Use the current time, or retention could delete the record before the fetch.
     let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_err(|error| error.to_string())?;
     let now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
     builder.append(now_ms, None, Some(value.as_bytes()), &[]);

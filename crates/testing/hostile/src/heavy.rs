@@ -1,4 +1,4 @@
-//! Requests that are as good as any, and as large as they may be.
+//! Valid requests of the largest allowed size.
 
 use std::net::TcpStream;
 use std::time::Instant;
@@ -23,17 +23,17 @@ use headwater_records::{BatchBuilder, BatchOptions};
 use crate::healthy::{Healthy, Longest};
 use crate::wire;
 
-/// Partitions of the large topic: first, and after more were asked for.
+/// The large topic's partition count before and after CreatePartitions.
 const PARTITIONS: [i32; 2] = [6_000, 9_000];
 /// Partitions that one request writes to.
 const WRITTEN: i32 = 3_000;
-/// Topics of one request.
+/// Topics per request.
 const TOPICS: usize = 1_000;
-/// Connections that ask for the same at once.
+/// Connections that send the same request concurrently.
 const ASKING: usize = 8;
-/// Names in one request for metadata, none of which exists: some 10 MB.
+/// Nonexistent topic names in one Metadata request: about 10 MB.
 const NAMES: usize = 500_000;
-/// Resources in one request for configurations.
+/// Resources in one DescribeConfigs request.
 const RESOURCES: usize = 2_000;
 
 type Step = (&'static str, fn(&str) -> Result<(), String>);
@@ -59,7 +59,7 @@ const STEPS: [Step; 10] = [
     ("many topics are deleted in one request", |address| delete(address, &names())),
 ];
 
-/// Makes one after the other; what the healthy client saw at worst, and how many errors.
+/// Runs the steps in order. Returns the healthy client's slowest round and its error count.
 pub fn run(address: &str, healthy: &Healthy) -> Result<(Longest, usize), String> {
     let (mut longest, mut errors) = (Longest::default(), 0);
     for (name, step) in STEPS {
@@ -67,11 +67,11 @@ pub fn run(address: &str, healthy: &Healthy) -> Result<(Longest, usize), String>
         let begun = Instant::now();
         step(address).map_err(|why| format!("{name}: {why}"))?;
         let took = begun.elapsed();
-        // What it leaves behind is done in the background, and is to be felt as little.
+        // Background work that the step triggered must not slow the client either.
         std::thread::sleep(std::time::Duration::from_millis(300));
         let seen = healthy.take();
         println!("  {name}, {} ms: beside it {seen}", took.as_millis());
-        // One that stands still longer than a step is late, too.
+        // Completing no round during a step also counts as an error.
         errors += seen.errors + usize::from(seen.rounds == 0);
         if seen.longest().ms() > longest.ms() {
             longest = seen.longest();
@@ -164,7 +164,7 @@ fn configurations(address: &str) -> Result<(), String> {
     ask(&mut wire::connect(address)?, ApiKey::DescribeConfigs, 4, &request)
 }
 
-/// Sends a request and waits for its answer, whatever it says.
+/// Sends a request, waits for the response and discards it.
 fn ask(stream: &mut TcpStream, key: ApiKey, version: i16, request: &impl Message) -> Result<(), String> {
     wire::call_raw(stream, key, version, request).map(drop)
 }

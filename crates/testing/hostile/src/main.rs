@@ -1,17 +1,17 @@
-//! A broker is sent bytes that no client sends, while a healthy client works beside them and must not notice.
+//! Sends malformed input to a broker and checks that a concurrent healthy client is unaffected.
 //!
 //!     hostile HOST:PORT --pid BROKER --disk DIR [--frames N] [--p99-ms MS] [--longest-ms MS] [--grown-mib MIB] [--seed N]
 //!
-//! The frames are good requests of every API and version that the broker advertises (made from the specification, and by
-//! hand for those that carry records), changed in a few places; random bytes; lengths that lie; frames cut short. A frame
-//! counts when the broker has answered it or hung up on it. Meanwhile connections stand idle, and others trickle. Then
-//! come requests that are good, and as large as they may be. A probe appends and syncs in DIR, on the broker's disk: what the
-//! disk keeps that waiting beside the frames, it may keep the client waiting too. Ends with `N passed, N failed`.
+//! The frames are mutations of valid requests for every advertised API and version (generated from the specification, or built directly
+//! if they carry records), random bytes, wrong length prefixes and truncated frames. A frame counts once the broker has responded or
+//! disconnected. Meanwhile some connections stay idle and others send very slowly. Valid requests of maximum size follow. A probe
+//! appends and syncs in DIR, on the broker's disk: stalls that it sees while the frames are sent are tolerated in the client's latency.
+//! The output ends with `N passed, N failed`.
 //!
-//! With `--sasl HOST:PORT --tls HOST:PORT --authority PEM [--crowd N] [--linger-s S]` the frames go to two listeners that ask for a
-//! login, from clients that have none: see [`strangers`].
+//! With `--sasl HOST:PORT --tls HOST:PORT --authority PEM [--crowd N] [--linger-s S]`, unauthenticated clients send the frames to two
+//! listeners that require authentication: see [`strangers`].
 //!
-//! What it does not know: how the broker works. It measures from outside: answers, times, resident memory.
+//! What it does not know: how the broker works. It measures from outside: responses, latencies, resident memory.
 
 #![allow(clippy::print_stdout)] // the output is the product
 
@@ -43,15 +43,15 @@ use corpus::Corpus;
 use disk::Probe;
 use healthy::{Healthy, Seen};
 
-/// Threads that attack.
+/// Threads that send malformed frames.
 const ATTACKERS: usize = 6;
 /// Connections that do nothing.
 const IDLE: usize = 1_000;
-/// Connections that announce much and send little.
+/// Connections that announce a large frame and send it very slowly.
 const TRICKLING: usize = 200;
-/// What an idle connection may cost at most, in KiB.
+/// The maximum broker memory per idle connection, in KiB.
 const IDLE_KIB: u64 = 16;
-/// A round that is worth a look at what was under way beside it, in milliseconds.
+/// The round latency, in milliseconds, above which the concurrent frames are reported.
 const NOTABLE_MS: f64 = 100.0;
 /// How long the healthy client is measured alone.
 const QUIET: Duration = Duration::from_secs(2);
@@ -120,7 +120,7 @@ impl Options {
     }
 }
 
-/// What was found, as lines; the number of failures.
+/// Runs the checks, prints their results and returns the number of failures.
 fn run(options: &Options) -> Result<u64, String> {
     let mut report = Report::default();
     let corpus = Arc::new(Corpus::of(&options.address)?);
@@ -162,7 +162,7 @@ fn run(options: &Options) -> Result<u64, String> {
         );
         attack.at(&corpus, begun).iter().for_each(|slow| println!("    {slow}"));
     }
-    // What was queued for a moment goes back, and the allocator gives back what it holds.
+    // Give the broker time to free queued buffers, and its allocator time to release memory.
     std::thread::sleep(Duration::from_secs(2));
     let after = resident_kib(options.pid)?;
     let grown = after.saturating_sub(before) / 1024;
@@ -170,7 +170,7 @@ fn run(options: &Options) -> Result<u64, String> {
     report.result(&name, grown <= options.grown_mib);
     let (longest, errors) = heavy::run(&options.address, &healthy)?;
     report.result(&format!("the healthy client saw {errors} errors beside heavy requests"), errors == 0);
-    // What keeps the disk busy here is the broker itself.
+    // Disk stalls are not tolerated here, because the broker itself causes them.
     judge_longest(options, &mut report, "beside heavy requests", longest.ms(), 0.0);
     healthy.finish()?;
     println!("{} passed, {} failed", report.passed, report.failed);

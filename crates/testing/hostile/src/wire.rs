@@ -9,7 +9,7 @@ use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
 use headwater_protocol::messages::api_versions_response::ApiVersionsResponse;
 use headwater_protocol::{ApiKey, Message, Reader, Writer};
 
-/// Nothing that a test waits for takes longer.
+/// The timeout for every wait in a test.
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A connection, encrypted or not.
@@ -17,7 +17,7 @@ pub trait Socket: Read + Write + Send + 'static {}
 
 impl<S: Read + Write + Send + 'static> Socket for S {}
 
-/// Connects; tried again for a while, because the system's ports come back only after a moment.
+/// Connects with retries, because ephemeral ports take a moment to become reusable.
 pub fn connect(address: &str) -> Result<TcpStream, String> {
     let mut tries = 0;
     loop {
@@ -37,7 +37,7 @@ pub fn connect(address: &str) -> Result<TcpStream, String> {
     }
 }
 
-/// A frame with its length.
+/// Encodes a request with its length prefix.
 pub fn frame(key: ApiKey, version: i16, correlation_id: i32, body: &impl Message) -> Option<Vec<u8>> {
     let mut writer = Writer::new();
     let at = writer.begin_frame();
@@ -69,7 +69,7 @@ pub fn receive(stream: &mut impl Socket) -> io::Result<Option<Vec<u8>>> {
     }
 }
 
-/// Asks and waits for the answer.
+/// Sends a request and decodes the response.
 pub fn call<M: Message>(
     stream: &mut impl Socket,
     key: ApiKey,
@@ -82,7 +82,7 @@ pub fn call<M: Message>(
     M::decode_message(&mut reader, version).map_err(|error| error.to_string())
 }
 
-/// Asks and waits for the answer, which stays as it is.
+/// Sends a request and returns the undecoded response.
 pub fn call_raw(
     stream: &mut impl Socket,
     key: ApiKey,
@@ -94,7 +94,7 @@ pub fn call_raw(
     receive(stream).map_err(|error| error.to_string())?.ok_or_else(|| "the broker hung up".to_owned())
 }
 
-/// What the broker serves.
+/// The APIs and versions that the broker supports.
 pub fn api_versions(stream: &mut impl Socket) -> Result<ApiVersionsResponse, String> {
     let request = ApiVersionsRequest {
         client_software_name: "hostile".to_owned(),
@@ -103,7 +103,7 @@ pub fn api_versions(stream: &mut impl Socket) -> Result<ApiVersionsResponse, Str
     call(stream, ApiKey::ApiVersions, 3, &request)
 }
 
-/// Whether a connection that was idle is answered.
+/// Whether the broker still responds on an idle connection.
 pub fn is_alive(stream: &TcpStream) -> bool {
     stream.try_clone().is_ok_and(|mut stream| api_versions(&mut stream).is_ok())
 }

@@ -1,4 +1,4 @@
-//! Bad frames at each step of a login, and bad handshakes of TLS. Behind them each connection asks for the topics.
+//! Malformed frames at each step of SASL authentication, and malformed TLS handshakes. Each connection then sends a Metadata request.
 
 use std::io::{self, Read, Write as _};
 use std::net::Shutdown;
@@ -14,7 +14,7 @@ use crate::mutate::mutate;
 use crate::random::Random;
 use crate::wire;
 
-/// Logins that have the right form, and prove nothing.
+/// Well-formed SASL exchanges with invalid credentials.
 #[rustfmt::skip]
 const LOGINS: &[(&str, &[&str])] = &[
     ("PLAIN", &["\0healthy\0wrong"]),
@@ -25,7 +25,7 @@ const LOGINS: &[(&str, &[&str])] = &[
     ("OAUTHBEARER", &["n,,\x01auth=Bearer eyJhbGciOiJub25lIn0.eyJzdWIiOiJoZWFsdGh5IiwiaWF0IjoxLCJleHAiOjFlMTB9.\x01k=v\x01\x01"]),
 ];
 
-/// Makes one connection for each round; how many of them were served.
+/// Opens one connection per round, and returns how many of them received topic metadata.
 pub fn send(ports: &Ports<'_>, corpus: &Corpus, rounds: Range<u64>) -> Result<u64, String> {
     let one = |round| {
         let mut random = Random::of("stranger", 0, round);
@@ -40,7 +40,7 @@ pub fn send(ports: &Ports<'_>, corpus: &Corpus, rounds: Range<u64>) -> Result<u6
     rounds.map(|round| one(round).map(u64::from).map_err(|why| format!("round {round}: {why}"))).sum()
 }
 
-/// Whether it would be noticed at both listeners that a stranger is served.
+/// Positive control: whether the test detects on both listeners that a client with the right password is served.
 pub fn is_served_with_password(ports: &Ports<'_>) -> Result<bool, String> {
     let frames = [handshake(1, "PLAIN"), authenticate(PASSWORD.to_vec()), topics()].concat();
     Ok(as_they_are(ports.sasl, &frames)? && encrypted(ports, &frames)?)
@@ -85,7 +85,7 @@ fn encrypted(ports: &Ports<'_>, bytes: &[u8]) -> Result<bool, String> {
     is_served(sent.and_then(|()| stream.sock.shutdown(Shutdown::Write)), stream)
 }
 
-/// Reads until the broker hangs up; whether it has named a topic.
+/// Reads until the broker disconnects, and returns whether a response named the test topic.
 fn is_served(sent: io::Result<()>, mut stream: impl Read) -> Result<bool, String> {
     let mut answers = Vec::new();
     let errors = [sent.err(), stream.read_to_end(&mut answers).err()];

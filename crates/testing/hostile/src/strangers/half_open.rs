@@ -1,4 +1,4 @@
-//! Connections that stop in the middle of a handshake or a login, and go on a byte at a time.
+//! Connections that stall during the TLS handshake or SASL authentication, and then send a byte at a time.
 
 use std::io::{self, ErrorKind, Write as _};
 use std::net::TcpStream;
@@ -6,13 +6,13 @@ use std::net::TcpStream;
 use super::ports::{Ports, authenticate, handshake, text};
 use crate::wire;
 
-/// Nearly as much as a stranger may send at once.
+/// Just under the maximum frame size before authentication.
 const MUCH: usize = 64_000;
 
-/// One way to stop.
+/// One way for a connection to stall.
 pub struct Kind {
     pub name: &'static str,
-    /// What one may cost the broker.
+    /// The maximum broker memory per connection.
     pub most_kib: u64,
     /// Whether more bytes follow.
     trickles: bool,
@@ -35,19 +35,19 @@ fn said(address: &str, bytes: &[u8]) -> Result<TcpStream, String> {
     Ok(stream)
 }
 
-/// The head of a record of TLS with 16,000 bytes.
+/// The header of a 16,000-byte TLS record.
 fn record(kind: u8) -> [u8; 5] {
     [kind, 3, 3, 0x3E, 0x80]
 }
 
-/// A ClientHello that announces 65,000 bytes; its fourth record is not whole.
+/// A ClientHello that announces 65,000 bytes; its fourth record is incomplete.
 fn long_hello() -> Vec<u8> {
     let mut message = vec![1, 0, 0xFD, 0xE8];
     message.resize(MUCH - 1_000, 0);
     message.chunks(16_000).flat_map(|chunk| [&record(22)[..], chunk].concat()).collect()
 }
 
-/// A first message of SCRAM, which the broker has to remember, and most of a second one.
+/// A SCRAM client-first message, which the broker must retain, and most of a second message.
 fn long_login() -> Vec<u8> {
     let first = format!("n,,n=healthy,r={}", "x".repeat(4_000)).into_bytes();
     let mut bytes =
@@ -63,7 +63,7 @@ fn long_encrypted_login(ports: &Ports<'_>) -> Result<TcpStream, String> {
     Ok(stream.sock)
 }
 
-/// Those that the broker has not closed.
+/// The stalled connections that the broker has not closed.
 #[derive(Default)]
 pub struct Crowd(Vec<(TcpStream, &'static Kind)>);
 
@@ -77,7 +77,7 @@ impl Crowd {
         Ok(())
     }
 
-    /// Sends the next byte; how many are still open.
+    /// Sends the next byte and returns the number of connections still open.
     pub fn trickle(&mut self) -> u64 {
         self.0.retain_mut(|(stream, kind)| {
             let is_open =

@@ -1,5 +1,5 @@
-//! Clients that never log in, at a listener with SASL and at one with SASL over TLS. None of them is served, each costs little and
-//! not for long, and a healthy client logs in and works beside them.
+//! Clients that never authenticate, on a SASL_PLAINTEXT and a SASL_SSL listener. None may be served, each may hold only little memory
+//! for a limited time, and a healthy client must be able to authenticate and work meanwhile.
 
 mod frames;
 mod half_open;
@@ -14,22 +14,22 @@ use crate::{ATTACKERS, Options, QUIET, Report, judge_healthy, resident_kib};
 use half_open::{Crowd, KINDS};
 use ports::Ports;
 
-/// What the command line says.
+/// The command-line options for the secured listeners.
 #[derive(Default)]
 pub struct Secured {
     /// The listener with SASL_PLAINTEXT.
     pub sasl: String,
-    /// The one with SASL_SSL.
+    /// The listener with SASL_SSL.
     pub tls: String,
-    /// Who vouches for it.
+    /// The CA certificate of the SASL_SSL listener.
     pub authority: PathBuf,
     /// How many half-open connections there are.
     pub crowd: u64,
-    /// Within how many seconds the broker must have closed them; with 0 that is not waited for.
+    /// The seconds within which the broker must close the half-open connections; 0 skips the check.
     pub linger_s: u64,
 }
 
-/// What was found, as lines; the number of failures.
+/// Runs the checks, prints their results and returns the number of failures.
 pub fn run(options: &Options) -> Result<u64, String> {
     let mut report = Report::default();
     let (corpus, ports) = (Corpus::of(&options.address)?, Ports::new(&options.secured)?);
@@ -42,7 +42,7 @@ pub fn run(options: &Options) -> Result<u64, String> {
     for kind in KINDS {
         let before = resident_kib(options.pid)?;
         crowd.add(&ports, kind, count)?;
-        // Those before this one have been accepted.
+        // Once this connection is authenticated, the earlier ones have been accepted.
         ports.logged_in()?;
         let each = resident_kib(options.pid)?.saturating_sub(before) / count;
         let name = format!("{count} that {} cost {each} KiB each, at most {}", kind.name, kind.most_kib);

@@ -1,4 +1,4 @@
-//! The two listeners, and what a good client says there.
+//! The two secured listeners, and the valid handshake messages for them.
 
 use std::io::Write as _;
 use std::net::TcpStream;
@@ -15,7 +15,7 @@ use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 use super::Secured;
 use crate::wire;
 
-/// The one login that the broker is to know.
+/// The SASL/PLAIN credentials of the only user that the broker must have.
 pub const PASSWORD: &[u8] = b"\0healthy\0healthy-secret";
 
 pub type Encrypted = StreamOwned<ClientConnection, TcpStream>;
@@ -30,13 +30,13 @@ pub fn text(error: impl ToString) -> String {
     error.to_string()
 }
 
-/// The frame that chooses a mechanism.
+/// A SaslHandshake request frame.
 pub fn handshake(version: i16, mechanism: &str) -> Vec<u8> {
     let request = SaslHandshakeRequest { mechanism: mechanism.to_owned() };
     wire::frame(ApiKey::SaslHandshake, version, 1, &request).expect("it can be written")
 }
 
-/// The frame with a message of the mechanism.
+/// A SaslAuthenticate request frame.
 pub fn authenticate(auth_bytes: Vec<u8>) -> Vec<u8> {
     wire::frame(ApiKey::SaslAuthenticate, 2, 1, &SaslAuthenticateRequest { auth_bytes })
         .expect("it can be written")
@@ -56,7 +56,7 @@ impl<'a> Ports<'a> {
             .map_err(text)
     }
 
-    /// The first bytes of a client of TLS.
+    /// A valid TLS ClientHello.
     pub fn hello(&self) -> Result<Vec<u8>, String> {
         let mut bytes = Vec::new();
         self.session()?.write_tls(&mut bytes).map_err(text)?;
