@@ -1,4 +1,4 @@
-//! Topics for the other commands, and their configurations.
+//! Creates, configures and deletes the topics that the other commands use.
 
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -11,8 +11,8 @@ use crate::wire::{
 
 const POLL: Duration = Duration::from_millis(1);
 
-/// Creates the topic and waits until every partition has a leader and answers as one: the reference lists leaders
-/// before they lead.
+/// Creates the topic and waits until every partition has a leader that serves fetches: Apache Kafka lists leaders before they are
+/// ready.
 pub fn create_topic(given: &Arguments) -> Result<String, String> {
     let partitions = given.count("partitions", 1)?;
     let mut connection = Connection::open(&given.broker)?;
@@ -44,7 +44,7 @@ pub fn create_topic(given: &Arguments) -> Result<String, String> {
     Err("no leaders within 60 s".to_owned())
 }
 
-/// Whether every partition answers a fetch.
+/// Whether a fetch succeeds for every partition.
 fn all_lead(connection: &mut Connection, topic: &str, partitions: usize) -> bool {
     let from: Vec<_> = (0..partitions).map(|partition| (partition, 0)).collect();
     let request = fetch_request(topic, &from, 1, 0, 0);

@@ -1,8 +1,8 @@
-//! The command line: two words and `--name value` pairs.
+//! The command line: two positional arguments and `--name value` pairs.
 
 use std::collections::BTreeMap;
 
-/// What was given: the broker, the topic and the options.
+/// The parsed arguments: the broker, the topic and the options.
 pub struct Arguments {
     pub broker: String,
     pub topic: String,
@@ -10,7 +10,7 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    /// Reads `HOST:PORT [TOPIC] [--name value]…`; `--feed` and `--lines` stand alone.
+    /// Parses `HOST:PORT [TOPIC] [--name value]…`; `--feed` and `--lines` take no value.
     pub fn parse(mut words: impl Iterator<Item = String>) -> Result<Self, String> {
         let (mut plain, mut options) = (Vec::new(), BTreeMap::new());
         while let Some(word) = words.next() {
@@ -36,7 +36,7 @@ impl Arguments {
         }
     }
 
-    /// The same as a count of at least one.
+    /// The option's value, or `default`, which must be at least 1.
     pub fn count(&self, name: &str, default: i64) -> Result<usize, String> {
         let number = self.number(name, default)?;
         usize::try_from(number)
@@ -56,7 +56,7 @@ impl Arguments {
         pairs.map(|pair| pair.split_once('=').ok_or_else(|| format!("--config: {pair}"))).collect()
     }
 
-    /// The same of another topic.
+    /// A copy of the arguments with a different topic.
     pub fn about(&self, topic: &str) -> Self {
         Self { broker: self.broker.clone(), topic: topic.to_owned(), options: self.options.clone() }
     }
@@ -66,7 +66,7 @@ impl Arguments {
         self.options.contains_key(name)
     }
 
-    /// The addresses, where `HOST:PORT,…` names several.
+    /// The addresses in the `HOST:PORT,…` list.
     pub fn brokers(&self) -> impl Iterator<Item = &str> {
         self.broker.split(',')
     }

@@ -1,17 +1,17 @@
-//! Record batches (format v2): some without a producer id, prepared once, and reading those without compression.
+//! Record batches (format v2): builds reusable batches without a producer id, and reads uncompressed batches.
 
 use std::io::Write;
 
 use crate::wire::Answer;
 
-/// How a batch is to be.
+/// The parameters of a generated batch.
 #[derive(Clone, Copy)]
 pub struct Shape {
-    /// Records in it.
+    /// Records per batch.
     pub records: usize,
     /// Bytes of each value.
     pub size: usize,
-    /// Keys are drawn from so many; 0 for null keys.
+    /// The number of distinct keys; 0 for null keys.
     pub keys: u64,
     /// Values that compress about as log lines do, instead of a row of letters.
     pub text: bool,
@@ -26,7 +26,7 @@ impl Shape {
     pub const ONE: Self = Self { records: 1, size: 100, keys: 0, text: false, codec: Codec::None, seed: 1 };
 }
 
-/// The bit of a batch's attributes that says so.
+/// The transactional bit of a batch's attributes.
 const TRANSACTIONAL: i16 = 0x10;
 
 /// Compression by the producer.
@@ -38,7 +38,7 @@ pub enum Codec {
 }
 
 impl Codec {
-    /// Reads Kafka's name.
+    /// Parses a `compression.type` value.
     pub fn parse(name: &str) -> Result<Self, String> {
         match name {
             "none" => Ok(Self::None),
@@ -114,7 +114,7 @@ pub fn build(shape: &Shape, timestamp_ms: i64) -> Vec<u8> {
     batch
 }
 
-/// Says in a batch that it is the first of a producer's epoch, within a transaction.
+/// Marks a batch as transactional, with the given producer id and epoch and base sequence 0.
 pub fn put_in_transaction(batch: &mut [u8], producer_id: i64, epoch: i16) {
     let attributes = i16::from_be_bytes([batch[21], batch[22]]) | TRANSACTIONAL;
     batch[21..23].copy_from_slice(&attributes.to_be_bytes());
@@ -125,7 +125,7 @@ pub fn put_in_transaction(batch: &mut [u8], producer_id: i64, epoch: i16) {
     batch[17..21].copy_from_slice(&crc.to_be_bytes());
 }
 
-/// The next of a row of random numbers (xorshift).
+/// The next pseudorandom number (xorshift).
 fn next(state: &mut u64) -> u64 {
     *state ^= *state << 13;
     *state ^= *state >> 7;
@@ -187,8 +187,7 @@ pub struct Record<'a> {
     pub value: &'a [u8],
 }
 
-/// Reads the records of the whole batches in `bytes`, whose checksums must be right, and gives the offset behind them.
-/// Control records are passed over.
+/// Reads the complete batches in `bytes`, verifies their checksums and returns the next offset. Skips control records.
 pub fn records<'a>(bytes: &'a [u8], mut each: impl FnMut(&Record<'a>)) -> Result<Option<i64>, String> {
     let (mut next, mut at) = (None, 0);
     while bytes.len() - at >= 61 {

@@ -10,15 +10,15 @@ use crate::arguments::Arguments;
 use crate::group::{Member, REBALANCE_IN_PROGRESS};
 use crate::modern;
 
-/// A thread has little to remember.
+/// Member threads need only a small stack.
 const STACK: usize = 128 << 10;
 
-/// What the members of a group speak.
+/// The group protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Protocol {
-    /// JoinGroup and SyncGroup; one of them assigns.
+    /// JoinGroup and SyncGroup; the group leader assigns.
     Classic,
-    /// KIP-848: heartbeats alone, of a topic with so many partitions, which all must be given out.
+    /// KIP-848: heartbeats only. All `partitions` of the topic must be assigned.
     Consumer { partitions: usize },
 }
 
@@ -33,7 +33,7 @@ impl Protocol {
     }
 }
 
-/// Who has which generation, and how many partitions in it.
+/// Each member's generation and number of assigned partitions.
 #[derive(Default)]
 struct Standing {
     generations: BTreeMap<usize, (i32, usize)>,
@@ -52,7 +52,7 @@ pub struct Crowd {
 }
 
 impl Crowd {
-    /// A group without members, which will send heartbeats so often.
+    /// An empty group whose members will send a heartbeat every `interval`.
     pub fn new(broker: &str, group: &str, topic: &str, interval: Duration, protocol: Protocol) -> Self {
         Self {
             broker: broker.to_owned(),
@@ -66,7 +66,7 @@ impl Crowd {
         }
     }
 
-    /// More members come, all at once.
+    /// Starts `count` more members at once.
     pub fn come(&mut self, count: usize) -> Result<(), String> {
         for _ in 0..count {
             let number = self.next;
@@ -100,7 +100,7 @@ impl Crowd {
         Ok(())
     }
 
-    /// The oldest members leave; returns when they have.
+    /// Stops the `count` oldest members and waits until they have left.
     pub fn leave(&mut self, count: usize) -> Result<(), String> {
         let mut going = Vec::new();
         for _ in 0..count {
@@ -116,7 +116,7 @@ impl Crowd {
         Ok(())
     }
 
-    /// Waits until all members are in one generation that is newer than `before`; gives it.
+    /// Waits until all members are in the same generation, newer than `before`, and returns it.
     pub fn together(&self, before: i32, patience: Duration) -> Result<i32, String> {
         let deadline = Instant::now() + patience;
         let (lock, changed) = &*self.standing;
@@ -127,7 +127,7 @@ impl Crowd {
             }
             let newest = known.generations.values().map(|(generation, _)| *generation).max().unwrap_or(-1);
             let all = known.generations.len() == self.members.len();
-            // A generation has all its partitions at once; an epoch is reached step by step.
+            // The classic protocol assigns all partitions at once; KIP-848 reconciles incrementally.
             let has = || known.generations.values().map(|(_, partitions)| *partitions);
             let shared = match self.protocol {
                 Protocol::Classic => true,
@@ -153,7 +153,7 @@ impl Crowd {
     }
 }
 
-/// What the life of a member depends on.
+/// The parameters of a member's thread.
 struct Life<'a> {
     broker: &'a str,
     group: &'a str,

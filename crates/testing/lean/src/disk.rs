@@ -1,8 +1,8 @@
-//! What the disk makes durable in a second, if nobody does anything else: the floor under synced loads.
+//! Measures the durable write throughput of an otherwise idle disk: the baseline for workloads that sync.
 //!
-//! Who waits for an answer before he sends more never has more than so many bytes under way. So `--bytes` of them are
-//! written at once, past the page cache and into a file that has its blocks, and synced, again and again: by one writer, by
-//! two with half each, by four. The best of the three is told, because a broker might do any of them.
+//! A closed-loop client has a bounded number of bytes in flight. So this repeatedly writes `--bytes` with direct I/O into a
+//! preallocated file and syncs, with the bytes split among one, two and four writers. It reports the best of the three, because a
+//! broker could use any of them.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, IoSlice};
@@ -16,17 +16,17 @@ use rustix::fs::OFlags;
 use crate::arguments::Arguments;
 
 const PAGE: usize = 4096;
-/// Pages that one call takes.
+/// The maximum number of pages per `pwritev` call.
 const MOST_PAGES: usize = 1024;
-/// The file is so many times as long as what is written at once.
+/// The file size as a multiple of `--bytes`.
 const PIECES: usize = 64;
 
-/// Bytes where a file that is written past the page cache wants them.
+/// A buffer aligned for direct I/O.
 #[derive(Clone)]
 #[repr(align(4096))]
 struct Page([u8; PAGE]);
 
-/// Measures, and removes its file.
+/// Runs the measurement and removes the test file.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let path = Path::new(&given.broker);
     let bytes = given.count("bytes", 1 << 20)?;
@@ -55,7 +55,7 @@ fn best(path: &Path, bytes: usize, time: Duration) -> io::Result<f64> {
     Ok(best)
 }
 
-/// MB/s of so many writers that share the file, and what is under way, evenly.
+/// The MB/s of `writers` threads that split the file and the in-flight bytes evenly.
 fn speed(file: &File, bytes: usize, writers: usize, time: Duration) -> io::Result<f64> {
     let begun = Instant::now();
     let written = thread::scope(|scope| {
@@ -70,7 +70,7 @@ fn speed(file: &File, bytes: usize, writers: usize, time: Duration) -> io::Resul
     Ok(written as f64 / begun.elapsed().as_secs_f64() / 1e6)
 }
 
-/// Writes and syncs pieces of `bytes` from `start` on, over and over, until `end`; returns how much.
+/// Repeatedly writes and syncs chunks of `bytes` from position `start` until `end`. Returns the bytes written.
 fn write(file: &File, start: usize, bytes: usize, end: Instant) -> io::Result<usize> {
     let pages = vec![Page([7; PAGE]); bytes / PAGE];
     let mut pieces = 0;

@@ -1,7 +1,7 @@
 //! Small requests on many connections from one thread.
 //!
-//! To wake a thread for each answer costs more than the answer, and the broker pays for it: who sends wakes the other side.
-//! So one thread serves all connections. In an open loop it never sleeps, else its own waking would be in every latency.
+//! Waking a thread per response costs more than the response itself, and the broker pays for it, because the sender performs the
+//! wakeup. So one thread serves all connections. In an open loop it never sleeps, or every latency would include its wakeup time.
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ use crate::latency::Latencies;
 use crate::produce::Plan;
 use crate::wire::{Connection, PATIENCE, SILENT, produced};
 
-/// A connection and the times of its requests that are not answered.
+/// A connection and the send times of its in-flight requests.
 struct Line {
     connection: Connection,
     sent: usize,
@@ -30,7 +30,7 @@ pub struct Driver<'a> {
 }
 
 impl<'a> Driver<'a> {
-    /// Of connections that are open.
+    /// Creates a driver for open connections.
     pub fn new(plan: &'a Plan, connections: Vec<Connection>) -> Result<Self, String> {
         let poll = epoll::create(CreateFlags::CLOEXEC).map_err(|error| error.to_string())?;
         for (index, connection) in (0..).zip(&connections) {
@@ -67,7 +67,7 @@ impl<'a> Driver<'a> {
         Ok(self.latencies)
     }
 
-    /// Sends at intended times, whatever the broker does.
+    /// Sends at a fixed rate without waiting for responses.
     pub fn open_loop(mut self, rate: usize) -> Result<Latencies, String> {
         let start = Instant::now() + Duration::from_millis(20);
         let (mut sent, mut heard) = (0, start);
@@ -96,7 +96,7 @@ impl<'a> Driver<'a> {
         line.connection.send(frame)
     }
 
-    /// The connections that something has come on. Waits for one at most so long.
+    /// Returns the readable connections, waiting up to `limit` for one.
     fn ready(&self, limit: Duration) -> Result<Vec<usize>, String> {
         let mut events = Vec::with_capacity(self.lines.len());
         let timeout = Timespec::try_from(limit).map_err(|error| error.to_string())?;
@@ -105,7 +105,7 @@ impl<'a> Driver<'a> {
         Ok(events.iter().map(|event| event.data.u64() as usize).collect())
     }
 
-    /// Takes the answers that have come on a connection: how many.
+    /// Processes the responses received on a connection and returns their number.
     fn take(&mut self, index: usize) -> Result<usize, String> {
         let line = &mut self.lines[index];
         line.connection.look()?;

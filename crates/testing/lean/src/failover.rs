@@ -1,6 +1,6 @@
-//! When the partitions of a cluster take records with acks=all.
+//! Measures when a cluster's partitions accept records with acks=all.
 //!
-//! Every broker is offered every partition's record, and the leader takes it. So no figure has a client's search for the leader in it.
+//! Each partition's record is sent to every broker and only the leader accepts it, so the results exclude leader discovery.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -12,14 +12,14 @@ use crate::arguments::Arguments;
 use crate::batch::{self, Codec, Shape};
 use crate::wire::{Answer, Connection, PRODUCE, Request};
 
-/// Between two offers of one partition to one broker.
+/// The interval between produce attempts for one partition and broker.
 const BETWEEN: Duration = Duration::from_millis(10);
-/// What each partition adds to that, so that thousands of refusals do not keep a broker from its work.
+/// Added to the interval per pending partition, so that thousands of rejections do not overload a broker.
 const BETWEEN_EACH: Duration = Duration::from_micros(100);
 /// A cluster that takes longer has failed.
 const LIMIT: Duration = Duration::from_secs(300);
 
-/// Waits until each partition of the topics has taken a record.
+/// Waits until each partition of the topics has accepted a record.
 pub fn touch(given: &Arguments) -> Result<String, String> {
     let begun = Instant::now();
     let mut brokers: Vec<Broker> = given.brokers().map(Broker::new).collect();
@@ -44,8 +44,8 @@ enum Event {
     InputEnded(Instant),
 }
 
-/// Each partition's longest time without an acknowledgement. Prints an empty line when all have had their first, and ends when each has
-/// taken a record that was sent after the end of standard input.
+/// Measures each partition's longest gap between acknowledgements. Prints an empty line once all have acknowledged a record, and ends
+/// once each has accepted a record sent after standard input closed.
 pub fn pauses(given: &Arguments) -> Result<String, String> {
     let partitions = given.count("partitions", 1)?;
     let (events, heard) = mpsc::sync_channel(1024);
@@ -82,7 +82,7 @@ pub fn pauses(given: &Arguments) -> Result<String, String> {
     Ok(longest.iter().enumerate().map(figure).collect::<Vec<_>>().join(" "))
 }
 
-/// A broker that may be away.
+/// A broker that may be down.
 struct Broker {
     address: String,
     connection: Option<Connection>,
@@ -92,7 +92,7 @@ struct Broker {
 impl Broker {
     fn new(address: &str) -> Self {
         let shape = Shape { records: 1, size: 100, keys: 0, text: false, codec: Codec::None, seed: 1 };
-        // Without a time: retention leaves it alone.
+        // The record has no timestamp, so retention does not delete it.
         Self { address: address.to_owned(), connection: None, batch: batch::build(&shape, -1) }
     }
 
@@ -108,7 +108,7 @@ impl Broker {
         }
     }
 
-    /// Offers a record for each partition, and removes those that took it.
+    /// Sends a record to each partition in `waiting`, and removes the partitions that accepted it.
     fn offer(&mut self, topic: &str, waiting: &mut BTreeSet<i32>) {
         if !waiting.is_empty() {
             self.connection = self.try_offer(topic, waiting).ok();
@@ -127,7 +127,7 @@ impl Broker {
         answer.string()?;
         for _ in 0..answer.i32()? {
             let (partition, error) = (answer.i32()?, answer.i16()?);
-            // Base offset, time of the append, start of the log.
+            // Base offset, log append time, log start offset.
             answer.take(24)?;
             if error == 0 {
                 waiting.remove(&partition);

@@ -6,7 +6,7 @@
 
 const CHUNK: usize = 64 << 20;
 
-/// Memory that waits to be given to the kernel's free list.
+/// Pre-touched memory that is released to the kernel during the run.
 pub struct Feeder(Vec<Vec<u8>>);
 
 impl Feeder {

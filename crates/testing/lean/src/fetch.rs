@@ -15,7 +15,7 @@ struct Plan {
     connections: usize,
     max_bytes: i32,
     isolation: i8,
-    /// For each connection: it ends at whichever comes first.
+    /// The request and byte limits per connection; it stops at whichever it reaches first.
     requests: usize,
     bytes: u64,
 }
@@ -102,7 +102,7 @@ fn read(plan: &Plan, index: usize, mut connection: Connection) -> Result<Seen, S
         if empty_answers > 50 {
             return Err("fifty empty answers in a row".to_owned());
         }
-        // The partition that was answered goes to the end of the line, as clients do it.
+        // Move the partition that returned data to the end of the list, as clients do.
         from.rotate_left(1);
     }
     Ok(seen)

@@ -1,9 +1,8 @@
-//! The floor under a broker's figures: a server that does nothing but what every broker must.
+//! The baseline for broker benchmarks: a server that does only the I/O that every broker must do.
 //!
-//! It reads a request, puts its bytes into a file (Produce) or takes an answer's bytes out of one (all others), and
-//! answers, with a thread for each core that waits for whichever connection has something. What it answers it has learnt
-//! from a real broker, which is asked once for each kind of request. So any load runs against it unchanged, and what it
-//! costs is what the system's sockets and files cost on this machine.
+//! It reads a request, appends it to a file (Produce) or reads the response bytes from the file (other APIs), and responds, with one
+//! epoll thread per core. It replays responses from a real broker, to which it forwards each kind of request once. So any workload runs
+//! against it unchanged, and measures the cost of socket and file I/O on this machine.
 
 use std::fs::File;
 use std::io::{self, Read, Write};
@@ -20,7 +19,7 @@ use rustix::fd::OwnedFd;
 use crate::arguments::Arguments;
 use crate::wire::{Frames, PRODUCE};
 
-/// What requests are told apart by: key and length.
+/// Identifies a kind of request by API key and length.
 type Kind = (i16, usize);
 
 struct Floor {
@@ -29,14 +28,14 @@ struct Floor {
     end: AtomicU64,
 }
 
-/// An answer, and where in the file its bytes lie.
+/// A cached response and its position in the file.
 struct Learnt {
     kind: Kind,
     answer: Vec<u8>,
     position: u64,
 }
 
-/// A connection; none where one has ended.
+/// A connection; `None` once it is closed.
 type Line = Option<(TcpStream, Frames)>;
 
 /// The connections of one thread.
@@ -45,7 +44,7 @@ struct Share {
     lines: Mutex<Vec<Line>>,
 }
 
-/// Serves until the process is ended; tells its port first.
+/// Prints the listening port, then serves until the process is killed.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let told = |error: io::Error| error.to_string();
     let path = given.text("file", "floor.data");
@@ -91,7 +90,7 @@ impl Floor {
             for event in events.drain(..) {
                 let line = &mut lines[event.data.u64() as usize];
                 let Some((stream, frames)) = line else { continue };
-                // A connection that ends is let go; the load tells what went wrong.
+                // Drop a failed connection; the load generator reports the error.
                 if self.answer(stream, frames, &mut known).is_err() {
                     *line = None;
                 }
@@ -99,7 +98,7 @@ impl Floor {
         }
     }
 
-    /// Reads once and answers what is there.
+    /// Reads once and responds to every complete request.
     fn answer(&self, stream: &mut TcpStream, frames: &mut Frames, known: &mut Vec<Learnt>) -> io::Result<()> {
         frames.fill(|buffer| stream.read(buffer))?;
         while let Some(request) = frames.take()? {
@@ -123,7 +122,7 @@ impl Floor {
         Ok(())
     }
 
-    /// Asks the broker.
+    /// Forwards the request to the real broker and stores the response.
     fn learn(&self, kind: Kind, request: &[u8]) -> io::Result<Learnt> {
         let mut broker = TcpStream::connect(&self.broker)?;
         broker.write_all(request)?;

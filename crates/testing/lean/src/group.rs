@@ -1,4 +1,4 @@
-//! A member of a classic group, as bytes: JoinGroup 5, SyncGroup 3, Heartbeat 3, LeaveGroup 3, OffsetCommit 7.
+//! A wire-level member of a classic group: JoinGroup 5, SyncGroup 3, Heartbeat 3, LeaveGroup 3, OffsetCommit 7.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ const SYNC_GROUP: i16 = 14;
 const DESCRIBE_GROUPS: i16 = 15;
 const LIST_GROUPS: i16 = 16;
 
-/// Error codes that a member has an answer to.
+/// Error codes that a member handles.
 pub const REBALANCE_IN_PROGRESS: i16 = 27;
 const MEMBER_ID_REQUIRED: i16 = 79;
 /// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
@@ -34,7 +34,7 @@ pub struct Member {
     pub topic: String,
 }
 
-/// What JoinGroup told beside the generation: who the members are, if this one has to assign.
+/// The member ids from a JoinGroup response; empty unless this member is the leader.
 pub struct Joined {
     pub members: Vec<String>,
 }
@@ -47,7 +47,7 @@ fn fine(what: &str, code: i16) -> Result<(), String> {
     if code == 0 { Ok(()) } else { Err(format!("{what}: error {code}")) }
 }
 
-/// Asks for a group's coordinator until there is one.
+/// Retries FindCoordinator until the group has a coordinator.
 pub fn find(connection: &mut Connection, group: &str) -> Result<(), String> {
     let begun = Instant::now();
     loop {
@@ -80,7 +80,7 @@ pub fn commit_frame(
     request.frame()
 }
 
-/// Reads the answer to an OffsetCommit.
+/// Checks an OffsetCommit response for errors.
 pub fn committed(answer: &[u8]) -> Result<(), String> {
     let mut answer = Answer(answer);
     answer.i32()?;
@@ -108,7 +108,7 @@ impl Member {
         })
     }
 
-    /// Joins until it is in a generation.
+    /// Retries JoinGroup until the member is in a generation.
     pub fn join(&mut self) -> Result<Joined, String> {
         let mut metadata = vec![0, 0, 0, 0, 0, 1];
         metadata.extend_from_slice(&u16::try_from(self.topic.len()).expect("short").to_be_bytes());
@@ -138,7 +138,7 @@ impl Member {
                     return Ok(Joined { members });
                 }
                 MEMBER_ID_REQUIRED => self.id = id,
-                // UNKNOWN_MEMBER_ID: it was too slow.
+                // UNKNOWN_MEMBER_ID: the member timed out.
                 25 => self.id.clear(),
                 REBALANCE_IN_PROGRESS => {}
                 code if PASSING.contains(&code) && begun.elapsed() < PATIENCE => thread::sleep(RETRY),
@@ -147,7 +147,7 @@ impl Member {
         }
     }
 
-    /// Assigns, if it leads, and waits for its own assignment; the error code.
+    /// Sends SyncGroup, with the assignments if this member is the leader, and returns the error code.
     pub fn sync(&mut self, joined: &Joined) -> Result<i16, String> {
         let mut request = Request::new(SYNC_GROUP, 3, 0);
         request.string(&self.group).i32(self.generation).string(&self.id).i16(-1);
@@ -160,7 +160,7 @@ impl Member {
         answer.i16()
     }
 
-    /// Joins and syncs until it has an assignment.
+    /// Retries JoinGroup and SyncGroup until the member has an assignment.
     pub fn enter(&mut self) -> Result<(), String> {
         loop {
             let joined = self.join()?;
@@ -174,7 +174,7 @@ impl Member {
         }
     }
 
-    /// The error code of a heartbeat.
+    /// Sends a heartbeat and returns the error code.
     pub fn heartbeat(&mut self) -> Result<i16, String> {
         let mut request = Request::new(HEARTBEAT, 3, 0);
         request.string(&self.group).i32(self.generation).string(&self.id).i16(-1);
@@ -205,7 +205,7 @@ pub fn committed_offset(connection: &mut Connection, group: &str, topic: &str) -
     answer.i64()
 }
 
-/// Describes a group; gives its state and how many members it has.
+/// Returns a group's state and member count.
 pub fn describe(connection: &mut Connection, group: &str) -> Result<(String, i32), String> {
     let mut request = Request::new(DESCRIBE_GROUPS, 3, 0);
     request.i32(1).string(group).i8(0);

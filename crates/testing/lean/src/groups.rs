@@ -1,4 +1,4 @@
-//! Figures about groups: commits, rebalances, the time to a new group's first record.
+//! Group benchmarks: commits, rebalances, and the time to a new group's first record.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -14,19 +14,19 @@ use crate::usage::Usage;
 use crate::wire::{Connection, earliest, fetch_request, fetched, produce_request, produced};
 
 const PATIENCE: Duration = Duration::from_secs(120);
-/// How often members of a rebalance send heartbeats: what they hear of it waits half of that on average.
+/// The heartbeat interval in the rebalance benchmark. On average, members notice a rebalance after half of it.
 const HEARTBEAT: Duration = Duration::from_millis(50);
 
 /// How long a coordinator may be loading.
 const WARM: Duration = Duration::from_secs(10);
 
-/// A name that no run before had.
+/// A name that is unique across runs.
 pub fn fresh(what: &str) -> String {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     format!("{what}-{}-{}", std::process::id(), now.as_nanos())
 }
 
-/// Commits in a closed loop, each connection for a group of its own, or in turn for as many as `--groups` says.
+/// Commits offsets in a closed loop. Each connection has its own group, or cycles through `--groups` groups.
 pub fn commits(given: &Arguments) -> Result<String, String> {
     let (connections, requests) = (given.count("connections", 1)?, given.count("requests", 1_000)?);
     let (partitions, groups) = (given.count("partitions", 1)?, given.count("groups", 1)?);
@@ -51,7 +51,7 @@ pub fn commits(given: &Arguments) -> Result<String, String> {
     Ok(format!("requests={count} requests_s={:.0} {} {cost}", count / seconds, latencies.line()))
 }
 
-/// Commits until the group's coordinator takes it.
+/// Retries a commit until the group's coordinator accepts it.
 fn warm(connection: &mut Connection, group: &str, topic: &str) -> Result<(), String> {
     find(connection, group)?;
     let begun = Instant::now();
@@ -64,7 +64,7 @@ fn warm(connection: &mut Connection, group: &str, topic: &str) -> Result<(), Str
     }
 }
 
-/// What commits are promised is what the topic of offsets says.
+/// Applies `--config` to `__consumer_offsets`, whose settings determine the durability of commits.
 fn configure_offsets(given: &Arguments) -> Result<(), String> {
     if given.config()?.is_empty() {
         return Ok(());
@@ -72,8 +72,8 @@ fn configure_offsets(given: &Arguments) -> Result<(), String> {
     admin::alter(&given.about("__consumer_offsets")).map(drop)
 }
 
-/// A group of `--members`, into which one comes and from which one goes, `--rounds` times: the time until all are in
-/// one generation again.
+/// In a group of `--members`, one member joins and one leaves, `--rounds` times. Measures the time until all members are in the same
+/// generation again.
 pub fn rebalance(given: &Arguments) -> Result<String, String> {
     let (members, rounds) = (given.count("members", 10)?, given.count("rounds", 5)?);
     let protocol = Protocol::given(given)?;
@@ -103,11 +103,11 @@ pub fn rebalance(given: &Arguments) -> Result<String, String> {
     ))
 }
 
-/// New groups, one after the other: the time from the first connection until the first record is there.
+/// Measures the time from the first connection to the first record, for a series of new groups.
 pub fn first(given: &Arguments) -> Result<String, String> {
     let rounds = given.count("rounds", 5)?;
     let mut connection = Connection::open(&given.broker)?;
-    // Of now: a record of long ago is too old to be kept, and may be gone between two rounds.
+    // Use the current time, or retention could delete the record between two rounds.
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     let batch = batch::build(&Shape::ONE, i64::try_from(now.as_millis()).unwrap_or(i64::MAX));
     connection.send(&produce_request(&given.topic, 0, -1, &batch))?;
@@ -147,7 +147,7 @@ pub fn first(given: &Arguments) -> Result<String, String> {
     Ok(format!("first_record_ms={median_ms:.1} {} {}", latencies.line(), usage.line()))
 }
 
-/// Reads from where the group stands, or from the beginning, wherever that is by now.
+/// Fetches from the committed offset, or from the log start offset if there is none.
 fn first_record(connection: &mut Connection, topic: &str, committed: i64) -> Result<(), String> {
     let position = if committed < 0 { earliest(connection, topic, 0)? } else { committed };
     connection.send(&fetch_request(topic, &[(0, position)], 1 << 20, 1, 500))?;

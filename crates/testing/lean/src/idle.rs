@@ -1,4 +1,4 @@
-//! Connections that rest: what they cost in memory and CPU.
+//! Measures the memory and CPU cost of idle connections.
 
 use std::fs;
 use std::thread::sleep;
@@ -8,7 +8,7 @@ use crate::arguments::Arguments;
 use crate::usage::Usage;
 use crate::wire::Connection;
 
-/// Opens the connections, asks each for ApiVersions as clients do, and looks at the broker while they rest.
+/// Opens the connections, sends ApiVersions on each as clients do, and measures the broker while they are idle.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (count, seconds) = (given.count("connections", 1000)?, given.count("seconds", 5)?);
     let before = given.pids()?.into_iter().map(resident_kib).sum::<f64>();

@@ -45,7 +45,7 @@ impl Latencies {
     }
 }
 
-/// Repeats a step in a closed loop, for each worker on a thread of its own, and gives the latencies of all. A step gets its number.
+/// Repeats `step` in a closed loop, one thread per worker, and returns all latencies. `step` receives the round number.
 pub fn closed_loop<W: Send>(
     workers: Vec<W>,
     rounds: usize,

@@ -1,4 +1,4 @@
-//! `lean`: a load generator whose own cost is almost nothing, for figures about a broker.
+//! `lean`: a low-overhead load generator for broker benchmarks.
 //!
 //! What it does: prepares record batches and requests once and sends the same bytes again and again over plain sockets
 //! (Produce 7, Fetch 11), in a closed loop (a fixed number in flight) or an open one (a fixed rate; latency counts from
@@ -103,7 +103,7 @@ fn main() {
     }
 }
 
-/// Everything after `--` is a command to start, not ours to read.
+/// Splits off the words after `--`, which are a command to start.
 fn split_command(mut words: Vec<String>) -> (Vec<String>, Vec<String>) {
     match words.iter().position(|word| word == "--") {
         Some(at) => {

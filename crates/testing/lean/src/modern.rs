@@ -1,7 +1,6 @@
-//! A member of a consumer group (KIP-848), as bytes: ConsumerGroupHeartbeat 0, ConsumerGroupDescribe 0.
+//! A wire-level member of a consumer group (KIP-848): ConsumerGroupHeartbeat 0, ConsumerGroupDescribe 0.
 //!
-//! It does what a client does, without callbacks: it gives up what it shall no longer have as soon as it hears of it, and says so
-//! at once.
+//! It behaves like a client without rebalance callbacks: it releases revoked partitions and acknowledges that immediately.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -14,7 +13,7 @@ const CONSUMER_GROUP_DESCRIBE: i16 = 69;
 
 /// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR.
 const PASSING: [i16; 3] = [14, 15, 16];
-/// UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH: it has to join anew.
+/// UNKNOWN_MEMBER_ID, FENCED_MEMBER_EPOCH: the member must rejoin.
 const FENCED: [i16; 2] = [25, 110];
 const PATIENCE: Duration = Duration::from_secs(60);
 const RETRY: Duration = Duration::from_millis(5);
@@ -32,7 +31,7 @@ pub struct Member {
     pub epoch: i32,
     pub topic: String,
     has: Partitions,
-    /// What it has is not what it said it had.
+    /// The owned partitions have changed since the member last reported them.
     has_news: bool,
 }
 
@@ -51,17 +50,17 @@ impl Member {
         })
     }
 
-    /// How many partitions it has.
+    /// The number of owned partitions.
     pub fn partitions(&self) -> usize {
         self.has.iter().map(|(_, partitions)| partitions.len()).sum()
     }
 
-    /// Whether it has something to say before its time.
+    /// Whether the member should send a heartbeat early to acknowledge a new assignment.
     pub fn has_news(&self) -> bool {
         self.has_news
     }
 
-    /// Joins until it is a member.
+    /// Joins the group, with retries.
     pub fn enter(&mut self) -> Result<(), String> {
         let begun = Instant::now();
         (self.epoch, self.has) = (JOINS, Vec::new());
@@ -75,7 +74,7 @@ impl Member {
         }
     }
 
-    /// One heartbeat in its epoch; takes what it is given. The error code.
+    /// Sends a heartbeat, applies any new assignment and returns the error code.
     pub fn heartbeat(&mut self) -> Result<i16, String> {
         let joins = self.epoch == JOINS;
         let mut request = Request::compact(CONSUMER_GROUP_HEARTBEAT, 0);
@@ -127,7 +126,7 @@ impl Member {
         }
     }
 
-    /// Whether an error means that it has to join anew.
+    /// Whether an error means that the member must rejoin.
     pub fn is_fenced(code: i16) -> bool {
         FENCED.contains(&code)
     }
@@ -150,7 +149,7 @@ fn read_partitions(answer: &mut Answer<'_>) -> Result<Partitions, String> {
     Ok(all)
 }
 
-/// Describes a consumer group; gives its state and how many members it has.
+/// Returns a consumer group's state and member count.
 pub fn describe(connection: &mut Connection, group: &str) -> Result<(String, i32), String> {
     let mut request = Request::compact(CONSUMER_GROUP_DESCRIBE, 0);
     request.length(1).word(group).i8(0).tags();

@@ -14,19 +14,19 @@ use crate::latency::Latencies;
 use crate::usage::Usage;
 use crate::wire::{Connection, produce_request, produced};
 
-/// Requests up to this size are light, see [`Plan::is_light`]: the sockets' buffers take some of them.
+/// Several requests of up to this size fit into a socket buffer; see [`Plan::is_light`].
 const LIGHT: usize = 4 << 10;
 
-/// What is to be sent.
+/// The requests to send and their pacing.
 pub struct Plan {
     /// Prepared requests, one partition after the other.
     frames: Vec<Vec<u8>>,
-    /// They take turns as leaders of the partitions, and as the other ends of the connections.
+    /// The number of brokers. Partition leaders and connections are spread over them round-robin.
     brokers: usize,
     connections: usize,
-    /// Requests that a connection of a closed loop has under way.
+    /// In-flight requests per connection in a closed loop.
     pub in_flight: usize,
-    /// All that are to be sent.
+    /// The total number of requests.
     pub requests: usize,
     acks: i16,
     rate: Option<usize>,
@@ -43,7 +43,7 @@ impl Plan {
         &self.frames[(index + number * self.brokers) % self.frames.len()]
     }
 
-    /// Whether what is sent finds room at once, and is answered: then one thread can serve all connections.
+    /// Whether requests fit into the socket buffer and get responses, so that one thread can serve all connections.
     fn is_light(&self) -> bool {
         self.frames[0].len() <= LIGHT && self.acks != 0
     }
@@ -104,7 +104,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     ))
 }
 
-/// What is to be sent, and the bytes of a batch.
+/// Returns the plan and the size of a batch in bytes.
 fn plan(given: &Arguments, shape: &Shape) -> Result<(Plan, usize), String> {
     let acks = i16::try_from(given.number("acks", -1)?).map_err(|_| "--acks")?;
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|error| error.to_string())?.as_millis();
@@ -170,8 +170,8 @@ fn take(
     Ok(())
 }
 
-/// Sleeps end within a microsecond or so of their time, not 50 later as by default.
+/// Reduces the thread's timer slack, so that sleeps overshoot by about 1 µs instead of the default 50 µs.
 pub fn sharp_timers() {
-    // A kernel that does not have the file only makes the intended times less sharp, for every broker alike.
+    // Without this file, send times are only less precise, equally for every broker.
     let _ = fs::write("/proc/thread-self/timerslack_ns", "1");
 }

@@ -1,4 +1,4 @@
-//! How long a broker takes until it answers, and until it takes records.
+//! Measures how long a starting broker takes to respond and to accept records.
 
 use std::process::{Command, Stdio};
 use std::thread::sleep;
@@ -11,8 +11,8 @@ use crate::wire::{Answer, Connection, METADATA, Request, produce_request, produc
 
 const POLL: Duration = Duration::from_millis(1);
 
-/// Starts `command` (which goes on when we end) and waits until Metadata lists a broker; with `--topics NAME,…
-/// --partitions N` also until each of them has that many leaders, and took a record into its last partition.
+/// Starts `command`, which outlives this process, and waits until Metadata lists a broker. With `--topics NAME,… --partitions N`, also
+/// waits until each topic has N leaders and its last partition has accepted a record.
 pub fn run(given: &Arguments, command: &[String]) -> Result<String, String> {
     let begun = Instant::now();
     let mut pid = 0;
@@ -48,7 +48,7 @@ pub fn run(given: &Arguments, command: &[String]) -> Result<String, String> {
     Err(format!("no answer within {} s", limit.as_secs()))
 }
 
-/// Whether all partitions have leaders and the last one takes a record.
+/// Whether all partitions have leaders and the last partition accepts a record.
 fn takes_records(address: &str, topic: &str, partitions: usize) -> bool {
     let shape = Shape { records: 1, size: 100, keys: 0, text: false, codec: Codec::None, seed: 1 };
     let try_it = || {

@@ -10,8 +10,8 @@ use crate::produce::sharp_timers;
 use crate::usage::Usage;
 use crate::wire::{Connection, fetch_request, fetched, produce_request, produced};
 
-/// One producer at a fixed rate and consumers in long polls, all on partition 0, which nobody else may use. A latency
-/// for each record and consumer.
+/// Runs one fixed-rate producer and long-polling consumers on partition 0, which no other client may use. Measures one latency per
+/// record and consumer.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (rate, requests) = (given.count("rate", 1000)?, given.count("requests", 10_000)?);
     let acks = i16::try_from(given.number("acks", -1)?).map_err(|_| "--acks")?;

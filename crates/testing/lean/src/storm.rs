@@ -1,7 +1,7 @@
-//! Ten thousand groups and a group of a thousand members on one node, and what others feel of it.
+//! Measures how ten thousand groups and a group of a thousand members on one node affect other clients.
 //!
-//! Healthy clients ask every few milliseconds, each from the intended time on: a member's heartbeat, and a producer's
-//! record at acks=1. Neither waits for a disk, so what they wait for is the node. Their worst time is told for each phase.
+//! Every few milliseconds, healthy clients send a heartbeat and a record with acks=1. Neither waits for the disk, so their latency is
+//! due to the node. The maximum latency is reported for each phase.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,19 +16,19 @@ use crate::groups::fresh;
 use crate::modern;
 use crate::wire::{Connection, produce_request, produced};
 
-/// What happens, in order; the first is the measure for the others.
+/// The phases in order; the first is the baseline.
 const PHASES: [&str; 7] = ["quiet", "groups", "joins", "describe", "comes", "leaves", "ends"];
 const EVERY: Duration = Duration::from_millis(5);
 const PATIENCE: Duration = Duration::from_secs(300);
-/// Heartbeats of the big group: short enough that a rebalance is soon known.
+/// The large group's heartbeat interval: short, so that members notice a rebalance quickly.
 const HEARTBEAT: Duration = Duration::from_millis(1_000);
-/// Commits under way on the connection that makes the groups.
+/// In-flight commits on the connection that creates the groups.
 const WINDOW: usize = 20;
 
-/// How long reading all groups may take.
+/// The timeout for loading all groups.
 const LOADED: Duration = Duration::from_secs(30);
 
-/// The worst waits of each phase, in microseconds: a heartbeat's, a produce's.
+/// The maximum heartbeat and produce latencies of each phase, in microseconds.
 type Worst = Arc<Mutex<[(u128, u128); PHASES.len()]>>;
 
 struct Healthy {
@@ -68,7 +68,7 @@ impl Healthy {
     }
 }
 
-/// A healthy client's life.
+/// The request loop of a healthy client.
 fn ask(
     member: &mut Member,
     produce: &[u8],
@@ -81,7 +81,7 @@ fn ask(
     while !over.load(Ordering::Acquire) {
         intended += EVERY;
         thread::sleep(intended.saturating_duration_since(Instant::now()));
-        // Late by itself, because its own thread was not woken: that is not the node's.
+        // Measure from the actual send time: a late wakeup of this thread is not the node's fault.
         let begun = Instant::now();
         match member.heartbeat()? {
             0 => {}
@@ -101,7 +101,7 @@ fn ask(
     Ok(asked)
 }
 
-/// Plays all phases.
+/// Runs all phases.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (groups, members) = (given.count("groups", 1_000)?, given.count("members", 100)?);
     let healthy = Healthy::begin(given, given.count("healthy", 4)?)?;
@@ -171,7 +171,7 @@ pub fn listed(given: &Arguments) -> Result<String, String> {
     let mut connection = Connection::open(&given.broker)?;
     let begun = Instant::now();
     loop {
-        // While a partition is being read the answer is an error.
+        // ListGroups fails while an offsets partition is loading.
         let listed = list(&mut connection);
         if let Ok(count) = &listed
             && usize::try_from(*count).is_ok_and(|count| count >= groups)

@@ -1,8 +1,8 @@
 //! Small transactions in a closed loop: one record and a commit, by producers with a transactional id each.
 //!
-//! They speak the second protocol (KIP-890), as the Java client does: Produce 12 begins the transaction, EndTxn 5 gives the epoch of the
-//! next one. So each transaction is two requests. The given broker has to lead the partitions; a coordinator on another broker gets a
-//! connection of its own.
+//! They use transaction protocol version 2 (KIP-890), like the Java client: Produce 12 begins the transaction and EndTxn 5 returns the
+//! next epoch, so each transaction is two requests. The given broker must lead the partitions; a coordinator on another broker gets its
+//! own connection.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -19,22 +19,22 @@ const FIND_COORDINATOR: i16 = 10;
 const INIT_PRODUCER_ID: i16 = 22;
 const END_TXN: i16 = 26;
 
-/// COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, CONCURRENT_TRANSACTIONS: the transaction before has not all
-/// its markers yet, where the broker does not wait for that by itself.
+/// Retriable errors: COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR, and CONCURRENT_TRANSACTIONS (the
+/// previous transaction's markers are incomplete and the broker does not wait for them).
 const PASSING: [i16; 4] = [14, 15, 16, 51];
-/// As long as the Java client waits after CONCURRENT_TRANSACTIONS.
+/// The Java client's backoff after CONCURRENT_TRANSACTIONS.
 const RETRY: Duration = Duration::from_millis(20);
 const PATIENCE: Duration = Duration::from_secs(60);
 const TIMEOUT_MS: i32 = 60_000;
 
 struct Producer {
     connection: Connection,
-    /// Where the coordinator is another broker.
+    /// Set if the coordinator is a different broker.
     to_coordinator: Option<Connection>,
     transactional_id: String,
     id: i64,
     epoch: i16,
-    /// One record; who writes it is filled in each time.
+    /// A one-record batch. The producer id and epoch are filled in for each transaction.
     batch: Vec<u8>,
 }
 
@@ -60,7 +60,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     Ok(format!("requests={count} requests_s={:.0} {} {cost}", count / seconds, latencies.line()))
 }
 
-/// Asks until the answer is no longer that it will be possible soon.
+/// Repeats a request while it fails with a retriable error.
 fn patiently(what: &str, mut ask: impl FnMut() -> Result<i16, String>) -> Result<(), String> {
     let begun = Instant::now();
     loop {
@@ -73,7 +73,7 @@ fn patiently(what: &str, mut ask: impl FnMut() -> Result<i16, String>) -> Result
 }
 
 impl Producer {
-    /// Initialized; the first of all makes the topic of transactions.
+    /// Creates and initializes a producer. The first one triggers the creation of `__transaction_state`.
     fn new(connection: Connection, transactional_id: String) -> Result<Self, String> {
         let batch = batch::build(&Shape::ONE, now_ms());
         let mut producer =
@@ -107,9 +107,9 @@ impl Producer {
         Ok(producer)
     }
 
-    /// One record, with which the transaction begins.
+    /// Produces one record, which begins the transaction.
     fn write(&mut self, topic: &str, partition: usize) -> Result<(), String> {
-        // Each transaction has an epoch of its own, and sequences begin anew with it.
+        // Each transaction has its own epoch, so sequence numbers restart at 0.
         batch::put_in_transaction(&mut self.batch, self.id, self.epoch);
         let partition = i32::try_from(partition).map_err(|_| "--partitions")?;
         patiently("Produce", || {
@@ -143,7 +143,7 @@ impl Producer {
     }
 }
 
-/// A record of long ago would be too old to be kept.
+/// The record timestamp. Retention would delete a record with an old one.
 fn now_ms() -> i64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     i64::try_from(now.as_millis()).unwrap_or(i64::MAX)

@@ -3,10 +3,10 @@
 use std::fs;
 use std::time::Instant;
 
-/// Clock ticks per second of the counters in procfs; Linux tells user space 100 on every machine we know.
+/// Clock ticks per second of the procfs counters; Linux uses 100 on every machine we know.
 const TICKS_PER_S: f64 = 100.0;
 
-/// Takes the counters at the start; `line` tells the differences.
+/// The CPU counters at the start of a run; `line` reports the differences.
 pub struct Usage {
     pids: Vec<u32>,
     begun: Instant,
@@ -17,7 +17,7 @@ pub struct Usage {
 }
 
 impl Usage {
-    /// Starts to measure; `pids` are the brokers'.
+    /// Starts measuring; `pids` are the broker processes.
     pub fn start(pids: Vec<u32>) -> Self {
         let (machine, steal) = machine();
         Self {
@@ -53,13 +53,13 @@ fn process(pid: u32) -> f64 {
     let Ok(stat) = fs::read_to_string(format!("/proc/{pid}/stat")) else {
         return 0.0;
     };
-    // The name in parentheses may hold blanks; the fields are counted behind it.
+    // The name in parentheses may contain spaces, so count the fields after it.
     let fields: Vec<&str> = stat.rsplit(')').next().unwrap_or("").split_whitespace().collect();
     let ticks = |index: usize| fields.get(index).and_then(|field| field.parse::<f64>().ok()).unwrap_or(0.0);
     (ticks(11) + ticks(12)) / TICKS_PER_S
 }
 
-/// CPU seconds that the machine was busy so far, and that the hypervisor took away.
+/// The machine's cumulative busy time and steal time, in CPU seconds.
 fn machine() -> (f64, f64) {
     let stat = fs::read_to_string("/proc/stat").unwrap_or_default();
     let ticks: Vec<f64> = stat

@@ -1,12 +1,12 @@
-//! Reads everything that a topic has and holds it against what its writer was told: `conformance/scenarios/kills` asks this.
+//! Reads a whole topic and checks it against the producer's acknowledgements. Used by `conformance/scenarios/kills`.
 //!
 //! The values are `NUMBER filler`, and the numbers of a partition were sent in growing order. For each partition there is
 //! a file with a little-endian i64 for each number that was sent: the offset at which it was acknowledged, or −1.
 //!
-//! With `--keys N` the writer is still at work, the number's key is its remainder by N, and compaction and retention may
-//! have taken records. What they were allowed to take by then is asked once all is read and `read` is printed: for each
-//! partition a line `RETAINED WHOLE` on the standard input. From the number RETAINED on nothing has gone by age or size,
-//! and from WHOLE on nothing at all; between the two only what a later record of the same key has replaced.
+//! With `--keys N` the producer is still running, a record's key is its number modulo N, and compaction and retention may have removed
+//! records. After reading everything, the command prints `read` and expects one line `RETAINED WHOLE` per partition on standard input.
+//! From number RETAINED on, retention must have removed nothing, and from WHOLE on no record may be missing. In between, only records
+//! superseded by a later one with the same key may be missing.
 
 use std::io::BufRead;
 use std::time::{Duration, Instant};
@@ -19,12 +19,12 @@ use crate::wire::{Connection, earliest, fetch_request, fetched};
 const PATIENCE: Duration = Duration::from_secs(30);
 const MAX_BYTES: i32 = 4 << 20;
 
-/// What may be missing of a partition whose topic is compacted or has a retention.
+/// The records of a partition that compaction or retention may have removed.
 #[derive(Clone, Copy)]
 struct Allowed {
-    /// Numbers before this one may have gone by age or size.
+    /// Retention may have removed lower numbers.
     retained_from: usize,
-    /// Numbers before this one may have gone because of a later one with the same key.
+    /// Compaction may have removed lower numbers.
     whole_from: usize,
 }
 
@@ -39,13 +39,13 @@ impl Allowed {
     }
 }
 
-/// What is known and found of one partition.
+/// The verification state of one partition.
 struct Judge {
-    /// How many keys there are, where the topic is compacted or has a retention and the writer goes on; else 0.
+    /// The number of keys, if the topic has compaction or retention and the producer is still running; otherwise 0.
     keys: usize,
     /// The largest number of each key.
     newest: Vec<i64>,
-    /// Where each number was acknowledged, −1 if it was not.
+    /// The acknowledged offset of each number, or −1.
     acknowledged: Vec<i64>,
     seen: Vec<bool>,
     /// The last record: offset and number.
@@ -118,7 +118,7 @@ impl Judge {
             || (number < allowed.whole_from && self.newest[number % self.keys] > number as i64)
     }
 
-    /// What is wrong, after the last record.
+    /// Returns all violations. Call after the last record.
     fn end(&mut self, allowed: Option<Allowed>) -> &[String] {
         let mut lost =
             self.acknowledged.iter().zip(&self.seen).enumerate().filter(|(number, (offset, seen))| {
@@ -145,7 +145,7 @@ impl Judge {
     }
 }
 
-/// Reads and judges; the line tells how many records there are, and a digest of them all.
+/// Reads and verifies the topic. The result has the record count and a digest of all records.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let count = given.count("partitions", 1)?;
     let folder = given.text("acknowledged", ".");
@@ -210,7 +210,7 @@ fn read(given: &Arguments, judges: &mut [Judge]) -> Result<(), String> {
                 Ok(()) => std::thread::sleep(Duration::from_millis(50)),
                 Err(_) => {
                     std::thread::sleep(Duration::from_millis(50));
-                    // The log may begin later.
+                    // The log start offset may have advanced.
                     read = next.max(earliest(&mut connection, &given.topic, partition).unwrap_or(next));
                 }
             }
@@ -224,7 +224,7 @@ fn read(given: &Arguments, judges: &mut [Judge]) -> Result<(), String> {
 mod tests {
     use super::*;
 
-    /// What is wrong with `stored`, where ten numbers were sent and acknowledged at the offsets 0 to 9.
+    /// Counts the violations in `stored`, given that ten numbers were acknowledged at offsets 0 to 9.
     fn wrong(stored: &[(i64, i64)]) -> usize {
         let mut judge = Judge::of((0..10).collect(), 0);
         for (offset, number) in stored {
@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_acknowledged_may_be_missing_in_the_middle() {
+    fn unacknowledged_records_may_be_missing_in_the_middle() {
         let mut judge = Judge::of(vec![0, -1, 1], 0);
         for (offset, value) in [(0, "0 x"), (1, "2 x")] {
             judge.record(&Record { offset, value: value.as_bytes() });
@@ -261,8 +261,8 @@ mod tests {
     }
 
     #[test]
-    fn retention_and_compaction_may_take_what_they_were_allowed_and_no_more() {
-        // Ten numbers of three keys, all acknowledged; what is left of them, and whether that may be.
+    fn retention_and_compaction_may_remove_only_the_allowed_records() {
+        // Ten acknowledged numbers with three keys. Returns whether it is valid that only `left` remain.
         let fits = |left: &[i64], retained_from, whole_from| {
             let mut judge = Judge::of((0..10).collect(), 3);
             for number in left {

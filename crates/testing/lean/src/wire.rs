@@ -1,4 +1,4 @@
-//! The few requests that are needed, as bytes, and a connection that frames them.
+//! Encodes the few requests that the load generator needs, and frames them on a connection.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -101,7 +101,7 @@ impl Request {
     }
 }
 
-/// Reads an answer; every step fails at the end of the bytes.
+/// A response reader. Every method fails if the input is too short.
 pub struct Answer<'a>(pub &'a [u8]);
 
 impl<'a> Answer<'a> {
@@ -122,7 +122,7 @@ impl<'a> Answer<'a> {
     pub fn i64(&mut self) -> Result<i64, String> {
         Ok(i64::from_be_bytes(self.take(8)?.try_into().expect("eight bytes")))
     }
-    /// A number of as many bytes as it needs.
+    /// A zigzag-encoded varint.
     pub fn varint(&mut self) -> Result<i64, String> {
         let mut value = 0u64;
         for shift in (0..64).step_by(7) {
@@ -134,7 +134,7 @@ impl<'a> Answer<'a> {
         }
         Err("a number of more than ten bytes".to_owned())
     }
-    /// The length of a compact array or string; nothing for null.
+    /// The length of a compact array or string; `None` for null.
     pub fn length(&mut self) -> Result<Option<usize>, String> {
         let mut value = 0usize;
         for shift in (0..35).step_by(7) {
@@ -151,7 +151,7 @@ impl<'a> Answer<'a> {
         let length = self.length()?.unwrap_or(0);
         self.take(length)
     }
-    /// Tagged fields, passed over.
+    /// Skips tagged fields.
     pub fn tags(&mut self) -> Result<(), String> {
         for _ in 0..self.length()?.map_or(0, |count| count + 1) {
             self.length()?;
@@ -172,18 +172,18 @@ impl<'a> Answer<'a> {
     }
 }
 
-/// A broker that says nothing for so long has failed.
+/// The response timeout.
 pub const PATIENCE: Duration = Duration::from_secs(60);
-/// What is said then.
+/// The error message for a response timeout.
 pub const SILENT: &str = "no answer for a minute";
 
-/// No frame is larger.
+/// The maximum frame size.
 const LARGEST: usize = 256 << 20;
 
-/// Cuts what a socket brings into frames, each with its length in front. One read takes all that has come.
+/// Splits socket input into length-prefixed frames. One read consumes all available bytes.
 pub struct Frames {
     buffer: Vec<u8>,
-    /// The end of the frame that was taken last, and of what was read.
+    /// The buffer positions after the last consumed frame and after the last received byte.
     taken: usize,
     end: usize,
 }
@@ -193,7 +193,7 @@ impl Frames {
         Self { buffer: vec![0; 2 << 20], taken: 0, end: 0 }
     }
 
-    /// The size of the frame that has begun to come, its length included.
+    /// The size of the next frame including its length prefix, once the prefix has arrived.
     fn begun(&self) -> io::Result<Option<usize>> {
         let size = self.buffer[self.taken..self.end].first_chunk();
         match size.map(|length| 4 + u32::from_be_bytes(*length) as usize) {
@@ -202,19 +202,19 @@ impl Frames {
         }
     }
 
-    /// Whether all of the next frame has come.
+    /// Whether the next frame is complete.
     pub fn has_one(&self) -> io::Result<bool> {
         Ok(self.begun()?.is_some_and(|size| size <= self.end - self.taken))
     }
 
-    /// The next frame with its length, if all of it has come.
+    /// The next frame with its length prefix, if it is complete.
     pub fn take(&mut self) -> io::Result<Option<&[u8]>> {
         let Some(size) = self.begun()?.filter(|size| *size <= self.end - self.taken) else { return Ok(None) };
         self.taken += size;
         Ok(Some(&self.buffer[self.taken - size..self.taken]))
     }
 
-    /// Lets `read` put more behind what has come.
+    /// Calls `read` to append more bytes to the buffer.
     pub fn fill(&mut self, read: impl FnOnce(&mut [u8]) -> io::Result<usize>) -> io::Result<()> {
         self.buffer.copy_within(self.taken..self.end, 0);
         (self.taken, self.end) = (0, self.end - self.taken);
@@ -238,7 +238,7 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Connects without delay for small packets.
+    /// Connects with `TCP_NODELAY`.
     pub fn open(address: &str) -> Result<Self, String> {
         let stream = TcpStream::connect(address).map_err(|error| format!("{address}: {error}"))?;
         stream.set_nodelay(true).map_err(|error| error.to_string())?;
@@ -246,9 +246,9 @@ impl Connection {
         Ok(Self { stream, frames: Frames::new(), awake: false })
     }
 
-    /// Opens many, each of which has asked for ApiVersions as clients do, so that a load begins with all of them. One after
-    /// the other: a crowd overflows the broker's `socket.listen.backlog.size`, and the system tries again a second later.
-    /// Several addresses, with commas between them, take turns.
+    /// Opens `count` connections and sends ApiVersions on each, as clients do, so that all are ready when the load starts. It connects
+    /// sequentially: a burst overflows the broker's `socket.listen.backlog.size`, and the kernel retries only a second later.
+    /// Comma-separated addresses are used round-robin.
     pub fn open_all(addresses: &str, count: usize) -> Result<Vec<Self>, String> {
         let open = |address| {
             let mut connection = Self::open(address)?;
@@ -258,7 +258,7 @@ impl Connection {
         addresses.split(',').cycle().take(count).map(open).collect()
     }
 
-    /// Whether `address` names the other end.
+    /// Whether `address` resolves to this connection's peer.
     pub fn is_to(&self, address: &str) -> bool {
         let mut named = std::net::ToSocketAddrs::to_socket_addrs(address).into_iter().flatten();
         self.stream.peer_addr().is_ok_and(|peer| named.any(|it| it == peer))
@@ -270,8 +270,7 @@ impl Connection {
         Ok(Self { stream, frames: Frames::new(), awake: false })
     }
 
-    /// From now on looks for answers again and again instead of sleeping: so nobody has to wake it, which costs time and,
-    /// as the sender does it, the broker's time.
+    /// Switches to busy polling for responses. This avoids thread wakeups, which add latency and cost CPU time in the sending broker.
     pub fn stay_awake(&mut self) {
         self.awake = true;
     }
@@ -281,7 +280,7 @@ impl Connection {
         self.stream.write_all(frame).map_err(|error| format!("send: {error}"))
     }
 
-    /// Receives an answer; what is returned begins after the correlation id.
+    /// Receives a response and returns the bytes after the correlation id.
     pub fn receive(&mut self) -> Result<&[u8], String> {
         let begun = Instant::now();
         while !self.frames.has_one().map_err(|error| error.to_string())? {
@@ -299,7 +298,7 @@ impl Connection {
         self.answer()?.ok_or_else(|| "no answer".to_owned())
     }
 
-    /// Takes what has come, without waiting for it.
+    /// Reads the available bytes without blocking.
     pub fn look(&mut self) -> Result<(), String> {
         let read = |buffer: &mut [u8]| Ok(recv(&self.stream, buffer, RecvFlags::DONTWAIT)?.0);
         match self.frames.fill(read) {
@@ -308,7 +307,7 @@ impl Connection {
         }
     }
 
-    /// An answer that has come already, from behind its correlation id.
+    /// The next buffered response, if any, starting after the correlation id.
     pub fn answer(&mut self) -> Result<Option<&[u8]>, String> {
         match self.frames.take().map_err(|error| error.to_string())? {
             None => Ok(None),
@@ -316,7 +315,7 @@ impl Connection {
         }
     }
 
-    /// Sends a request and waits for its answer.
+    /// Sends a request and waits for its response.
     pub fn ask(&mut self, request: Request) -> Result<&[u8], String> {
         self.send(&request.frame())?;
         self.receive()
@@ -337,7 +336,7 @@ pub fn produce_request(topic: &str, partition: usize, acks: i16, batch: &[u8]) -
     request.frame()
 }
 
-/// The base offset that a Produce answer tells, or its error.
+/// The base offset in a Produce response, or its error.
 pub fn produced(answer: &[u8]) -> Result<i64, String> {
     let mut answer = Answer(answer);
     answer.i32()?;
@@ -350,7 +349,7 @@ pub fn produced(answer: &[u8]) -> Result<i64, String> {
     }
 }
 
-/// What is asked of one partition: its index and the offset to begin at.
+/// A partition index and its fetch offset.
 pub type From = (usize, i64);
 
 /// The first offset of a partition that can be read.
@@ -372,7 +371,7 @@ pub fn earliest(connection: &mut Connection, topic: &str, partition: usize) -> R
     }
 }
 
-/// A Fetch request without a session, of all that is there.
+/// A sessionless `read_uncommitted` Fetch request.
 pub fn fetch_request(
     topic: &str,
     from: &[From],
@@ -383,7 +382,7 @@ pub fn fetch_request(
     fetch_at(0, topic, from, max_bytes, (min_bytes, max_wait_ms))
 }
 
-/// The same at an isolation level; 1 is `read_committed`.
+/// A sessionless Fetch request with an isolation level; 1 is `read_committed`.
 pub fn fetch_at(
     isolation: i8,
     topic: &str,
@@ -415,14 +414,14 @@ pub fn fetch_at(
     request.frame()
 }
 
-/// One partition of a Fetch answer.
+/// One partition of a Fetch response.
 pub struct Fetched<'a> {
     pub partition: usize,
     pub high_watermark: i64,
     pub records: &'a [u8],
 }
 
-/// Reads a Fetch answer, calling `each` for every partition.
+/// Reads a Fetch response, calling `each` for every partition.
 pub fn fetched<'a>(answer: &'a [u8], mut each: impl FnMut(Fetched<'a>)) -> Result<(), String> {
     let mut answer = Answer(answer);
     answer.i32()?;
