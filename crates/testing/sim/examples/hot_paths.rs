@@ -1,8 +1,8 @@
-//! The broker's hot paths, for a counter of instructions: `bench/instructions/run` runs this under callgrind.
+//! Exercises the broker's hot paths to count instructions: `bench/instructions/run` runs this under callgrind.
 //!
-//! A whole node on the simulated ground, so that the same happens in each run. Each path is taken some times, and then
-//! more times; [`mark`] is called between, and the difference is what the path costs. The client sends prepared bytes
-//! and does not look into the answers beyond what tells an error, so that the node's work is what is counted.
+//! A whole node runs on the simulated runtime backend, so runs are deterministic. Each path runs a few times and then more times, with
+//! calls of [`mark`] in between; the difference is the path's cost. The client sends pre-encoded requests and checks responses only for
+//! errors, so that the count reflects the node's work.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -34,13 +34,13 @@ const PRODUCE: i16 = 13;
 const FETCH: i16 = 17;
 const COMMIT: i16 = 8;
 
-/// Where callgrind writes down what was counted since the last call.
+/// Callgrind dumps its counters at each call of this function.
 #[inline(never)]
 fn mark() {
     std::hint::black_box(());
 }
 
-/// The same transfers and delays for all: what differs from run to run would be counted as work.
+/// Uniform transfer sizes and delays, because random variation would be counted as work.
 fn even() -> SimConfig {
     let moment = (Duration::from_micros(50), Duration::from_micros(50));
     SimConfig {
@@ -81,7 +81,7 @@ fn main() {
 
 async fn take_all(client: &Client, topic: &Topic) {
     let mut asking = client.connect().await.expect("a node");
-    // Makes frames and sends none of them.
+    // This connection only encodes frames and never sends them.
     let mut maker = client.connect().await.expect("a node");
     let mut peer = Peer::connect(client).await;
     let mut consumer = Peer::connect(client).await;
@@ -110,7 +110,7 @@ async fn take_all(client: &Client, topic: &Topic) {
     measure("commit-one-offset", 50, 150, async || peer.ask(&commit, 10).await).await;
 }
 
-/// Takes a path some times and then more times, with marks around both.
+/// Measures a path for `few` and then `more` iterations, with marks around both.
 async fn measure(name: &str, few: u32, more: u32, mut path: impl AsyncFnMut()) {
     for _ in 0..few {
         path().await;
@@ -126,7 +126,7 @@ async fn measure(name: &str, few: u32, more: u32, mut path: impl AsyncFnMut()) {
     told.expect("somebody who counts");
 }
 
-/// A connection for prepared bytes.
+/// A connection that sends pre-encoded frames.
 struct Peer {
     stream: Stream,
     answer: Vec<u8>,
@@ -142,7 +142,7 @@ impl Peer {
         self.stream.write_all(frame).await.expect("a node that reads");
     }
 
-    /// An answer that is shorter is an error's.
+    /// Receives a response. One shorter than `at_least` is assumed to be an error response.
     async fn receive(&mut self, at_least: usize) {
         let mut length = [0; 4];
         self.stream.read_exact(&mut length).await.expect("an answer");
@@ -196,7 +196,7 @@ fn commit(topic: &Topic) -> OffsetCommitRequest {
     OffsetCommitRequest { group_id: "g".to_owned(), topics, ..OffsetCommitRequest::default() }
 }
 
-/// Produces, and tells which offset comes next.
+/// Produces and returns the next offset.
 async fn end_after(connection: &mut Connection, request: &ProduceRequest) -> i64 {
     let answer: ProduceResponse = connection.ask(PRODUCE, request).await.expect("an answer");
     let part = &answer.responses[0].partition_responses[0];
@@ -206,7 +206,7 @@ async fn end_after(connection: &mut Connection, request: &ProduceRequest) -> i64
     part.base_offset + i64::from(header.record_count)
 }
 
-/// Asks for the group's coordinator and commits until one does.
+/// Retries FindCoordinator and OffsetCommit until a commit succeeds.
 async fn await_coordinator(client: &Client, connection: &mut Connection, topic: &Topic) {
     for _ in 0..1_000 {
         let find = FindCoordinatorRequest { coordinator_keys: vec!["g".to_owned()], ..Default::default() };

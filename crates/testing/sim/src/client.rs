@@ -1,7 +1,7 @@
-//! A client's connection: requests go out at once, answers are awaited in order.
+//! A simulated client's connection: requests are pipelined, and responses are awaited in order.
 //!
-//! In a cluster it has a socket for each broker that it needs, and each request goes where [`Routes`] says. It is lost as soon as a
-//! partition or coordinator that it has used has a new leader, as that to a single node is with the node.
+//! In a cluster it opens a socket per broker on demand and routes each request by [`Routes`]. It fails as soon as a partition or
+//! coordinator that it has used changes leader, just as a connection to a single node fails when the node goes down.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
@@ -17,14 +17,14 @@ use headwater_runtime::{Runtime, Stream};
 use crate::history::{History, Place};
 use crate::routes::{Destination, Leader, Routes};
 
-/// How long a client waits for a connection or an answer before it gives the connection up.
+/// The timeout for connecting and for responses, after which the client abandons the connection.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// In a cluster failures take longer to be noticed, and clients pause so many times longer.
+/// The factor for client pauses in a cluster, where failure detection takes longer.
 const CLUSTER_PACE: u32 = 4;
-/// The longest answer that a client takes.
+/// The maximum response size.
 const MAX_ANSWER: usize = 64 << 20;
 
-/// The connection is of no use any more; what was under way may or may not have happened.
+/// The connection is unusable. In-flight requests may or may not have taken effect.
 #[derive(Debug)]
 pub struct Lost(pub String);
 
@@ -34,16 +34,16 @@ impl fmt::Display for Lost {
     }
 }
 
-/// A client: where it runs, whom it talks to, and where it writes down what it was told.
+/// A simulated client: its runtime, its brokers, and the history in which it records responses.
 #[derive(Clone)]
 pub struct Client {
-    /// Its machine.
+    /// The runtime of the client's machine.
     pub runtime: Runtime,
-    /// The node.
+    /// The node's address.
     pub address: SocketAddr,
-    /// The brokers, where that node is one of several.
+    /// The routing table, if the node is part of a cluster.
     pub routes: Option<Rc<Routes>>,
-    /// What happened.
+    /// The shared record of requests and responses.
     pub history: Rc<RefCell<History>>,
 }
 
@@ -52,25 +52,25 @@ pub struct Connection {
     streams: BTreeMap<SocketAddr, Stream>,
     /// Where the last request went.
     address: SocketAddr,
-    /// Who led the partitions that it has used.
+    /// The leaders of the partitions that this connection has used.
     leaders: BTreeMap<Place, Leader>,
     next_correlation_id: i32,
     under_way: VecDeque<(SocketAddr, i32, ApiKey, i16)>,
 }
 
-/// Prints a line of the story, with `HEADWATER_STORY=1` in the environment.
+/// Prints a line of the simulation log, if `HEADWATER_STORY=1` is set.
 pub fn tell(life: usize, micros: u64, what: fmt::Arguments<'_>) {
     if tells() {
         eprintln!("{micros:>12} us life {life}: {what}");
     }
 }
 
-/// Whether the story is told.
+/// Whether the simulation log is enabled.
 pub(crate) fn tells() -> bool {
     std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "1") || tells_all()
 }
 
-/// Whether the story has the nodes' lines at `debug` too.
+/// Whether the simulation log includes the nodes' `debug` messages.
 pub(crate) fn tells_all() -> bool {
     std::env::var_os("HEADWATER_STORY").is_some_and(|value| value == "debug")
 }
@@ -83,7 +83,7 @@ impl Client {
     /// Connects.
     ///
     /// # Errors
-    /// [`Lost`] when nobody answers.
+    /// [`Lost`] if the node is unreachable.
     pub async fn connect(&self) -> Result<Connection, Lost> {
         let mut connection = Connection {
             client: self.clone(),
@@ -100,27 +100,27 @@ impl Client {
         Ok(connection)
     }
 
-    /// Who leads a partition of a cluster, as far as clients know.
+    /// A partition's leader according to the clients' cached metadata.
     #[must_use]
     pub fn leader(&self, place: Place) -> Option<Leader> {
         self.routes.as_ref()?.leader(place)
     }
 
-    /// Connects and asks one thing.
+    /// Connects and sends one request.
     ///
     /// # Errors
-    /// [`Lost`] when there is no answer.
+    /// [`Lost`] if there is no response.
     pub async fn ask<Q: Message + 'static, A: Message>(&self, version: i16, request: &Q) -> Result<A, Lost> {
         let mut connection = self.connect().await?;
         connection.ask(version, request).await
     }
 
-    /// Tells what happens, with `HEADWATER_STORY=1` in the environment.
+    /// Prints a line of the simulation log, if `HEADWATER_STORY=1` is set.
     pub fn tell(&self, what: fmt::Arguments<'_>) {
         tell(self.history.borrow().life(), self.runtime.now().as_millis() * 1000, what);
     }
 
-    /// Sleeps up to so long.
+    /// Sleeps for a random time of up to `most`, scaled up in a cluster.
     pub async fn pause(&self, most: Duration) {
         let most = if self.routes.is_some() { most * CLUSTER_PACE } else { most };
         let nanos = self.runtime.random_u64() % (most.as_nanos() as u64).max(1);
@@ -138,10 +138,10 @@ impl Connection {
         Ok(())
     }
 
-    /// Has requests go to this destination, until one names another.
+    /// Routes requests to `destination` until a request implies a different one.
     ///
     /// # Errors
-    /// [`Lost`] when nobody answers there, or a leader has changed.
+    /// [`Lost`] if the destination is unreachable or a leader has changed.
     pub async fn turn_to(&mut self, destination: Destination<'_>) -> Result<(), Lost> {
         if let Some(routes) = &self.client.routes {
             if self.leaders.iter().any(|(place, leader)| routes.leader(*place) != Some(*leader)) {
@@ -156,13 +156,13 @@ impl Connection {
         self.open().await
     }
 
-    /// Requests without an answer yet.
+    /// The number of in-flight requests.
     #[must_use]
     pub fn under_way(&self) -> usize {
         self.under_way.len()
     }
 
-    /// Sends a request and does not wait for the answer.
+    /// Sends a request without waiting for the response.
     ///
     /// # Errors
     /// [`Lost`] when the connection broke.
@@ -172,7 +172,7 @@ impl Connection {
         self.write(&frame).await
     }
 
-    /// Sends a request that has no answer (Produce with acks=0).
+    /// Sends a request that has no response (Produce with acks=0).
     ///
     /// # Errors
     /// [`Lost`] when the connection broke.
@@ -183,7 +183,7 @@ impl Connection {
         self.write(&frame).await
     }
 
-    /// The bytes of a request, whose answer is expected from now on.
+    /// Encodes a request and registers it as in flight.
     pub fn frame<Q: Message>(&mut self, version: i16, request: &Q) -> Vec<u8> {
         let key = ApiKey::from_code(Q::KEY).expect("a request of the protocol");
         let correlation_id = self.next_correlation_id;
@@ -207,7 +207,7 @@ impl Connection {
         written.map_err(|_| Lost("the node does not read".to_owned()))?.map_err(lost)
     }
 
-    /// Writes as much as the node takes until nothing moves for so long; gives how many bytes went out.
+    /// Writes until done or until there is no progress for `patience`. Returns the bytes written.
     pub async fn write_while_it_goes(&mut self, bytes: &[u8], patience: Duration) -> usize {
         let mut written = 0;
         while written < bytes.len() {
@@ -224,10 +224,10 @@ impl Connection {
         written
     }
 
-    /// Waits for the answer to the oldest request.
+    /// Waits for the response to the oldest request.
     ///
     /// # Errors
-    /// [`Lost`] when none comes in time, or one that cannot be read.
+    /// [`Lost`] if the response times out or is malformed.
     pub async fn receive<A: Message>(&mut self) -> Result<A, Lost> {
         let address = self.under_way.front().map_or(self.address, |(address, ..)| *address);
         let reading = read_frame(&self.streams[&address]);
@@ -250,10 +250,10 @@ impl Connection {
         answer
     }
 
-    /// Sends a request and waits for its answer. Nothing else may be under way.
+    /// Sends a request and waits for its response. No other request may be in flight.
     ///
     /// # Errors
-    /// [`Lost`] when there is no answer.
+    /// [`Lost`] if there is no response.
     pub async fn ask<Q: Message + 'static, A: Message>(
         &mut self,
         version: i16,

@@ -1,11 +1,11 @@
-//! Damage to files that only help: everything in them can be found again in the logs (case D11).
+//! Corrupts auxiliary files, whose contents can be rebuilt from the logs (case D11).
 
 use headwater_log::disk::{Disk, MemDisk, OpenMode, read_whole};
 use headwater_runtime::Random;
 
-/// Files in a partition's folder, by the ends of their names.
+/// The name suffixes of auxiliary files in a partition directory.
 const IN_PARTITIONS: &[&str] = &[".index", ".timeindex", ".txnindex", ".snapshot", "leader-epoch-checkpoint"];
-/// Files in a log directory.
+/// The auxiliary files at the top of a log directory.
 const IN_ROOT: &[&str] = &[
     "recovery-point-offset-checkpoint",
     "log-start-offset-checkpoint",
@@ -15,10 +15,10 @@ const IN_ROOT: &[&str] = &[
     ".headwater_run",
     ".headwater_controller_port",
 ];
-/// The metadata log keeps its own counsel.
+/// The metadata log's directory, which is not damaged.
 const METADATA: &str = "__cluster_metadata-0";
 
-/// Removes some of these files or fills them with rubbish, durably. Gives how many.
+/// Durably deletes or corrupts some auxiliary files, and returns their number.
 pub fn damage(disk: &MemDisk, random: &mut Random) -> u64 {
     let mut harmed = 0;
     let Ok(root) = disk.list("") else { return 0 };
@@ -50,12 +50,12 @@ fn harm(disk: &MemDisk, folder: &str, path: &str, random: &mut Random) -> u64 {
     1
 }
 
-/// Rubbish: random bytes, zeros, or half of what was there.
+/// Overwrites a file with random bytes or zeros, or truncates it to half its size.
 fn fill(disk: &MemDisk, path: &str, random: &mut Random) -> std::io::Result<()> {
     let file = disk.open(path, OpenMode::Existing)?;
     let len = file.len()?;
     match random.below(3) {
-        // A whole number of entries less is no rubbish but a shorter index, which nobody can tell from a good one.
+        // Use an odd length: an index truncated at an entry boundary is indistinguishable from a valid one.
         0 => file.truncate((len / 2) | 1)?,
         kind => {
             let byte = |random: &mut Random| if kind == 1 { 0 } else { random.next_u64() as u8 };

@@ -1,5 +1,4 @@
-//! Which faults a seed has. Each seed turns a random part of them on, so that some run into each other and none hides
-//! behind the others.
+//! Chooses the faults of a seed. Each seed enables a random subset, so that faults interact but none masks the others.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -14,20 +13,20 @@ use crate::workload::retention::SEGMENT_BYTES;
 use crate::workload::topics::NewTopic;
 use crate::workload::transactions;
 
-/// How a life of the node is to end.
+/// How an incarnation of the node is to end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Death {
     /// The process is killed.
     Kill,
-    /// The power goes.
+    /// The node loses power.
     PowerLoss,
-    /// After so many more changes the disk takes no more; then the power goes.
+    /// The disk rejects all changes after this many more; then the node loses power.
     PowerLossAfterChanges(u64),
-    /// It is told to stop. It may be killed while it does.
+    /// The node shuts down gracefully, and may be interrupted while doing so.
     Stop {
-        /// What happens so long after it was told, if it still runs then.
+        /// If the node still runs after this delay, it loses power (`true`) or is killed (`false`).
         interrupted: Option<(Duration, bool)>,
-        /// The power goes afterwards.
+        /// The node loses power after the shutdown.
         then_dark: bool,
     },
 }
@@ -35,46 +34,46 @@ pub enum Death {
 /// The faults of one seed.
 #[derive(Clone, Debug)]
 pub struct Swarm {
-    /// Lives that end badly before the last one.
+    /// The number of incarnations with faults before the final one.
     pub lives: u64,
-    /// A life lasts up to so long.
+    /// The maximum duration of an incarnation.
     pub longest_life: Duration,
-    /// Some lives end while the node starts.
+    /// Some incarnations end during startup.
     pub early_deaths: bool,
     /// Kills.
     pub kills: bool,
     /// Power losses.
     pub power_losses: bool,
-    /// Stops in order.
+    /// Graceful shutdowns.
     pub stops: bool,
     /// Connections break.
     pub resets: bool,
-    /// The network stands still for a while.
+    /// The network is down for a while.
     pub cuts: bool,
     /// Errors of the disk.
     pub disk_errors: bool,
     /// The disk is full for a while.
     pub full_disk: bool,
-    /// Appends count as slow for a while.
+    /// Appends are treated as slow for a while, so they use the I/O threads.
     pub slow_appends: bool,
     /// The wall clock jumps.
     pub clock_jumps: bool,
-    /// Between two lives files that only help are removed or filled with rubbish.
+    /// Auxiliary files, such as indexes and checkpoints, are deleted or corrupted between incarnations.
     pub damage: bool,
-    /// Consumer groups.
+    /// The number of consumer groups.
     pub groups: u64,
-    /// Logs lose their beginnings: to clients, and to their topics' retention.
+    /// Log start offsets advance through DeleteRecords and retention.
     pub shrinks: bool,
     /// Partitions are moved between directories.
     pub moves: bool,
-    /// Producers make transactions.
+    /// Producers run transactions.
     pub transactions: bool,
-    /// I/O jobs stop at one change of the disk in so many, and others come between; 0 for never.
+    /// I/O jobs yield to other work at one in this many disk changes; 0 for never.
     pub steps: u64,
 }
 
 impl Swarm {
-    /// No faults at all, in so many lives.
+    /// `lives` incarnations with all faults disabled.
     #[must_use]
     pub fn none(lives: u64) -> Self {
         Self {
@@ -128,27 +127,26 @@ impl Swarm {
         swarm
     }
 
-    /// The same with logs that lose their beginnings and move about, or not. They have a stream of chance of their own,
-    /// so that the seeds without them play as they always did.
+    /// Randomly enables record deletion and log directory moves. A separate random stream keeps seeds without them unchanged.
     #[must_use]
     pub fn reshaping(self, random: &mut Random) -> Self {
         Self { shrinks: random.chance(3), moves: random.chance(4), ..self }
     }
 
-    /// The same with I/O jobs in steps, in half of the seeds: each step costs time. With a stream of chance of its own too.
+    /// Enables interleaved I/O jobs in only half of the seeds, because they are slow to simulate. Uses a separate random stream.
     #[must_use]
     pub fn stepping(self, random: &mut Random) -> Self {
         let steps = if random.chance(2) { 2 + random.below(8) } else { 0 };
         Self { steps, ..self }
     }
 
-    /// The same with transactions, in a third of the seeds. With a stream of chance of its own too.
+    /// Enables transactions in a third of the seeds. Uses a separate random stream.
     #[must_use]
     pub fn transacting(self, random: &mut Random) -> Self {
         Self { transactions: random.chance(3), ..self }
     }
 
-    /// How the next life ends.
+    /// Chooses how the next incarnation ends.
     pub fn death(&self, random: &mut Random) -> Death {
         loop {
             match random.below(5) {
@@ -165,7 +163,7 @@ impl Swarm {
         }
     }
 
-    /// How long the next life lasts before that.
+    /// Chooses how long the next incarnation runs.
     pub fn lasts(&self, random: &mut Random) -> Duration {
         if self.early_deaths && random.chance(3) {
             return Duration::from_micros(random.below(25_000));
@@ -174,7 +172,7 @@ impl Swarm {
     }
 }
 
-/// An error that the disk will give.
+/// A random disk error to inject.
 pub fn disk_error(random: &mut Random) -> Fault {
     let kinds = [FaultKind::Read, FaultKind::Write, FaultKind::Sync, FaultKind::Sync, FaultKind::Change];
     let paths = ["", "", "steady", "__cluster_metadata", ".log", ".snapshot"];
@@ -187,7 +185,7 @@ pub fn disk_error(random: &mut Random) -> Fault {
     }
 }
 
-/// The chances of the world.
+/// Random delays and buffer sizes for the simulated runtime.
 pub fn sim_config(random: &mut Random) -> SimConfig {
     let mut config = SimConfig::default();
     if random.chance(3) {
@@ -203,7 +201,7 @@ pub fn sim_config(random: &mut Random) -> SimConfig {
     config
 }
 
-/// What the node is like.
+/// A random node configuration.
 pub fn shape(random: &mut Random) -> Shape {
     let mut overrides = BTreeMap::new();
     let mut set = |name: &str, value: String| overrides.insert(name.to_owned(), value);
@@ -214,7 +212,7 @@ pub fn shape(random: &mut Random) -> Shape {
     }
     set("log.cleaner.backoff.ms", (1 + random.below(30)).to_string());
     if random.chance(2) {
-        // A map that is soon full, and small pieces.
+        // A cleaner offset map that fills quickly, and small I/O buffers.
         let few = 5 + random.below(40);
         set("log.cleaner.io.buffer.load.factor", format!("0.000{few:03}"));
         set("log.cleaner.io.buffer.size", (1_000 + random.below(20_000)).to_string());
@@ -235,7 +233,7 @@ pub fn shape(random: &mut Random) -> Shape {
     }
 }
 
-/// A node that looks at its logs' beginnings often, and one with several directories, where the seed wants them.
+/// Configures frequent retention checks and several log directories, if the seed needs them.
 pub fn reshape(swarm: &Swarm, random: &mut Random, shape: &mut Shape) {
     if swarm.moves {
         shape.directories = 2 + random.below(2) as usize;
@@ -249,7 +247,7 @@ pub fn reshape(swarm: &Swarm, random: &mut Random, shape: &mut Shape) {
     }
 }
 
-/// A node on which transactions are made.
+/// Configures a node for transactions.
 pub fn transact(plan: &transactions::Plan, random: &mut Random, shape: &mut Shape) {
     shape.transaction_version = plan.level;
     let mut set = |name: &str, value: u64| shape.overrides.insert(name.to_owned(), value.to_string());
@@ -259,7 +257,7 @@ pub fn transact(plan: &transactions::Plan, random: &mut Random, shape: &mut Shap
     set("transaction.state.log.load.buffer.size", 1 + random.below(5_000));
 }
 
-/// Gives a topic a limit. One that is compacted only has none, and keeps its beginning.
+/// Randomly gives a topic a retention limit. A compact-only topic has none and keeps its log start offset.
 pub fn keep_less(swarm: &Swarm, random: &mut Random, configs: &mut BTreeMap<String, String>) {
     let compacted = configs.contains_key("cleanup.policy");
     if (compacted && random.chance(2)) || random.chance(4) {
@@ -269,12 +267,12 @@ pub fn keep_less(swarm: &Swarm, random: &mut Random, configs: &mut BTreeMap<Stri
     if compacted {
         set("cleanup.policy", "compact,delete".to_owned());
     }
-    // Where the clock jumps, everything may suddenly be old.
+    // After a clock jump, all records could expire at once.
     let by_time = !swarm.clock_jumps && random.chance(2);
     limit(random, configs, by_time);
 }
 
-/// Gives a topic a limit by time or by size, with segments that soon reach it.
+/// Sets time-based or size-based retention, with segments that roll quickly.
 pub fn limit(random: &mut Random, configs: &mut BTreeMap<String, String>, by_time: bool) {
     let mut set = |name: &str, value: String| configs.insert(name.to_owned(), value);
     set("file.delete.delay.ms", random.below(100).to_string());
@@ -303,7 +301,7 @@ fn groups(random: &mut Random, overrides: &mut BTreeMap<String, String>) {
     set("group.initial.rebalance.delay.ms", random.below(60).to_string());
 }
 
-/// The topic of offsets, as somebody may make it before the first group: segments are soon full and compacted.
+/// A pre-created `__consumer_offsets` topic whose segments fill up and are compacted quickly.
 pub fn offsets_topic(random: &mut Random) -> NewTopic {
     let configs = [
         ("cleanup.policy", "compact".to_owned()),

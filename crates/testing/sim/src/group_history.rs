@@ -1,27 +1,26 @@
-//! What members of groups did and were told: the evidence for the invariants of groups. Nothing here judges.
+//! Records the requests and responses of group members, as input for the group invariants. This module checks nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::history::Place;
 
-/// Where a commit stands among those of its partition: the generation it was made in (−1 without members), then the
-/// committer's own count.
+/// Orders the commits of a partition: by generation (−1 for a non-member), then by the committer's own counter.
 pub type Order = (i32, u64);
 
-/// A commit on its way.
+/// An offset commit that was sent.
 #[derive(Clone, Debug)]
 pub struct SentCommit {
-    /// What it commits.
+    /// The partition.
     pub place: Place,
     /// The offset.
     pub offset: i64,
-    /// Where it stands among the others.
+    /// The commit's position among the partition's commits.
     pub order: Order,
-    /// The life of the node that it was sent to.
+    /// The node incarnation that the commit was sent to.
     pub life: usize,
-    /// An answer came, so it happens no more after that.
+    /// A response arrived, so the commit cannot take effect later.
     pub answered: bool,
-    /// The answer says that nothing was committed.
+    /// The response reported that nothing was committed.
     pub refused: bool,
 }
 
@@ -30,20 +29,20 @@ pub struct SentCommit {
 pub struct AcknowledgedCommit {
     /// The offset.
     pub offset: i64,
-    /// Where it stands among the others.
+    /// The commit's position among the partition's commits.
     pub order: Order,
-    /// The life of the node that acknowledged it.
+    /// The node incarnation that acknowledged the commit.
     pub life: usize,
 }
 
-/// An answer to OffsetFetch, for one partition.
+/// One partition of an OffsetFetch response.
 #[derive(Clone, Debug)]
 pub struct FetchedOffset {
-    /// The life of the node that gave it.
+    /// The node incarnation that responded.
     pub life: usize,
-    /// Of which partition.
+    /// The partition.
     pub place: Place,
-    /// What was acknowledged when it was asked.
+    /// The newest acknowledged commit when the request was sent.
     pub floor: Option<AcknowledgedCommit>,
     /// The offset; −1 for none.
     pub offset: i64,
@@ -51,53 +50,53 @@ pub struct FetchedOffset {
     pub metadata: String,
 }
 
-/// A generation as JoinGroup told it.
+/// A generation returned by JoinGroup.
 #[derive(Clone, Copy, Debug)]
 pub struct ToldGeneration {
-    /// The life of the node that told it.
+    /// The node incarnation that responded.
     pub life: usize,
-    /// The newest that members knew when the request was sent.
+    /// The newest generation that members knew when the request was sent.
     pub floor: i32,
-    /// What was told.
+    /// The generation in the response.
     pub generation: i32,
 }
 
-/// An acknowledged commit of a generation when members of a newer one had been told of theirs.
+/// A commit that was acknowledged although members had already received a newer generation.
 #[derive(Clone, Copy, Debug)]
 pub struct LateCommit {
-    /// The life of the node that took it.
+    /// The node incarnation that accepted the commit.
     pub life: usize,
     /// The committer's generation.
     pub generation: i32,
-    /// The newest that was known when the request was sent.
+    /// The newest known generation when the request was sent.
     pub newest: i32,
 }
 
 /// A group at the end of a scenario.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupView {
-    /// Its state as ListGroups tells it; `None` if it is not listed.
+    /// The group's state in ListGroups; `None` if it is not listed.
     pub state: Option<String>,
     /// All offsets, by topic's name and partition.
     pub offsets: BTreeMap<(String, i32), (i64, String)>,
 }
 
-/// What happened in a group.
+/// The recorded history of one group.
 #[derive(Debug, Default)]
 pub struct GroupHistory {
-    /// Newest generation that JoinGroup told, by life: what no SyncGroup confirmed may be forgotten with the life.
+    /// The newest JoinGroup generation per node incarnation. A restart may lose a generation that no SyncGroup confirmed.
     pub joined: BTreeMap<usize, i32>,
-    /// Its coordinator may change within a life, and forget that too.
+    /// The coordinator may fail over within an incarnation, which can also lose unconfirmed generations.
     pub fails_over: bool,
-    /// Newest generation whose assignment somebody was told.
+    /// The newest generation for which a member received an assignment.
     pub synced: i32,
-    /// All generations that were told.
+    /// All generations that JoinGroup returned.
     pub generations: Vec<ToldGeneration>,
-    /// Joins in the consumer protocol: how many were sent, and how many answered.
+    /// The numbers of join requests and join responses in the consumer protocol.
     pub newcomers: (u64, u64),
-    /// Who was given a partition in a generation: member ids, or instance ids of static members.
+    /// The owners of each partition in each generation: member ids, or instance ids of static members.
     pub owners: BTreeMap<(i32, Place), BTreeSet<String>>,
-    /// Partitions that were given to a member while the coordinator took them to be another's.
+    /// Partitions that were assigned to a member while the coordinator considered another member their owner.
     pub doubled: Vec<String>,
     /// All commits, by their metadata strings.
     pub sent: BTreeMap<String, SentCommit>,
@@ -105,36 +104,35 @@ pub struct GroupHistory {
     pub acknowledged: BTreeMap<Place, AcknowledgedCommit>,
     /// Acknowledged commits that should have been fenced.
     pub late: Vec<LateCommit>,
-    /// What was fetched.
+    /// All OffsetFetch results.
     pub fetched: Vec<FetchedOffset>,
-    /// What the final readers found: one before and one after a clean restart.
+    /// The final reads: one before and one after a clean restart.
     pub views: Vec<GroupView>,
 }
 
 impl GroupHistory {
-    /// The newest generation that members know in a life.
+    /// The newest generation that members know in a node incarnation.
     #[must_use]
     pub fn newest(&self, life: usize) -> i32 {
         self.joined.get(&life).copied().filter(|_| !self.fails_over).unwrap_or(0).max(self.synced)
     }
 
-    /// Where the count of generations stands. Whoever joins in the consumer protocol replaces a classic group without
-    /// members, and the count begins anew, as in the reference: `None` while that may happen. A join whose answer is lost
-    /// may be worked off at any time.
+    /// Identifies the current sequence of generations. A join in the consumer protocol replaces an empty classic group and restarts the
+    /// sequence, as in Apache Kafka; `None` while that may happen. A join whose response is lost may be processed at any time.
     #[must_use]
     pub fn count(&self) -> Option<u64> {
         let (sent, answered) = self.newcomers;
         (sent == answered).then_some(sent)
     }
 
-    /// JoinGroup told a generation.
+    /// Records a generation returned by JoinGroup.
     pub fn told(&mut self, life: usize, floor: i32, generation: i32) {
         self.generations.push(ToldGeneration { life, floor, generation });
         let newest = self.joined.entry(life).or_default();
         *newest = generation.max(*newest);
     }
 
-    /// SyncGroup told an assignment.
+    /// Records an assignment returned by SyncGroup.
     pub fn assigned(&mut self, generation: i32, who: &str, places: &[Place]) {
         self.synced = self.synced.max(generation);
         for place in places {
@@ -159,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn generations_are_counted_on_until_somebody_joins_in_the_consumer_protocol() {
+    fn a_consumer_protocol_join_restarts_the_generation_sequence() {
         let mut group = GroupHistory::default();
         let before = group.count();
         assert_eq!(before, Some(0));

@@ -1,4 +1,4 @@
-//! What clients did and were told: the evidence that invariants are held against. Nothing here judges.
+//! Records the clients' requests and responses, as input for the invariants. This module checks nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,27 +14,27 @@ pub struct Place {
     pub partition: i32,
 }
 
-/// A record, by the one who made it: its producer's records in one partition are numbered from 0.
+/// Identifies a record. Each producer numbers its records in a partition from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RecordId {
-    /// Who.
+    /// The producer's number.
     pub producer: u32,
-    /// Which.
+    /// The record's number.
     pub number: u64,
 }
 
-/// What a producer was told of a record.
+/// The acknowledgement of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Acknowledged {
-    /// Where it lies; `None` if the answer did not tell (a duplicate).
+    /// The record's offset; `None` if the response had none (a duplicate).
     pub offset: Option<i64>,
-    /// The life of the node in which it was sent for the last time.
+    /// The node incarnation to which the record was last sent.
     pub life: usize,
-    /// Acknowledged at acks=all in disk mode: a power loss must not take it.
+    /// Acknowledged with acks=all in disk mode, so the record must survive a power loss.
     pub on_disk: bool,
 }
 
-/// A record on its way.
+/// A record that was sent.
 #[derive(Clone, Copy, Debug)]
 pub struct Sent {
     /// Checksum of key and value.
@@ -43,28 +43,28 @@ pub struct Sent {
     pub key: Option<u32>,
     /// Has no value: in a compacted topic it deletes its key.
     pub tombstone: bool,
-    /// When it was made, in milliseconds.
+    /// The record's creation time, in milliseconds.
     pub timestamp: i64,
-    /// Set by the first good answer.
+    /// Set by the first successful response.
     pub acknowledged: Option<Acknowledged>,
 }
 
 /// A record as a consumer got it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seen {
-    /// The life of the node that served it.
+    /// The node incarnation that served the record.
     pub life: usize,
-    /// Where it lay.
+    /// The record's offset.
     pub offset: i64,
-    /// Who made it; `None` when that cannot be told from the bytes, or they belong to another partition.
+    /// The record's identity; `None` if it cannot be decoded or belongs to another partition.
     pub id: Option<RecordId>,
     /// Checksum of key and value.
     pub checksum: u32,
     /// Checksum of the key; `None` without one.
     pub key: Option<u32>,
-    /// Milliseconds.
+    /// The record's timestamp, in milliseconds.
     pub timestamp: i64,
-    /// Epoch of its batch.
+    /// The leader epoch of the record's batch.
     pub leader_epoch: i32,
 }
 
@@ -75,144 +75,143 @@ pub struct LastRead {
     pub start: i64,
     /// ListOffsets(latest).
     pub end: i64,
-    /// All between, in the order in which they came.
+    /// The records from `start` to `end`, in the order received.
     pub records: Vec<Seen>,
-    /// Timestamps that were asked for, and the offset that was answered (−1 for none).
+    /// ListOffsets lookups: the timestamp and the returned offset (−1 for none).
     pub by_time: Vec<(i64, i64)>,
-    /// Bytes of the batches that hold them.
+    /// The total size of the batches read.
     pub bytes: u64,
-    /// When it was read, in milliseconds.
+    /// The time of the read, in milliseconds.
     pub at_ms: i64,
 }
 
-/// What clients deleted at the beginning of a partition.
+/// The DeleteRecords history of a partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Deletions {
-    /// Nothing from here on was ever asked to go; `i64::MAX` when nobody knows.
+    /// The highest offset in any DeleteRecords request; `i64::MAX` if unknown.
     pub asked: i64,
-    /// Everything before is gone: a client was told so.
+    /// The offset below which deletion was acknowledged.
     pub told: i64,
 }
 
-/// A position that a consumer was told to be out of range.
+/// A fetch that failed with OFFSET_OUT_OF_RANGE.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutOfRange {
-    /// The life.
+    /// The node incarnation that responded.
     pub life: usize,
-    /// The position.
+    /// The fetch offset.
     pub position: i64,
-    /// Where the log began when the consumer asked, right after.
+    /// The log start offset, which the consumer requested immediately afterwards.
     pub start: i64,
 }
 
-/// The directory that a partition was last told to lie in.
+/// The last requested move of a partition to another log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Move {
-    /// The life in which it was told.
+    /// The node incarnation that the request was sent to.
     pub life: usize,
-    /// Where to.
+    /// The target log directory.
     pub directory: String,
-    /// The node took it.
+    /// The node accepted the request.
     pub taken: bool,
 }
 
-/// What happened in a partition.
+/// The recorded history of one partition.
 #[derive(Debug, Default)]
 pub struct PartitionHistory {
     /// All records that were ever sent.
     pub sent: BTreeMap<RecordId, Sent>,
-    /// Records that may rightly lie in the log twice, or out of order: they were sent again without a sequence that
-    /// the log could know.
+    /// Records that may legitimately be duplicated or out of order, because they were resent without a sequence known to the log.
     pub repeated: BTreeSet<RecordId>,
-    /// The offset after the last record that a producer was told is on disk.
+    /// The offset after the last record that was acknowledged as durable.
     pub acknowledged_end: i64,
     /// A replica was damaged: until the repair a consumer may get an error, or a batch with a wrong CRC.
     pub has_damaged_replica: bool,
-    /// What consumers got, in the order of their answers.
+    /// The records that consumers received, in response order.
     pub seen: Vec<Seen>,
-    /// High watermarks that answers told, with the life.
+    /// The high watermarks in responses, each with the node incarnation.
     pub high_watermarks: Vec<(usize, i64)>,
-    /// Leader epochs that Metadata told, with the life.
+    /// The leader epochs in Metadata responses, each with the node incarnation.
     pub leader_epochs: Vec<(usize, i32)>,
-    /// ListOffsets(latest): the life, the end of what was acknowledged when it was asked, and the answer.
+    /// ListOffsets(latest) results: the node incarnation, the acknowledged end offset at request time, and the returned offset.
     pub latest: Vec<(usize, i64, i64)>,
     /// Positions of consumers that were out of range.
     pub out_of_range: Vec<OutOfRange>,
-    /// What clients deleted at its beginning.
+    /// The requested and acknowledged DeleteRecords offsets.
     pub deletions: Deletions,
-    /// Where it was last moved to.
+    /// The last requested log directory move.
     pub moved: Option<Move>,
-    /// The directories in which it lies at the end.
+    /// The log directories that contain the partition at the end.
     pub lies: Vec<String>,
-    /// Batches that were refused as out of sequence although all before them were acknowledged, with the life.
+    /// Batches rejected as out of sequence although all earlier ones were acknowledged, each with the node incarnation.
     pub sequences_lost: Vec<(usize, RecordId)>,
-    /// What the final readers found: one before and one after a clean restart.
+    /// The final reads: one before and one after a clean restart.
     pub last_reads: Vec<LastRead>,
 }
 
 /// How long a topic keeps its records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Retention {
-    /// For ever.
+    /// Unlimited retention.
     #[default]
     All,
-    /// As long as those behind them are fewer bytes than these.
+    /// `retention.bytes`.
     Bytes(u64),
-    /// So many milliseconds.
+    /// `retention.ms`.
     Time(i64),
 }
 
 /// A topic whose creation was acknowledged.
 #[derive(Clone, Debug)]
 pub struct TopicHistory {
-    /// Its name; another topic may have it later.
+    /// The topic's name, which a later topic may reuse.
     pub name: String,
-    /// Its number of partitions.
+    /// The partition count.
     pub partitions: i32,
-    /// The number that was asked for and not acknowledged yet; else the same.
+    /// The count in an unacknowledged CreatePartitions request; otherwise equal to `partitions`.
     pub growing_to: i32,
     /// acks=all waits for the disk.
     pub on_disk: bool,
-    /// Of each key only the last record has to stay.
+    /// The topic is compacted: only the last record of each key must remain.
     pub compacted: bool,
-    /// What is not kept for ever.
+    /// The topic's retention limit.
     pub retention: Retention,
-    /// Its deletion was asked for; it may be gone.
+    /// Deletion was requested, so the topic may be gone.
     pub deleting: bool,
-    /// Its deletion was acknowledged; it must be gone.
+    /// Deletion was acknowledged, so the topic must be gone.
     pub deleted: bool,
 }
 
-/// How a life of the node ended.
+/// How an incarnation of the node ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
-    /// It still lasts.
+    /// The process is still running.
     None,
     /// The process was killed.
     Kill,
-    /// The power went, with the process running.
+    /// The node lost power while the process was running.
     PowerLoss,
-    /// The process stopped in order, and everything was synced.
+    /// The process shut down cleanly and synced everything.
     CleanStop,
 }
 
-/// The names of topics that Metadata told, against those that it should have told.
+/// A difference between a Metadata response and the expected topics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetadataFault {
-    /// The life.
+    /// The node incarnation that responded.
     pub life: usize,
-    /// What is wrong.
+    /// A description of the difference.
     pub what: String,
 }
 
-/// Numbers for the report of a run.
+/// Counters for the report of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Records that were acknowledged.
     pub acknowledged: u64,
     /// Records that consumers got.
     pub seen: u64,
-    /// Starts of the node that came to serve.
+    /// Node starts that completed.
     pub starts: u64,
     /// Power losses with the process running.
     pub power_losses: u64,
@@ -220,11 +219,11 @@ pub struct Counts {
     pub kills: u64,
     /// Clean stops.
     pub clean_stops: u64,
-    /// Errors of the disk that were planned.
+    /// Injected disk errors.
     pub disk_faults: u64,
     /// Acknowledged records that were lost and were allowed to be.
     pub lost_rightly: u64,
-    /// Assignments that members of groups were told.
+    /// Assignments that group members received.
     pub assignments: u64,
     /// Offsets whose commit was acknowledged.
     pub commits: u64,
@@ -232,15 +231,15 @@ pub struct Counts {
     pub transactions: u64,
     /// Deletions of records that were acknowledged.
     pub deletions: u64,
-    /// Partitions whose logs begin where retention let them.
+    /// Partitions whose log start offset was advanced by retention.
     pub retained: u64,
-    /// Moves between directories that were taken.
+    /// Accepted moves between log directories.
     pub moves: u64,
-    /// Faults of any kind that a cluster has suffered.
+    /// Faults of any kind that were injected into a cluster.
     pub faults: u64,
-    /// Times that another broker began to lead a partition.
+    /// Partition leader changes.
     pub failovers: u64,
-    /// Reassignments that were taken.
+    /// Accepted reassignments.
     pub reassignments: u64,
     /// Times that a node got one or more empty disks.
     pub replaced_disks: u64,
@@ -258,7 +257,7 @@ pub struct Counts {
     pub unclean_elections: u64,
     /// Seeds that ended early, because the faults together exceeded what replication protects against.
     pub unprotected: u64,
-    /// What I/O jobs met in the middle.
+    /// How often I/O jobs overlapped with other jobs, writes and crashes.
     pub meetings: Meetings,
 }
 
@@ -302,36 +301,36 @@ impl Counts {
 pub struct History {
     /// Acknowledged topics by id.
     pub topics: BTreeMap<Uuid, TopicHistory>,
-    /// Partitions that somebody used.
+    /// The partitions that any client used.
     pub partitions: BTreeMap<Place, PartitionHistory>,
-    /// How each life of the node ended; the last one is the present one.
+    /// How each incarnation of the node ended; the last entry is the current one.
     pub lives: Vec<End>,
-    /// Answers that came in another order than their requests.
+    /// Responses that arrived out of request order.
     pub disorder: Vec<String>,
-    /// Error codes that nobody can explain.
+    /// Unexpected errors.
     pub unexplained: Vec<String>,
-    /// Metadata that forgot or invented.
+    /// Metadata responses with missing or unexpected content.
     pub metadata_faults: Vec<MetadataFault>,
     /// Groups, by id.
     pub groups: BTreeMap<String, crate::group_history::GroupHistory>,
     /// Transactions.
     pub transactions: crate::transaction_history::TransactionHistory,
-    /// Groups that did not come to rest.
+    /// Groups that did not stabilize.
     pub restless: Vec<String>,
-    /// What did not come to an end in time.
+    /// Operations that did not finish in time.
     pub stuck: Vec<String>,
-    /// Logs that keep what their topics do not.
+    /// Logs that stayed above their retention limit.
     pub hoarded: Vec<String>,
-    /// Files that help were damaged, among them those that say where logs begin.
+    /// Auxiliary files were damaged, which may include the log start offset checkpoint.
     pub damaged: bool,
-    /// There are several brokers, and all of it is one life. Any failover may take what is not committed.
+    /// The run has several brokers and counts as one incarnation. Any failover may lose uncommitted records.
     pub replicated: bool,
-    /// Numbers.
+    /// Counters for the report.
     pub counts: Counts,
 }
 
 impl History {
-    /// The present life.
+    /// The index of the node's current incarnation.
     #[must_use]
     pub fn life(&self) -> usize {
         self.lives.len().saturating_sub(1)
@@ -349,25 +348,25 @@ impl History {
         group
     }
 
-    /// Whether a power loss or a failover took what was not committed, in `life` or later.
+    /// Whether a power loss or failover may have lost uncommitted records in incarnation `life` or later.
     #[must_use]
     pub fn forgot_since(&self, life: usize) -> bool {
         self.replicated || self.lives.iter().skip(life).any(|end| *end == End::PowerLoss)
     }
 
-    /// Whether what was acknowledged must still be there.
+    /// Whether an acknowledged record must still exist.
     #[must_use]
     pub fn must_survive(&self, acknowledged: &Acknowledged) -> bool {
         acknowledged.on_disk || !self.forgot_since(acknowledged.life)
     }
 
-    /// Whether of each key only the last record has to stay.
+    /// Whether the partition's topic is compacted.
     #[must_use]
     pub fn is_compacted(&self, place: Place) -> bool {
         self.topics.get(&place.topic).is_some_and(|topic| topic.compacted)
     }
 
-    /// What the topic of a partition does not keep for ever.
+    /// The retention limit of the partition's topic.
     #[must_use]
     pub fn retention(&self, place: Place) -> Retention {
         self.topics.get(&place.topic).map_or(Retention::All, |topic| topic.retention)

@@ -1,8 +1,8 @@
-//! Whole nodes on the simulated ground, with named invariants.
+//! Runs whole nodes on the simulated runtime backend and checks named invariants.
 //!
-//! A seed is a scenario: a node with random configuration and random faults, producers that never give up, consumers,
-//! topics that come and go; it is killed, loses its power and is stopped at random moments, and in the end everything
-//! that clients were told is held against what is in the logs ([`invariants`]).
+//! A seed defines a scenario: a node with random settings and faults, producers that retry indefinitely, consumers, and topics that are
+//! created and deleted. The node is killed, loses power and is stopped at random times; each run of its process is an incarnation
+//! (`life` in the code). Finally all responses to clients are checked against the logs ([`invariants`]).
 //!
 //! ```
 //! let report = headwater_sim::run(7, headwater_sim::Planted::Nothing);
@@ -12,9 +12,9 @@
 //! Invariants of the simulator itself: a seed determines everything ([`Report::trace_hash`]); a bug that is planted
 //! ([`Planted`]) is found.
 //!
-//! [`cluster`] plays the same clients against several nodes.
+//! [`cluster`] runs the same clients against several nodes.
 //!
-//! Clients speak the protocol. The simulator reaches around it only to break things, and to hold replicas against each other.
+//! Clients use the Kafka protocol. The simulator bypasses it only to inject faults and to compare replicas.
 
 pub mod client;
 pub mod cluster;

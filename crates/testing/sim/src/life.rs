@@ -1,4 +1,4 @@
-//! One life of the node: it starts, things go wrong, it ends.
+//! One incarnation of the node: its start, its faults and its end.
 
 use std::time::Duration;
 
@@ -13,10 +13,10 @@ use crate::workload::audit;
 /// Virtual time that a clean stop may take.
 const STOP: Duration = Duration::from_secs(40);
 const LOOK: Duration = Duration::from_millis(3);
-/// Room that a full disk has left.
+/// The free space left on a full disk.
 const LITTLE_ROOM: u64 = 20_000;
 
-/// Begins a life.
+/// Starts an incarnation.
 pub(crate) fn begin(world: &mut World, with_faults: bool) {
     world.history.borrow_mut().lives.push(End::None);
     let slow = with_faults && world.swarm.slow_appends;
@@ -25,7 +25,7 @@ pub(crate) fn begin(world: &mut World, with_faults: bool) {
     world.server.start(move |runtime, broker| async move {
         history.borrow_mut().counts.starts += 1;
         let auditing = async move {
-            // Whoever gets no answer asks in the next life.
+            // If the audit gets no response, the next incarnation repeats it.
             let _ = audit::audit(&client).await;
         };
         sim.driver().spawn_detached("audit", auditing);
@@ -35,7 +35,7 @@ pub(crate) fn begin(world: &mut World, with_faults: bool) {
     });
 }
 
-/// Now and then a directory counts as slow, so that appends go through its I/O threads.
+/// Occasionally marks a log directory as slow, so that appends go through its I/O threads.
 async fn slow_appends(runtime: &Runtime, broker: &headwater_broker::broker::Broker, seed: u64) {
     let mut random = headwater_runtime::Random::new(seed);
     loop {
@@ -48,7 +48,7 @@ async fn slow_appends(runtime: &Runtime, broker: &headwater_broker::broker::Brok
     }
 }
 
-/// A whole life, faults and end included.
+/// Runs one incarnation, including its faults and its end.
 pub(crate) async fn one_life(world: &mut World) {
     let death = world.swarm.death(&mut world.random);
     let lasts = world.swarm.lasts(&mut world.random);
@@ -81,7 +81,7 @@ pub(crate) async fn one_life(world: &mut World) {
     world.sim.driver().sleep(off).await;
 }
 
-/// Lets the life's time pass, with faults. True if the disk gave errors, so that the node may rightly give up.
+/// Injects faults for the duration `lasts`. Returns true if they included disk errors, which allow the node to exit.
 async fn suffer(world: &mut World, lasts: Duration) -> bool {
     let driver = world.sim.driver();
     let end = driver.now() + lasts;
@@ -155,7 +155,7 @@ async fn die(world: &mut World, death: Death, broken: bool) {
     }
 }
 
-/// Waits for the process to end; true if it ended in order.
+/// Waits for the process to end; true if it shut down cleanly.
 async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
     let waiting = async {
         loop {
@@ -175,10 +175,10 @@ async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
     }
 }
 
-/// A clean stop without anything in between.
+/// Shuts the node down cleanly, without interruption.
 ///
 /// # Errors
-/// When it does not succeed.
+/// If the shutdown fails.
 pub(crate) async fn stop(world: &mut World) -> Result<(), String> {
     world.server.stop();
     if wait_for_stop(&world.sim.driver(), world).await {

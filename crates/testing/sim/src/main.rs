@@ -1,4 +1,4 @@
-//! `cargo run -p headwater-sim -- [--clusters | --shares] --seeds N --from S`: plays seeds and tells of those that fail.
+//! `cargo run -p headwater-sim -- [--clusters | --shares] --seeds N --from S`: runs seeds and reports the failures.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -43,6 +43,6 @@ fn main() -> ExitCode {
 }
 
 fn say(line: &str) {
-    // Nobody to talk to is no reason to stop.
+    // A closed stdout does not stop the run.
     let _ = writeln!(std::io::stdout(), "{line}");
 }

@@ -1,7 +1,7 @@
 //! Where clients of a cluster send their requests.
 //!
-//! All clients share what Metadata has told. Of two answers the newer leader epoch counts (KIP-320), so they may talk to a leader that is
-//! none any more, but never go back to one. The coordinator of a key is the leader of its partition of an internal topic.
+//! All clients share one metadata cache. The newer leader epoch wins (KIP-320), so clients may use a stale leader but never return to
+//! one. The coordinator of a key is the leader of its partition of an internal topic.
 
 use std::any::Any;
 use std::cell::RefCell;
@@ -29,7 +29,7 @@ use headwater_protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequ
 
 use crate::history::Place;
 
-/// Whom a request is for.
+/// The broker that a request must be sent to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Destination<'a> {
     /// Any broker.
@@ -43,7 +43,7 @@ pub enum Destination<'a> {
 }
 
 impl<'a> Destination<'a> {
-    /// Of a request that names several partitions or groups, the first one counts.
+    /// A request's destination. If it names several partitions or groups, the first one decides.
     #[must_use]
     pub fn of(request: &'a dyn Any) -> Self {
         let group = || group(request).map(|id| Self::Group(id));
@@ -92,12 +92,12 @@ fn transactional_id(request: &dyn Any) -> Option<&String> {
         .or_else(|| request.downcast_ref().map(|it: &EndTxnRequest| &it.transactional_id))
 }
 
-/// Who leads a partition.
+/// A partition's leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leader {
-    /// Where it listens.
+    /// The leader's address.
     pub address: SocketAddr,
-    /// In which epoch.
+    /// The leader epoch.
     pub epoch: i32,
 }
 
@@ -116,14 +116,14 @@ struct Told {
 }
 
 impl Routes {
-    /// Nothing is known but where the brokers listen.
+    /// Creates a routing table that has only the brokers' addresses.
     #[must_use]
     pub fn new(brokers: BTreeMap<i32, SocketAddr>) -> Self {
         let told = Told { at_work: brokers.values().copied().collect(), ..Told::default() };
         Self { brokers, told: RefCell::new(told) }
     }
 
-    /// Takes in what a broker says.
+    /// Updates the routes from a Metadata response.
     pub fn learn(&self, answer: &MetadataResponse) {
         let mut told = self.told.borrow_mut();
         if !answer.brokers.is_empty() {

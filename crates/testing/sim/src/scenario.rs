@@ -1,8 +1,8 @@
-//! One seed: a node, its clients, its deaths, and what must hold in the end.
+//! Runs one single-node seed: the node, its clients, its crashes and the final invariant checks.
 //!
 //! ```text
-//! workloads run ───────────────────────────────→ finish what they began
-//! life 1 ✝  life 2 ✝  …  the last life: no faults │ read all │ clean stop, start │ read all │ invariants
+//! workloads run ───────────────────────────────→ finish pending work
+//! start, crash, start, crash, …  fault-free start │ read all │ clean stop, start │ read all │ invariants
 //! ```
 
 use std::cell::RefCell;
@@ -26,23 +26,23 @@ use crate::workload::last_read::read_all;
 use crate::workload::topics::{NewTopic, create};
 use crate::workload::{Stage, Switch, Topic, audit, consumer, moves, producer, retention, transactions};
 
-/// Numbers of the producers of passing topics begin here.
+/// The first producer number used for short-lived topics.
 const PASSING_PRODUCERS: u32 = 1_000;
-/// Virtual time in which a node without faults must serve, and clients must come to an end.
+/// The virtual-time limit for a fault-free node to start serving and for clients to finish.
 const REST: Duration = Duration::from_secs(60);
 const LOOK: Duration = Duration::from_millis(5);
-/// Virtual time in which clients may work in peace.
+/// The virtual time for which clients run without faults.
 const WORK: Duration = Duration::from_millis(60);
 
-/// What is planted to see that it is found.
+/// A bug that is planted to verify that an invariant detects it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Planted {
-    /// Nothing.
+    /// No bug.
     #[default]
     Nothing,
     /// Syncs of partitions succeed and make nothing durable.
     SyncsLie,
-    /// Acknowledged as if on disk, and only in memory.
+    /// Records are treated as durable although they were acknowledged from memory.
     MemoryTakenForDisk,
     /// Producers that count as idempotent send no sequences.
     NoSequences,
@@ -50,38 +50,38 @@ pub enum Planted {
     OffsetsSyncsLie,
     /// The leader of a group gives a partition to two members.
     AssignsTwice,
-    /// Topics keep a tenth of the bytes that they should.
+    /// Topics retain a tenth of the expected bytes.
     KeepsTooLittle,
-    /// Topics keep their records for a tenth of the time.
+    /// Topics retain records for a tenth of the expected time.
     KeepsTooShortly,
-    /// Topics keep what they should not.
+    /// Topics retain records past their retention limit.
     KeepsTooMuch,
-    /// Where logs begin is written down, and the disk forgets it.
+    /// Syncs of the log start offset checkpoint succeed and make nothing durable.
     StartsSyncsLie,
-    /// Partitions are moved elsewhere than they are told.
+    /// Partitions are moved to the wrong log directory.
     MovesElsewhere,
-    /// What is appended to a log while it is synced counts as synced.
+    /// Data appended during a sync is treated as synced.
     SyncsForget,
-    /// In the product's own code.
+    /// A bug in the product's own code.
     InProduct(PlantedBug),
 }
 
-/// What a seed led to.
+/// The result of running a seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Report {
     /// The seed.
     pub seed: u64,
     /// Hash of everything that happened.
     pub trace_hash: u64,
-    /// Events that it covers.
+    /// The number of events in the hashed trace.
     pub trace_events: u64,
-    /// Numbers.
+    /// The run's counters.
     pub counts: Counts,
     /// Invariants that did not hold.
     pub violations: Vec<Violation>,
 }
 
-/// The world of one seed.
+/// The simulation state of one seed.
 pub(crate) struct World {
     pub(crate) sim: Sim,
     pub(crate) server: Server,
@@ -90,22 +90,22 @@ pub(crate) struct World {
     pub(crate) history: Rc<RefCell<History>>,
     pub(crate) swarm: Swarm,
     pub(crate) random: Random,
-    /// The chances of what reshapes logs.
+    /// The random stream for record deletion, retention and log directory moves.
     reshaping: Random,
     planted: Planted,
     transactions: Option<transactions::Plan>,
-    /// The topic that they write to, once it is made.
+    /// The topic that transactions write to, once it is created.
     transactional: Rc<RefCell<Option<Topic>>>,
 }
 
 impl World {
-    /// Tells what happens, with `HEADWATER_STORY=1` in the environment.
+    /// Prints a line of the simulation log, if `HEADWATER_STORY=1` is set.
     pub(crate) fn tell(&self, what: std::fmt::Arguments<'_>) {
         self.client.tell(what);
     }
 }
 
-/// Plays a seed.
+/// Runs the single-node simulation for a seed.
 #[must_use]
 pub fn run(seed: u64, planted: Planted) -> Report {
     run_with(seed, planted, |swarm| match planted {
@@ -124,13 +124,13 @@ pub fn run(seed: u64, planted: Planted) -> Report {
     })
 }
 
-/// The faults that let a bug in transactions show.
+/// The faults that expose a planted transaction bug.
 fn amid(bug: PlantedBug) -> Swarm {
     let swarm = Swarm { transactions: true, ..Swarm::none(3) };
     match bug {
-        // What is written down too late is missed only when the power goes.
+        // A decision that is persisted too late is lost only in a power loss.
         PlantedBug::AnswersBeforeDecision => Swarm { power_losses: true, lives: 16, ..swarm },
-        // The end has to come between a decision and its markers.
+        // The crash must fall between a transaction's decision and its markers.
         PlantedBug::PreparedForgotten => {
             Swarm { kills: true, power_losses: true, steps: 3, lives: 16, ..swarm }
         }
@@ -138,7 +138,7 @@ fn amid(bug: PlantedBug) -> Swarm {
     }
 }
 
-/// Plays a seed with other faults than it would have by itself.
+/// Runs a seed after applying `choose` to its faults.
 #[must_use]
 pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm) -> Report {
     let mut random = Random::new(seed ^ 0x5EED_0F5E_ED00);
@@ -189,7 +189,7 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
         let (node, clients) = (world.server.node(), world.clients);
         play(world).await;
         let trace = (sim.trace_hash(), sim.trace_events());
-        // Their tasks hold the world, which holds them.
+        // Break the reference cycle between the machines' tasks and the simulation.
         sim.kill(node);
         sim.kill(clients);
         trace
@@ -235,7 +235,7 @@ async fn play(mut world: World) {
     switch.set(Stage::Over);
 }
 
-/// Without further faults everything comes to an end, and all is read, twice.
+/// Lets the workloads finish without further faults, then reads everything before and after a clean restart.
 async fn rest(
     world: &mut World,
     switch: &Switch,
@@ -248,7 +248,7 @@ async fn rest(
     life::begin(world, false);
     serving(world).await?;
     let ending = async {
-        // Those whose topics are made only now must not go home with nothing done.
+        // Workloads whose topics are only now being created must also get time to work.
         while kept.borrow().len() < topics_at_least || transacts != world.transactional.borrow().is_some() {
             runtime.sleep(LOOK).await;
         }
@@ -269,7 +269,7 @@ async fn rest(
     settle(world, &topics).await
 }
 
-/// What goes on by itself comes to its end as well.
+/// Waits for log directory moves and retention to finish.
 async fn settle(world: &World, topics: &[Topic]) -> Result<(), String> {
     let settling = async {
         moves::look(&world.client, topics).await?;
@@ -329,7 +329,7 @@ fn start_workloads(
                 let by_time = world.planted == Planted::KeepsTooShortly;
                 faults::limit(&mut world.reshaping, &mut configs, by_time);
             }
-            // In a single segment nothing else says where the log begins.
+            // With a single segment, only the checkpoint records the log start offset.
             Planted::StartsSyncsLie => configs.clear(),
             _ if world.swarm.shrinks => {
                 faults::keep_less(&world.swarm, &mut world.reshaping, &mut configs);
@@ -370,17 +370,17 @@ fn start_workloads(
     workloads
 }
 
-/// Who changes more of a log than its end.
+/// The workloads that delete records or move partitions.
 struct Reshapers {
     deletes_records: bool,
-    /// Directories to which partitions are moved; with fewer than two nobody does.
+    /// The log directories to move partitions to. Fewer than two disables moves.
     directories: Vec<String>,
 }
 
 fn reshapers(world: &mut World) -> Reshapers {
     let directories = if world.swarm.moves { world.server.directories() } else { Vec::new() };
     let deletes_records = match world.planted {
-        // What clients delete would hide what retention does.
+        // DeleteRecords would mask the effect of retention.
         Planted::KeepsTooLittle | Planted::KeepsTooShortly => false,
         Planted::StartsSyncsLie => true,
         _ => world.swarm.shrinks && !world.reshaping.chance(3),
@@ -388,7 +388,7 @@ fn reshapers(world: &mut World) -> Reshapers {
     Reshapers { deletes_records, directories }
 }
 
-/// A topic that lasts, with producers and a consumer.
+/// A long-lived topic with producers and a consumer.
 struct Steady {
     new: NewTopic,
     producers: Vec<producer::Plan>,
@@ -411,7 +411,7 @@ impl Steady {
         }
         let consumer = consumer::Consumer::new(client.clone(), self.consumer, switch.clone(), topics);
         tasks.push(runtime.spawn_local("consumer", consumer.run()));
-        // The reference refuses it too.
+        // As in Apache Kafka, DeleteRecords is rejected for a compact-only topic.
         let only_compacted = self.new.configs.get("cleanup.policy").is_some_and(|policy| policy == "compact");
         if self.reshapers.deletes_records && !only_compacted {
             let deleting = delete_records(client.clone(), switch.clone(), topic.clone());
@@ -428,7 +428,7 @@ impl Steady {
     }
 }
 
-/// Lets the history expect something else of a topic than what it is.
+/// Plants a bug by making the history's expectations differ from the topic's real settings.
 fn plant(planted: Planted, client: &Client, topic: &mut Topic) {
     let mut history = client.history.borrow_mut();
     let Some(history) = history.topics.get_mut(&topic.id) else { return };

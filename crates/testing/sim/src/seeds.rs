@@ -1,4 +1,4 @@
-//! Many seeds, one after the other.
+//! Runs many seeds sequentially.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::{Duration, Instant};
@@ -7,32 +7,32 @@ use crate::history::Counts;
 use crate::invariants::Violation;
 use crate::scenario::Report;
 
-/// How often a seed is played twice to compare the traces.
+/// One in this many seeds is run twice to compare the traces.
 const TWICE_ONE_IN: u64 = 10;
 
 /// Sums over many seeds.
 #[derive(Clone, Debug, Default)]
 pub struct Sums {
-    /// Seeds played.
+    /// The number of seeds run.
     pub seeds: u64,
-    /// Of them twice.
+    /// The number of seeds run twice.
     pub twice: u64,
     /// Seeds with violations.
     pub failed: Vec<u64>,
     /// All counts together.
     pub counts: Counts,
-    /// Real time.
+    /// The elapsed wall-clock time.
     pub took: Duration,
 }
 
 impl Sums {
-    /// Plays per minute of real time.
+    /// Runs per minute of wall-clock time.
     #[must_use]
     pub fn per_minute(&self) -> f64 {
         (self.seeds + self.twice) as f64 * 60.0 / self.took.as_secs_f64().max(1e-9)
     }
 
-    /// One line.
+    /// A one-line summary.
     #[must_use]
     pub fn line(&self) -> String {
         let counts = &self.counts;
@@ -80,7 +80,7 @@ impl Sums {
     }
 }
 
-/// Plays a seed; a panic is a violation.
+/// Runs a seed and reports a panic as a violation.
 #[must_use]
 pub fn run_caught(seed: u64, play: impl Fn(u64) -> Report) -> Report {
     match catch_unwind(AssertUnwindSafe(|| play(seed))) {
@@ -100,7 +100,7 @@ pub fn run_caught(seed: u64, play: impl Fn(u64) -> Report) -> Report {
     }
 }
 
-/// Plays a seed, every tenth twice: a difference between the traces is a violation.
+/// Runs a seed. Every tenth seed runs twice, and differing traces are a violation.
 #[must_use]
 pub fn run_checked(seed: u64, play: impl Fn(u64) -> Report) -> (Report, bool) {
     let mut report = run_caught(seed, &play);
@@ -120,7 +120,7 @@ pub fn run_checked(seed: u64, play: impl Fn(u64) -> Report) -> (Report, bool) {
     (report, twice)
 }
 
-/// Plays `count` seeds from `first` on and tells of each that fails.
+/// Runs `count` seeds starting at `first`, and calls `failed` for each failure.
 pub fn run_many(
     first: u64,
     count: u64,

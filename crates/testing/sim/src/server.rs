@@ -1,4 +1,4 @@
-//! A node under test: its machine, its disks, its configuration, its lives.
+//! A node under test: its machine, disks, configuration and process.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -32,7 +32,7 @@ pub struct Roles {
     pub brokers: Vec<i32>,
     /// The configuration names the voters (`kraft.version` 0), and not the metadata log.
     pub static_voters: bool,
-    /// Levels of features beside those of groups and transactions.
+    /// Feature levels other than `group.version` and `transaction.version`.
     pub features: BTreeMap<String, i16>,
 }
 
@@ -43,7 +43,7 @@ impl Roles {
         !self.voters.contains(&id) || (self.voters.len() > 2 && !self.static_voters)
     }
 
-    /// The key by which nodes find the quorum, with its value.
+    /// The name and value of the setting by which nodes find the quorum.
     fn quorum(&self) -> (&'static str, String) {
         let listed = |entry: fn(&i32) -> String| self.voters.iter().map(entry).collect::<Vec<_>>().join(",");
         match self.static_voters {
@@ -55,24 +55,24 @@ impl Roles {
     }
 }
 
-/// Where the present life of the node stands.
+/// The state of the node's process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Phase {
-    /// There is none.
+    /// No process is running.
     Off,
-    /// It loads its metadata and logs.
+    /// The node is loading its metadata and logs.
     Starting,
-    /// It serves.
+    /// The node is serving requests.
     Serving,
-    /// It was told to stop.
+    /// The node is shutting down.
     Stopping,
-    /// It stopped in order.
+    /// The node has shut down cleanly.
     Stopped,
-    /// It ended by itself, and says why.
+    /// The node exited with this error.
     Failed(String),
 }
 
-/// What of a node is different from run to run.
+/// The node parameters that vary between runs.
 #[derive(Clone, Debug)]
 pub struct Shape {
     /// Data cores.
@@ -104,7 +104,7 @@ impl Server {
         Self::member(sim, shape, &alone, 1)
     }
 
-    /// The same for the node with this id.
+    /// Creates cluster member `id` with formatted disks, without starting it.
     #[must_use]
     pub fn member(sim: &Sim, shape: &Shape, roles: &Roles, id: i32) -> Self {
         let node = sim.add_node(&format!("node{id}"), shape.cores);
@@ -124,12 +124,12 @@ impl Server {
         server
     }
 
-    /// Gives a node that is off empty disks, freshly formatted. Their directories have ids that no other `number` has.
+    /// Replaces all disks of a stopped node with freshly formatted ones. Each `number` yields different directory ids.
     pub fn replace_disks(&self, roles: &Roles, number: u64) {
         (0..self.roots.len()).for_each(|index| self.replace_disk(roles, index, number));
     }
 
-    /// The same for the disk of one log directory.
+    /// Replaces the disk of one log directory with a freshly formatted one.
     pub fn replace_disk(&self, roles: &Roles, index: usize, number: u64) {
         let root = &self.roots[index];
         self.sim.replace_disk(self.node, root);
@@ -149,7 +149,7 @@ impl Server {
         self.config.node_id
     }
 
-    /// What the requests of its process share, once that serves.
+    /// The broker's shared state, once the node is serving.
     #[must_use]
     pub fn broker(&self) -> Option<Arc<Broker>> {
         self.broker.borrow().clone()
@@ -167,7 +167,7 @@ impl Server {
         self.node
     }
 
-    /// The disks, one for each log directory; the metadata log lies on the first.
+    /// The disks, one per log directory. The first holds the metadata log.
     #[must_use]
     pub fn disks(&self) -> Vec<MemDisk> {
         self.roots.iter().map(|root| self.sim.disk(self.node, root)).collect()
@@ -179,13 +179,13 @@ impl Server {
         self.roots.clone()
     }
 
-    /// Where the present life stands.
+    /// The current state of the node's process.
     #[must_use]
     pub fn phase(&self) -> Phase {
         self.phase.borrow().clone()
     }
 
-    /// Starts a process. `disturb` runs beside it, with the node's own shared state in hand, once it serves.
+    /// Starts a process. Once it is serving, `disturb` runs concurrently with access to the broker's shared state.
     pub fn start<F>(&self, disturb: impl FnOnce(Runtime, Arc<Broker>) -> F + 'static)
     where
         F: Future<Output = ()> + 'static,
@@ -203,7 +203,7 @@ impl Server {
         });
     }
 
-    /// Tells the process to stop; [`Phase::Stopped`] follows.
+    /// Sends the termination signal; [`Phase::Stopped`] follows.
     pub fn stop(&self) {
         self.sim.signal(self.node, Signal::Terminate);
     }
@@ -223,10 +223,10 @@ impl Server {
     }
 }
 
-/// How the reason of a [`Phase::Failed`] begins if the node failed while it was stopping.
+/// The prefix of the [`Phase::Failed`] message if the node failed during shutdown.
 pub(crate) const STOP_FAILED: &str = "the stop failed";
 
-/// One life, as the command line leads it.
+/// Runs the node from start to exit, as the command-line binary does.
 async fn live<F>(
     runtime: &Runtime,
     config: NodeConfig,

@@ -1,4 +1,4 @@
-//! The logs of all nodes as a part of a seed's story (`HEADWATER_STORY=1`, or `=debug` for more).
+//! Includes the logs of all nodes in the simulation log (`HEADWATER_STORY=1`, or `=debug` for more).
 
 use std::fmt;
 use std::time::Duration;
@@ -19,7 +19,7 @@ impl<F: Fn() -> (Duration, String)> FormatTime for Moment<F> {
     }
 }
 
-/// Prints what nodes log on this thread until the guard is dropped, if the story is told.
+/// Prints the nodes' log messages on this thread until the guard is dropped, if the simulation log is enabled.
 pub(crate) fn with_logs(sim: &Sim) -> Option<DefaultGuard> {
     crate::client::tells().then(|| {
         let level = if crate::client::tells_all() { Level::DEBUG } else { Level::INFO };

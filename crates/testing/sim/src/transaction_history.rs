@@ -1,5 +1,5 @@
-//! What transactional producers did and were told, and what `read_committed` consumers got: the evidence for the invariants of
-//! transactions. Nothing here judges.
+//! Records the requests and responses of transactional producers and `read_committed` consumers, as input for the transaction
+//! invariants. This module checks nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,17 +8,17 @@ use crate::history::{Place, RecordId};
 /// Producer id and epoch, in the order in which the coordinator gives them.
 pub type Producer = (i64, i16);
 
-/// What is known of a transaction's outcome.
+/// A transaction's outcome, as known to its producer.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Outcome {
-    /// Nobody asked for its commit: it can only abort.
+    /// No commit was requested, so the transaction can only abort.
     #[default]
     Open,
-    /// Its commit was asked for, and no answer says what became of it.
+    /// A commit was requested, but no response reported its outcome.
     Unknown,
-    /// EndTxn was answered: it is committed.
+    /// The EndTxn response confirmed the commit.
     Committed,
-    /// EndTxn was answered: it is aborted, or was not this producer's to commit any more.
+    /// The EndTxn response confirmed the abort, or reported that this producer could no longer commit.
     Aborted,
 }
 
@@ -27,39 +27,39 @@ pub enum Outcome {
 pub struct Transaction {
     /// The number of its transactional id.
     pub id: u32,
-    /// What is known of its outcome.
+    /// The outcome, as known to the producer.
     pub outcome: Outcome,
-    /// Its records and where they belong. A commit is asked for only when all of them are acknowledged.
+    /// The transaction's records with their partitions. A commit is requested only after all are acknowledged.
     pub records: BTreeSet<(Place, RecordId)>,
-    /// The offsets of its group are part of it.
+    /// The transaction includes a consumer offset commit.
     pub has_offsets: bool,
 }
 
-/// One answer to a `read_committed` fetch.
+/// One response to a `read_committed` fetch.
 #[derive(Clone, Debug)]
 pub struct CommittedRead {
-    /// The life of the node that gave it.
+    /// The node incarnation that responded.
     pub life: usize,
-    /// Of which partition.
+    /// The partition.
     pub place: Place,
-    /// From this offset on.
+    /// The fetch offset.
     pub from: i64,
-    /// Up to this one, exclusive.
+    /// The exclusive end of the returned offset range.
     pub to: i64,
-    /// What a consumer is given of it.
+    /// The records that a consumer delivers from this range.
     pub records: Vec<(i64, RecordId)>,
 }
 
-/// The offsets of a transactional id's group, as somebody got them who wants stable ones.
+/// The result of an OffsetFetch with `require_stable` for a transactional id's group.
 #[derive(Clone, Copy, Debug)]
 pub struct FetchedOffsets {
-    /// The life of the node that gave them.
+    /// The node incarnation that responded.
     pub life: usize,
     /// The transactional id.
     pub id: u32,
-    /// The last transaction with offsets whose commit was acknowledged when they were asked for.
+    /// The last acknowledged transaction with offsets at the time of the request.
     pub floor: Option<u32>,
-    /// The transaction that committed them; `None` if there are none.
+    /// The transaction that committed the returned offsets; `None` if there are none.
     pub transaction: Option<u32>,
 }
 
@@ -68,7 +68,7 @@ pub struct FetchedOffsets {
 pub struct LastCommitted {
     /// Offsets of the records that a `read_committed` consumer gets.
     pub records: BTreeMap<(Place, RecordId), Vec<i64>>,
-    /// The transaction whose offsets count, for each transactional id that has any.
+    /// For each transactional id with committed offsets, the transaction that committed them.
     pub offsets: BTreeMap<u32, u32>,
 }
 
@@ -78,29 +78,29 @@ pub struct TransactionHistory {
     pub transactions: BTreeMap<u32, Transaction>,
     /// The newest producer that each transactional id is known to have.
     pub newest: BTreeMap<u32, Producer>,
-    /// How often somebody asked to become the producer of a transactional id, and how often there was an answer.
+    /// The numbers of InitProducerId requests and responses per transactional id.
     pub initializations: BTreeMap<u32, (u64, u64)>,
-    /// What a producer was allowed to do after a newer one had begun.
+    /// Requests that were accepted from a producer after it was fenced.
     pub after_fence: Vec<String>,
-    /// What was read.
+    /// All `read_committed` fetch results.
     pub reads: Vec<CommittedRead>,
     /// Offsets that were fetched.
     pub fetched: Vec<FetchedOffsets>,
-    /// What the final readers found: one before and one after a clean restart.
+    /// The final reads: one before and one after a clean restart.
     pub last: Vec<LastCommitted>,
-    /// Partitions whose last stable offset stands still.
+    /// Partitions whose last stable offset is stuck.
     pub hanging: Vec<String>,
 }
 
 impl TransactionHistory {
-    /// Begins a transaction of a transactional id; gives its number.
+    /// Begins a transaction of a transactional id and returns its number.
     pub fn begin(&mut self, id: u32) -> u32 {
         let number = self.transactions.last_key_value().map_or(0, |(last, _)| last + 1);
         self.transactions.insert(number, Transaction { id, ..Transaction::default() });
         number
     }
 
-    /// A producer of a transactional id became known.
+    /// Records a producer id and epoch that was issued for a transactional id.
     pub fn initialized(&mut self, id: u32, producer: Producer) {
         let newest = self.newest.entry(id).or_insert(producer);
         *newest = producer.max(*newest);
@@ -115,7 +115,7 @@ impl TransactionHistory {
         committed.map(|(number, _)| *number)
     }
 
-    /// Whether a record of a transaction, or its offsets, are there at the end.
+    /// Whether any record of a transaction is committed in the final read.
     #[must_use]
     pub fn is_there(&self, number: u32) -> bool {
         let Some(last) = self.last.last() else { return false };

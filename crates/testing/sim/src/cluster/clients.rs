@@ -24,13 +24,13 @@ use crate::workload::reassign::reassign;
 use crate::workload::topics::{NewTopic, create};
 use crate::workload::{Stage, Switch, Topic, audit, groups, moves, transactions};
 
-/// Longest time between two questions for the metadata to one broker.
+/// The maximum interval between Metadata requests to one broker.
 const REFRESH: Duration = Duration::from_millis(400);
-/// Numbers of the producers of probes begin here.
+/// The first producer number used for write probes.
 const PROBING_PRODUCERS: u32 = 100;
-/// Numbers of the producers of passing topics begin here.
+/// The first producer number used for short-lived topics.
 const PASSING_PRODUCERS: u32 = 1_000;
-/// A group's timeouts are so much longer than on a single node.
+/// Added to a group's single-node timeouts in a cluster.
 const LEEWAY_MS: i32 = 500;
 
 type Tasks = Vec<(&'static str, TaskHandle<()>)>;
@@ -50,7 +50,7 @@ impl Probe {
     }
 }
 
-/// Clones are the same clients.
+/// The running workloads of a cluster. Clones share them.
 #[derive(Clone)]
 pub(super) struct Clients {
     client: Client,
@@ -134,17 +134,17 @@ impl Clients {
         self.tasks.borrow_mut().push((name, self.client.runtime.spawn_local(name, work)));
     }
 
-    /// A topic that lasts, with its producers and consumers.
+    /// Creates a long-lived topic and starts its producers and consumers.
     async fn steady(self, new: NewTopic, deletions: bool, directories: Vec<String>) {
         let Self { client, switch, .. } = &self;
         let mut random = Random::new(client.runtime.random_u64());
         let Some(mut topic) = create(client, switch, &new).await else { return };
-        // The plan has memory mode only among faults in which it keeps as much as disk mode.
+        // The plan uses memory mode only with faults under which it is as durable as disk mode.
         topic.on_disk = true;
         client.history.borrow_mut().topics.entry(topic.id).and_modify(|it| it.on_disk = true);
         self.kept.borrow_mut().push(topic.clone());
         let topics = std::slice::from_ref(&topic);
-        // The one with acks=1 lets logs part.
+        // The acks=1 producer causes replica logs to diverge.
         for (number, idempotent) in [(0, true), (1, true), (2, false)] {
             let plan = producer::Plan {
                 number,
@@ -187,7 +187,7 @@ impl Clients {
         self.kept.borrow_mut().extend(created);
     }
 
-    /// Starts a producer of one record for each partition of these topics, as far as they exist by now.
+    /// Starts a single-record producer for each partition of the planned topics that exist by now.
     pub(super) fn probe(&self, planned: &[NewTopic]) -> Vec<Probe> {
         let number = self.next_prober.replace(self.next_prober.get() + 1);
         let plan = producer::Plan {
@@ -219,12 +219,12 @@ impl Clients {
         self.reassigning.set(Stage::Over);
     }
 
-    /// Has all end what they began.
+    /// Signals all workloads to finish their pending work and stop.
     pub(super) fn finish(&self) {
         self.switch.set(Stage::Finishing);
     }
 
-    /// Who has not.
+    /// Describes a workload that is still running.
     pub(super) fn unfinished(&self) -> Option<String> {
         self.tasks
             .borrow()
@@ -233,7 +233,7 @@ impl Clients {
             .map(|(name, _)| format!("{name} does not come to an end"))
     }
 
-    /// Reads records, groups and transactions; anew when a leader changes meanwhile.
+    /// Does the final read of records, groups and transactions. Starts over if a leader changes meanwhile.
     pub(super) fn read_all(&self) -> impl Future<Output = ()> + use<> {
         let all = self.clone();
         async move {
@@ -258,7 +258,7 @@ impl Clients {
     }
 }
 
-/// Asks one broker for the metadata, again and again.
+/// Polls one broker for metadata.
 async fn refresh(client: Client, routes: Rc<Routes>) {
     let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
     loop {

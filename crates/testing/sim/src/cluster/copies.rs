@@ -1,4 +1,4 @@
-//! Which nodes have an intact copy of a partition, as their disks show it and whatever the controller believes.
+//! Determines which nodes have an intact copy of a partition, from their disks and independently of the controller's state.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::server::Server;
 pub(super) struct Assigned {
     pub id: TopicIdPartition,
     pub topic: String,
-    /// Name of its directory in a log directory.
+    /// The partition's directory name within a log directory.
     pub folder: String,
     pub registration: Arc<Registration>,
 }
@@ -26,7 +26,7 @@ pub(super) struct Assigned {
 pub(super) struct Damage {
     pub node: NodeId,
     pub folder: String,
-    /// As it is after the flip; `None` if batches are missing.
+    /// The batch's bytes after the flip; `None` if batches are missing.
     pub batch: Option<Vec<u8>>,
 }
 
@@ -34,7 +34,7 @@ impl Damage {
     /// Whether the batch has left the replica's segments: repaired, compacted away or deleted.
     pub(super) fn is_gone(&self, server: &Server) -> bool {
         let Some(batch) = &self.batch else {
-            // The replica's claim is enough, because its whole log is then compared with the ledger.
+            // The replica's own damage report suffices, because its whole log is then compared with the ledger of committed batches.
             let replicas = server.broker().map(|broker| broker.partitions.all()).unwrap_or_default();
             return replicas.iter().any(|it| it.name.to_string() == self.folder && it.damage().is_empty())
                 || server.disks().iter().all(|disk| matches!(disk.exists(&self.folder), Ok(false)));
@@ -62,7 +62,7 @@ impl World {
             .collect()
     }
 
-    /// An undamaged partition of a steady topic, of which a node other than `node` has an intact copy.
+    /// Picks an undamaged partition of a long-lived topic that has an intact copy on a node other than `node`.
     pub(super) fn pick_repairable(&mut self, node: NodeId) -> Option<Assigned> {
         let mut partitions = self.assigned();
         partitions.retain(|it| {
@@ -96,7 +96,7 @@ impl World {
         })
     }
 
-    /// Whether a replica other than that of `node` has such a copy.
+    /// Whether a node other than `node` has an intact copy of the partition.
     pub(super) fn has_copy_elsewhere(&self, partition: &Assigned, node: NodeId) -> bool {
         partition.registration.replicas.iter().any(|other| *other != node && self.has_copy(partition, *other))
     }

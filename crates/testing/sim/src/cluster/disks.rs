@@ -56,7 +56,7 @@ pub(super) fn fill(world: &mut World, server: &Server) {
     }
 }
 
-/// Ends what [`fill`] began. A node that could not write even its metadata log or its checkpoints may need a restart.
+/// Reverts [`fill`]. A node that could not write even its metadata log or its checkpoints may need a restart.
 pub(super) fn make_room(world: &mut World, server: &Server) {
     clear(server);
     if world.out_of_space.remove(&server.id()) {
@@ -74,7 +74,7 @@ pub(super) fn lose(world: &mut World, server: &Server) {
     let one = world.random.below(count as u64) as usize;
     let indexes = if world.random.chance(2) { 0..count } else { one..one + 1 };
     server.kill();
-    // With a disk that stays, a power loss would be a second fault for memory mode.
+    // If one of the disks is kept, a power loss would be a second fault for memory mode.
     if replace(world, server, indexes.clone()) && indexes.len() == count && world.random.chance(2) {
         server.power_loss();
     }
@@ -114,7 +114,7 @@ struct Target {
     bytes: Vec<u8>,
 }
 
-/// Flips a bit in a closed segment of a steady topic, if the node has one of which there is an intact copy elsewhere.
+/// Flips a bit in a closed segment of a long-lived topic, if another node has an intact copy.
 pub(super) fn flip_bit(world: &mut World, server: &Server) {
     let Some(partition) = world.pick_repairable(server.id()) else { return };
     let committed = world.replicas.last_committed(partition.id).map_or(Offset::ZERO, |batch| batch.end);

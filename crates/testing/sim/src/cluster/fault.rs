@@ -1,56 +1,56 @@
-//! What can go wrong in a cluster.
+//! The faults that are injected into a cluster.
 
-/// A kind of fault. It falls on one node, unless it says otherwise.
+/// A kind of fault. It affects one node unless stated otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
     /// The process is killed.
     Kill,
-    /// It is told to stop.
+    /// The node shuts down gracefully.
     Stop,
-    /// It stands still, and goes on later.
+    /// The process is paused and later resumed.
     Freeze,
-    /// The power goes.
+    /// The node loses power.
     PowerLoss,
-    /// The power of all nodes goes.
+    /// All nodes lose power.
     Blackout,
     /// The processes of all nodes are killed.
     KillAll,
-    /// All nodes are told to stop, at once or one after the other.
+    /// All nodes shut down gracefully, at once or one after the other.
     StopAll,
-    /// It reaches no other node, but its clients.
+    /// The node is partitioned from all other nodes, but not from clients.
     Isolation,
-    /// Some directions of its links carry nothing, also of that to the clients.
+    /// Some directions of the node's links drop all traffic, including the link to the clients.
     OneWayCuts,
-    /// Its connections break.
+    /// The node's connections are reset.
     Resets,
-    /// Each of its links has a delay of its own, of up to half a second.
+    /// Each of the node's links gets its own delay of up to half a second.
     SlowLinks,
-    /// Its disks take up to two seconds.
+    /// The node's disk operations take up to two seconds.
     SlowDisk,
     /// Writes or syncs of a disk fail until the node is restarted.
     DiskErrors,
-    /// Every operation on its last log directory fails, also after a restart, and the node goes on with the others. In the end the
-    /// machine is rebooted, with the disk repaired or replaced.
+    /// Every operation on the node's last log directory fails, even after a restart, and the node continues with the others. Finally
+    /// the machine is rebooted, with the disk repaired or replaced.
     FailedDirectory,
     /// A disk has less free space than the reserve, or none at all.
     FullDisk,
     /// One bit flips in a closed segment, of a partition of which another node has an intact copy.
     FlippedBit,
-    /// It goes down and comes back with one or all disks empty, if other nodes have an intact copy of each partition. A voter then
-    /// takes the place of its old self, where the quorum allows that.
+    /// The node restarts with one or all disks empty, if other nodes have an intact copy of each partition. A voter then replaces its
+    /// old entry in the voter set, if the quorum allows that.
     LostDisk,
-    /// It is killed, and a closed segment is deleted or truncated, of a partition of which another node has an intact copy.
+    /// The node is killed and a closed segment is deleted or truncated, if another node has an intact copy of the partition.
     LostSegment,
     /// One bit flips in an offset index, a time index and a transaction index.
     FlippedIndexBit,
-    /// It goes down, and a log directory is restored from a copy from before its last start, if other nodes have an intact copy of
-    /// each partition. A voter's metadata log is never rolled back.
+    /// The node goes down and a log directory is restored from a copy taken before its last start, if other nodes have an intact copy
+    /// of each partition. A voter's metadata log is never rolled back.
     RolledBackDirectory,
-    /// Its wall clock jumps by up to half an hour.
+    /// The node's wall clock jumps by up to half an hour.
     ClockJump,
-    /// In a cluster that is whole the power of one node goes. Memory mode has to bear that.
+    /// One node of a fully healthy cluster loses power. Memory mode must survive that.
     LonePowerLoss,
-    /// The same after its disks have lied for a while about the syncs of one log's end.
+    /// Like `LonePowerLoss`, after the node's disks have silently ignored the syncs of one log's tail for a while.
     LyingDisk,
 }
 
@@ -81,7 +81,7 @@ impl Fault {
         Self::RolledBackDirectory,
     ];
 
-    /// What happens to each node, if the fault falls on all of them.
+    /// The per-node fault, if this fault affects all nodes.
     pub(super) fn of_each_node(self) -> Option<Self> {
         match self {
             Self::Blackout => Some(Self::PowerLoss),
@@ -91,12 +91,12 @@ impl Fault {
         }
     }
 
-    /// Whether the last replica in sync may lose what it has not synced.
+    /// Whether the last in-sync replica may lose unsynced data.
     pub(super) fn loses_memory(self) -> bool {
         matches!(self, Self::PowerLoss | Self::Blackout | Self::DiskErrors | Self::FailedDirectory)
     }
 
-    /// Whether the node loses acknowledged records and cannot tell which. That is survived only while other replicas are in sync.
+    /// Whether the node loses acknowledged records without knowing which. This is survivable only while other replicas are in sync.
     pub(super) fn comes_alone(self) -> bool {
         matches!(self, Self::LonePowerLoss | Self::LyingDisk)
     }

@@ -96,10 +96,10 @@ pub(super) fn flip_index_bit(world: &mut World, server: &Server) {
     }
 }
 
-/// The disks of a node that was off.
+/// A copy of a node's disks, taken while the node was down.
 pub(super) struct Backup {
     disks: Vec<MemDisk>,
-    /// The broker epoch at that time.
+    /// The broker epoch when the copy was taken.
     epoch: Option<i64>,
     is_damaged: bool,
 }
@@ -118,7 +118,7 @@ impl Backup {
     }
 }
 
-/// Kills a node, and restores one of its log directories, if the controller's state can show that and no last copy is destroyed.
+/// Kills a node and restores one log directory from a backup, if the controller can detect that and no last copy is destroyed.
 pub(super) fn roll_back(world: &mut World, server: &Server) {
     let id = server.id();
     let index = world.random.below(server.disks().len() as u64) as usize;

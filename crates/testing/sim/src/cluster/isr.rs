@@ -1,7 +1,7 @@
 //! The invariant `joins_after_fetch`: no replica joins the ISR without a fetch since it left.
 //!
-//! What the leader remembers of fetches is what is being tested, so it is not consulted. A replica has certainly not fetched if its
-//! process was gone or its log directory offline from before it left until it joined.
+//! The leader's fetch state is under test, so it is not consulted. A replica has certainly not fetched if its process was down or its
+//! log directory offline from before it left the ISR until it rejoined.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -21,16 +21,16 @@ pub(super) struct IsrWatch {
     replicas: BTreeMap<(TopicIdPartition, NodeId), Member>,
 }
 
-/// What was seen of one replica.
+/// The observed state of one replica.
 struct Member {
     is_in_sync: bool,
     last_in_sync: Duration,
-    /// The last look at which a fetch of it could have been sent or delayed.
+    /// The time of the last check at which the replica could have sent a fetch, or had one delayed.
     last_fetching: Duration,
 }
 
 impl IsrWatch {
-    /// `may_delay`: a fault lasts that holds requests back.
+    /// Checks the invariant. `may_delay` is true while a fault that delays requests is active.
     pub(super) fn look(
         &mut self,
         (now, may_delay): (Duration, bool),

@@ -1,4 +1,4 @@
-//! What is committed in one log. Whoever first calls a batch committed enters it, and everybody later must agree.
+//! The committed batches of one log. The first replica to report a batch as committed records it, and all later reports must match.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -36,13 +36,13 @@ impl Ledger {
         self.batches.values().next_back().map(|(batch, _)| *batch)
     }
 
-    /// Who wrote the record at an offset, and the last sequence of its batch, if that is entered.
+    /// The producer id and last sequence of the recorded batch that contains `offset`.
     pub(super) fn producer_at(&self, offset: Offset) -> Option<(ProducerId, i32)> {
         let (_, (batch, _)) = self.batches.range(..=offset).next_back()?;
         (offset < batch.end).then_some((batch.producer, batch.last_sequence))
     }
 
-    /// `node` calls a batch committed. The error says who has called another one so at one of its offsets.
+    /// Records a batch that `node` reports as committed. The error names the node that reported a different, overlapping batch.
     pub(super) fn enter(
         &mut self,
         node: NodeId,
@@ -70,7 +70,7 @@ impl Ledger {
     }
 }
 
-/// The bytes of all segments in a folder.
+/// The bytes of all segments in a directory.
 pub(super) fn segments(disk: &MemDisk, folder: &str) -> io::Result<Vec<Vec<u8>>> {
     let files = disk.list(folder)?.into_iter().filter(|file| file.name.ends_with(".log"));
     files

@@ -1,9 +1,9 @@
-//! The transactions in what is committed of one partition, as its batches tell them.
+//! Tracks the transactions in the committed batches of one partition.
 //!
 //! | invariant | |
 //! |---|---|
 //! | `one_transaction_at_once` | a producer writes in another epoch only when its transaction has a marker |
-//! | `one_marker_decides` | a marker may be sent again. One that has raised the epoch then says the same, and ends no later transaction |
+//! | `one_marker_decides` | a repeat of a marker that bumped the epoch has the same result, and ends no later transaction |
 //! | `stable_stops_at_open` | a leader's last stable offset is not above a transaction whose marker it does not have |
 
 use std::collections::BTreeMap;
@@ -16,25 +16,25 @@ use crate::invariants::{Violation, require};
 
 #[derive(Default)]
 pub(super) struct Markers {
-    /// All below was seen, or is gone.
+    /// All lower offsets have been processed or deleted.
     next: Offset,
     /// The first offset and the epoch of each transaction without a marker.
     open: BTreeMap<ProducerId, (Offset, ProducerEpoch)>,
-    /// The first offset of each of the others, by the offset of its marker.
+    /// The first offset of each completed transaction, by the offset of its marker.
     ended: BTreeMap<Offset, Offset>,
-    /// Each producer's last marker that raised its epoch, and whether it commits; compaction may have taken that.
+    /// Each producer's last marker that bumped its epoch, and whether it is a commit (`None` if compaction removed the record).
     decided: BTreeMap<ProducerId, (ProducerEpoch, Option<bool>)>,
 }
 
 impl Markers {
-    /// Takes in a committed batch. Each counts once, whichever replica shows it first.
+    /// Processes a committed batch. Each is processed once, from the first replica that has it.
     pub(super) fn follow(&mut self, batch: &BatchView<'_>) -> Result<(), Violation> {
         let (offset, producer, epoch) = (batch.base_offset, batch.producer_id, batch.producer_epoch);
         if offset < self.next {
             return Ok(());
         }
         if offset > self.next {
-            // What was deleted before anybody looked may have held markers.
+            // Records that were deleted before this check saw them may have included markers.
             self.open.clear();
         }
         self.next = batch.next_offset();
@@ -76,9 +76,10 @@ impl Markers {
         Ok(())
     }
 
-    /// Holds a leader's last stable offset against the transactions that begin in its log.
+    /// Checks a leader's last stable offset against the transactions that begin in its log.
     ///
-    /// A marker that is not committed yet may let it pass, as in the reference after a restart: it is written only when the outcome is final.
+    /// An uncommitted marker may advance the offset, as in Apache Kafka after a restart: markers are written only once the outcome is
+    /// final.
     pub(super) fn check_stable(&self, start: Offset, stable: Offset, end: Offset) -> Result<(), Violation> {
         let open = self.open.values().map(|(first, _)| *first).filter(|_| self.next >= end);
         let mut unmarked = open.chain(self.ended.range(end..).map(|(_, first)| *first));
@@ -129,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn made_up_logs_are_judged() {
+    fn violations_in_synthetic_logs_are_detected() {
         for (log, broken) in [
             ("r0 r0 c0 a0 r0 c0", None),
             ("r0 c1 c1 r1 a2 a2", None),

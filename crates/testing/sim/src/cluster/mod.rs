@@ -1,25 +1,25 @@
 //! One seed of a whole cluster: controllers, brokers, the clients of [`workload`](crate::workload), and faults.
 //!
 //! ```text
-//! safety     faults fall on any nodes, several at once       the ledger and the replicas are looked at all the time
-//! liveness   all is mended, and the cluster must be whole    in half of the seeds one node then fails again;
-//!            clients must end what they began                the majority has to do without it
-//! the end    read all │ clean stop, start │ read all         the invariants of a single node, over what clients were told
+//! safety     faults hit random nodes, several at once        the replicas are checked continuously
+//! liveness   all faults end, and the cluster must recover    in half of the seeds one node then fails again;
+//!            clients must finish their pending work          the majority must continue without it
+//! the end    read all │ clean stop, start │ read all         the invariants of a single node, over the clients' history
 //! ```
 //!
 //! | file | |
 //! |---|---|
-//! | `plan.rs` | what a seed draws: nodes, roles, configuration, kinds of faults, clients |
+//! | `plan.rs` | the choices derived from a seed: nodes, roles, configuration, kinds of faults, clients |
 //! | `fault.rs`, `nemesis.rs` | the kinds of faults, and when they begin and end |
-//! | `outage.rs`, `disks.rs`, `files.rs` | what they do to a node |
+//! | `outage.rs`, `disks.rs`, `files.rs` | the effects of faults on a node |
 //! | `copies.rs` | which disks have an intact copy of a partition; no fault destroys the last one |
 //! | `operator.rs` | elects an intact copy where the controller has no evidence of one |
 //! | `clients.rs` | starts the workloads, and keeps their routes up to date |
-//! | `ledger.rs` | what anybody has called committed |
+//! | `ledger.rs` | the batches that any replica has reported as committed |
 //! | `replicas.rs`, `markers.rs`, `quorum.rs` | the invariants of partitions, of their transactions, and of the metadata log |
 //! | `isr.rs`, `writable.rs`, `same_records.rs` | the invariants `joins_after_fetch`, `becomes_writable` and `in_sync_serve_same` |
-//! | `shares.rs` | seeds of their own, with a [share group](crate::shares) among the clients |
-//! | `whole.rs` | what a cluster comes to when it is left alone |
+//! | `shares.rs` | separate seeds with a [share group](crate::shares) among the clients |
+//! | `whole.rs` | the state to which a cluster must converge after the faults end |
 
 mod clients;
 mod copies;
@@ -56,16 +56,16 @@ pub use fault::Fault;
 pub use plan::Plan;
 pub use shares::run_shares;
 
-/// Time for clients to make their topics before the first fault, and to work after the last.
+/// Time for clients to create their topics before the first fault, and to work after the last.
 const WORK: Duration = Duration::from_millis(400);
 
-/// Plays a seed.
+/// Runs the cluster simulation for a seed.
 #[must_use]
 pub fn run(seed: u64) -> Report {
     run_with(seed, |_| {})
 }
 
-/// Plays a seed with a plan that differs from its own.
+/// Runs a seed after applying `change` to its plan.
 #[must_use]
 pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
     let mut random = Random::new(seed ^ 0xC1_0575_5EED);
@@ -95,7 +95,7 @@ pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
     })
 }
 
-/// Ends at the first moment at which an invariant of the cluster does not hold.
+/// Runs the scenario and stops at the first violation of a cluster invariant.
 async fn play(world: &mut World) -> Result<(), Abort> {
     world.client.tell(format_args!("{:?}", world.plan));
     world.become_whole().await?;

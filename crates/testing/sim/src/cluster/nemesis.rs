@@ -12,21 +12,21 @@ use super::writable;
 const LASTS_MS: [u64; 4] = [100, 1_000, 2_500, 2_500];
 /// Longest time between two nodes of a planned stop.
 const STOP_GAP_MS: u64 = 600;
-/// After one fault in so many, none begins or ends until the partitions that can take records do.
+/// After one in this many faults, the schedule pauses until every partition that should be writable has accepted a record.
 const PROBE_ONE_IN: u64 = 5;
-/// The segments of one partition.
+/// The path prefix of the segments whose syncs `Fault::LyingDisk` ignores, all in one partition.
 pub(super) const LIED_ABOUT: &str = "steady0-0/0";
 
 /// The outages that have begun.
 #[derive(Default)]
 struct Schedule {
-    /// Each with the time of its end.
+    /// Outages with their end times.
     timed: Vec<(Duration, Outage)>,
-    /// They last until the last fault of their round ends.
+    /// Outages that last until the last fault of their round ends.
     held: Vec<Outage>,
 }
 
-/// Brings the plan's faults about, and mends all of them.
+/// Injects the plan's faults, and reverts all of them before returning.
 pub(super) async fn rage(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     let mut schedule = Schedule::default();
     let (kinds, in_rounds) = (world.plan.faults.clone(), world.plan.in_rounds);
@@ -53,7 +53,7 @@ pub(super) async fn rage(world: &mut World, clients: &Clients) -> Result<(), Abo
             writable::probe(world, clients).await?;
         }
         let gap = Duration::from_millis(world.random.below(world.plan.gap.as_millis() as u64));
-        // In a round the next fault often finds the cluster recovered from this one.
+        // Within a round, often let the cluster recover from this fault before the next one.
         let waits = in_rounds && world.random.chance(2);
         let next = if waits { end } else { world.sim.elapsed() } + gap;
         schedule.mend_until(world, next).await?;
@@ -87,7 +87,7 @@ async fn strike(world: &mut World, fault: Fault) -> Result<Vec<Outage>, Abort> {
 }
 
 impl Schedule {
-    /// Lets outages end at `end`; of several, in half of the cases, each some time later.
+    /// Schedules outages to end at `end`. If there are several, half of the time each gets a random extra delay.
     fn end_around(&mut self, world: &mut World, end: Duration, outages: Vec<Outage>) {
         let together = outages.len() == 1 || world.random.chance(2);
         for outage in outages {
@@ -96,7 +96,7 @@ impl Schedule {
         }
     }
 
-    /// Mends those that end before `limit`, each at its time.
+    /// Reverts the outages that end before `limit`, each at its scheduled time.
     async fn mend_until(&mut self, world: &mut World, limit: Duration) -> Result<(), Abort> {
         self.timed.sort_by_key(|(end, _)| std::cmp::Reverse(*end));
         while let Some((end, outage)) = self.timed.pop_if(|(end, _)| *end < limit) {
@@ -129,7 +129,7 @@ async fn alone(world: &mut World, fault: Fault) -> Result<(), Abort> {
     world.become_whole().await
 }
 
-/// Takes a node out that the others can do without, if there is one.
+/// Injects a fault into a random node, unless it is the only voter.
 pub(super) fn take_minority(world: &mut World) -> Result<Option<Outage>, Abort> {
     let server = world.random.pick(&world.servers);
     let mut faults = vec![Fault::Kill, Fault::Freeze, Fault::LonePowerLoss, Fault::Isolation];

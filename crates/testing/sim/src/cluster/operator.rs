@@ -1,5 +1,5 @@
-//! What an operator does for a partition whose in-sync and eligible replicas have all lost their records: an unclean election of
-//! the best intact copy. Such an election loses nothing, so all invariants go on holding.
+//! Simulates an operator: when all in-sync and eligible replicas of a partition have lost their records, requests an unclean election
+//! of the best intact copy. Such an election loses nothing, so all invariants still hold.
 
 use std::time::Duration;
 
@@ -36,7 +36,7 @@ pub(super) fn intervene(world: &World) -> Result<(), Abort> {
             .ok_or_else(|| Abort::Unprotected(format!("no intact copy of {} is left", partition.folder)))?;
         let client = world.client.clone();
         world.client.runtime.spawn_detached("operator", async move {
-            // The next round sees what became of it.
+            // The next round checks the result.
             let _ = elect(&client, partition, best).await;
         });
     }
@@ -59,7 +59,7 @@ fn best_copy(world: &World, partition: &Assigned) -> Option<NodeId> {
     best.map(|(node, _)| node)
 }
 
-/// An unclean election takes the first live replica, so the order of the replicas is changed in a round of its own.
+/// An unclean election picks the first live replica, so the replicas are first reordered in a separate round.
 async fn elect(client: &Client, partition: Assigned, best: NodeId) -> Result<(), Lost> {
     let (index, mut order) = (partition.id.partition.0, partition.registration.replicas.to_vec());
     if order[0] == best {

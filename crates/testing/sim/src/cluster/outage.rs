@@ -12,7 +12,7 @@ use super::{disks, files};
 use crate::faults::disk_error;
 use crate::server::{Phase, Server};
 
-/// A fault that lasts on one node.
+/// An active fault on one node.
 pub(super) struct Outage {
     fault: Fault,
     server: Server,
@@ -20,7 +20,7 @@ pub(super) struct Outage {
 
 impl Outage {
     pub(super) fn begin(world: &mut World, fault: Fault, server: Server) -> Result<Self, Abort> {
-        // A process that ends takes with it what it has committed since the last look.
+        // Check first: once the process ends, its commits since the last check can no longer be observed.
         world.look()?;
         world.client.tell(format_args!("{fault:?} of node {} begins", server.id()));
         world.outages.push((server.id(), fault));
@@ -51,7 +51,7 @@ impl Outage {
                 world.count(|counts| counts.disk_faults += 1);
                 world.ailing.insert(server.id());
                 let mut error = disk_error(&mut world.random);
-                // Whoever watches reads too.
+                // Read errors would also hit the invariant checks.
                 if error.kind == FaultKind::Read {
                     error.kind = FaultKind::Write;
                 }

@@ -1,4 +1,4 @@
-//! What a seed draws. Each turns a random part of the faults and clients on, so that none hides behind the others.
+//! The plan derived from a seed. Each seed enables a random subset of faults and clients, so that none masks the others.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,37 +14,37 @@ use crate::server::{Roles, Shape};
 use crate::workload::topics::NewTopic;
 use crate::workload::transactions;
 
-/// Numbers of voters, as often as they are to be drawn.
+/// The voter counts to choose from, weighted by repetition.
 const VOTERS: &[i32] = &[1, 3, 3];
 const ELIGIBLE_LEADERS: &str = "eligible.leader.replicas.version";
 
 /// A cluster, its clients and its faults.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The chances of the world, and the bug that is planted.
+    /// The simulated runtime's delays and probabilities, and the planted bug.
     pub ground: SimConfig,
     /// The nodes.
     pub roles: Roles,
-    /// What each of them is like.
+    /// The cores, log directories and settings of each node.
     pub shape: Shape,
     /// The kinds of faults that happen.
     pub faults: Vec<Fault>,
-    /// They happen in this order, round after round, and the first of each round lasts until the last one ends. Otherwise their
+    /// Whether `faults` are injected in order, in rounds, with the first of each round lasting until the last ends. Otherwise their
     /// order is random.
     pub in_rounds: bool,
-    /// How many happen.
+    /// The number of faults to inject.
     pub count: u64,
-    /// Longest time between two of them.
+    /// The maximum time between two faults.
     pub gap: Duration,
     /// Topics with producers and consumers.
     pub topics: Vec<NewTopic>,
     /// There is a topic without records too.
     pub idle_topic: bool,
-    /// Consumer groups.
+    /// The number of consumer groups.
     pub groups: u64,
-    /// Transactions.
+    /// The transactional workload, if any.
     pub transactions: Option<transactions::Plan>,
-    /// Topics come and go.
+    /// Topics are repeatedly created and deleted.
     pub churn: bool,
     /// Replicas are moved between brokers, and preferred leaders are elected.
     pub reassignments: bool,
@@ -74,7 +74,8 @@ impl Plan {
             (0..random.pick(&[1, 1, 2])).map(|index| topic(random, index, &swarm, loses_memory)).collect();
         let lies = faults.contains(&Fault::LyingDisk);
         if lies {
-            // Nothing repairs a log before its recovery point, or tells a loss from what compaction took (D12 in docs/development/failures.md).
+            // A loss before the recovery point is not repaired, and is indistinguishable from compaction (D12 in
+            // docs/development/failures.md).
             shape
                 .overrides
                 .insert("log.flush.offset.checkpoint.interval.ms".to_owned(), i32::MAX.to_string());
@@ -84,7 +85,7 @@ impl Plan {
         }
         let step_one_in = if random.chance(8) { 2 + random.below(8) } else { 0 };
         let mut ground = SimConfig { step_one_in, ..faults::sim_config(random) };
-        // Healthy disks have to keep within the short timeouts.
+        // Healthy disks must be fast enough for the short timeouts.
         ground.slow_job_delay = ground.slow_job_delay.min(Duration::from_millis(40));
         ground.network_delay.1 = ground.network_delay.1.min(Duration::from_millis(5));
         Self {
@@ -105,7 +106,7 @@ impl Plan {
         }
     }
 
-    /// Gives the nodes and topics what the kinds of faults need.
+    /// Adjusts node and topic settings as the chosen faults require.
     pub(super) fn fit_to_faults(&mut self) {
         let Shape { directories, overrides, .. } = &mut self.shape;
         if self.faults.contains(&Fault::FailedDirectory) {
@@ -122,7 +123,7 @@ impl Plan {
         {
             overrides.insert("headwater.log.scrub.interval.ms".to_owned(), "1500".to_owned());
             overrides.entry("log.initial.task.delay.ms".to_owned()).or_insert_with(|| "500".to_owned());
-            // The log that is lied about must stay in one segment.
+            // The log whose syncs are ignored must stay in one segment.
             let lied_about = usize::from(self.faults.contains(&Fault::LyingDisk));
             for topic in &mut self.topics[lied_about..] {
                 topic.configs.entry("segment.ms".to_owned()).or_insert_with(|| "500".to_owned());
@@ -131,7 +132,7 @@ impl Plan {
     }
 }
 
-/// A few kinds for rounds; otherwise about a third of all.
+/// Chooses the kinds of faults: a few if they run in rounds, otherwise about a third of all.
 fn kinds(random: &mut Random, in_rounds: bool) -> Vec<Fault> {
     if in_rounds {
         return (0..random.between(2, 4)).map(|_| random.pick(&Fault::ALL)).collect();
@@ -156,7 +157,7 @@ fn roles(random: &mut Random) -> Roles {
     }
 }
 
-/// Three replicas, and timeouts so short that a few seconds hold many failovers.
+/// Replication factor 3, and timeouts short enough for many failovers within a few seconds.
 fn settings(random: &mut Random) -> BTreeMap<String, String> {
     let numbers = [
         ("default.replication.factor", 3),
@@ -199,7 +200,7 @@ fn topic(random: &mut Random, index: u64, swarm: &Swarm, loses_memory: bool) -> 
     keep_tombstones(&mut configs);
     configs.entry("segment.ms".to_owned()).and_modify(|ms| *ms = random.between(100, 1_000).to_string());
     configs.insert("min.insync.replicas".to_owned(), random.pick(&["1", "2", "2"]).to_owned());
-    // Memory mode keeps all that it acknowledges as long as nodes forget one at a time.
+    // Memory mode keeps all acknowledged records as long as only one node at a time loses unsynced data.
     let mode = if loses_memory { "disk" } else { random.pick(&["disk", "memory"]) };
     configs.insert("headwater.acks.all".to_owned(), mode.to_owned());
     if random.chance(5) {
@@ -208,7 +209,7 @@ fn topic(random: &mut Random, index: u64, swarm: &Swarm, loses_memory: bool) -> 
     NewTopic { name: format!("steady{index}"), partitions: random.between(1, 3) as i32, configs }
 }
 
-/// As in the reference, a replica that is away for longer than tombstones and markers are kept never hears of them.
+/// Restores the default `delete.retention.ms`. As in Apache Kafka, a replica that is down for longer misses tombstones and markers.
 pub(super) fn keep_tombstones(configs: &mut BTreeMap<String, String>) {
     configs.remove("delete.retention.ms");
 }

@@ -1,11 +1,11 @@
-//! The invariants of the metadata log, held against all nodes that serve.
+//! The invariants of the metadata log, checked on all serving nodes.
 //!
 //! | invariant | |
 //! |---|---|
 //! | `metadata_committed_stays` | all nodes have the same batches up to the offsets of their images, at all times |
-//! | `images_agree` | images of one offset are equal, whether they come of the log or of a snapshot |
-//! | `image_never_goes_back` | in the life of a node its image only moves on |
-//! | `one_controller_an_epoch` | all nodes that know the leader of an epoch know the same |
+//! | `images_agree` | images at the same offset are equal, whether built from the log or from a snapshot |
+//! | `image_never_goes_back` | a node's image offset never decreases while its process runs |
+//! | `one_controller_an_epoch` | all nodes that know the leader of an epoch agree on it |
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -55,7 +55,7 @@ impl QuorumWatch {
             return Ok(());
         }
         require("image_never_goes_back", last > before, || format!("node {node}: from {before} to {last}"))?;
-        // A disk that fails shows nothing.
+        // An unreadable disk is skipped.
         for segment in segments(&server.disks()[0], METADATA_DIR).unwrap_or_default() {
             for batch in batches(&segment)
                 .map_while(Result::ok)
@@ -73,7 +73,7 @@ impl QuorumWatch {
     }
 }
 
-/// Whether the metadata log or a snapshot of each voter has a set of voters with the directory that `replaced` has now.
+/// Whether each voter's metadata log or snapshots contain a voter set with the new directory id of `replaced`.
 pub(super) fn has_rejoined(replaced: &Server, voters: &[&Server]) -> bool {
     let Some(directory) = replaced.broker().map(|broker| broker.data.metadata.id.to_bytes()) else {
         return false;

@@ -1,17 +1,17 @@
-//! The invariants of partitions, held against the replicas of all nodes that serve.
+//! The invariants of partitions, checked on the replicas of all serving nodes.
 //!
 //! | invariant | |
 //! |---|---|
 //! | `committed_stays` | all replicas have the same batches below their high watermarks, at all times, and without holes |
 //! | `one_leader_an_epoch` | no two brokers lead in the same epoch |
 //! | `leader_has_committed` | a leader has all that was committed up to its epoch |
-//! | `leader_has_acknowledged` | the newest leader has all that producers were told is on disk |
-//! | `in_sync_have_committed` | each replica that both its leader and the controller hold for in sync has all that is committed, and so has each eligible leader replica |
-//! | `leader_waits_for_isr` | a leader waits for each replica that the controller holds for in sync, also before it hears of that |
-//! | `too_few_commit_nothing` | while fewer are in sync than `min.insync.replicas`, the leader's high watermark stands still |
-//! | `committed_is_on_disk` | in disk mode each of them would have it after a power loss at this moment; a sample is looked at |
-//! | `producers_match_log` | the batches that a replica remembers of a producer are that producer's, with these sequences |
-//! | `watermark_never_falls` | in the life of a replica its high watermark only rises |
+//! | `leader_has_acknowledged` | the newest leader has every record that was acknowledged as durable |
+//! | `in_sync_have_committed` | each replica in both the leader's and the controller's ISR has all committed records, as does each eligible leader replica |
+//! | `leader_waits_for_isr` | a leader waits for each replica in the controller's ISR, even before it learns of that ISR |
+//! | `too_few_commit_nothing` | while the ISR is smaller than `min.insync.replicas`, the leader's high watermark does not advance |
+//! | `committed_is_on_disk` | in disk mode, each in-sync or eligible replica would keep the committed records after a power loss now (sampled) |
+//! | `producers_match_log` | a replica's producer state matches the producer ids and sequences in the log |
+//! | `watermark_never_falls` | a replica's high watermark never decreases while the replica is open |
 //!
 //! A replica with a flipped bit is not read until the damaged batch is gone, and then from its beginning.
 
@@ -38,7 +38,7 @@ pub(super) struct ReplicaWatch {
     partitions: BTreeMap<TopicIdPartition, Known>,
 }
 
-/// What was seen of one partition.
+/// The observed state of one partition.
 #[derive(Default)]
 struct Known {
     ledger: Ledger,
@@ -50,9 +50,9 @@ struct Known {
     start: Offset,
     /// The topic is in memory mode.
     is_in_memory: bool,
-    /// Up to where each replica was held against the ledger. After a restart it is another one, and is read again.
+    /// The offset up to which each replica has been compared with the ledger. After a restart the replica is read again.
     compared: BTreeMap<NodeId, (Weak<Partition>, Offset)>,
-    /// The partition's epoch and its leader's high watermark at the last look, if too few were in sync.
+    /// The partition epoch and the leader's high watermark at the last check, if the ISR was below its minimum size.
     too_few: Option<(i32, Offset)>,
 }
 
@@ -96,7 +96,7 @@ impl ReplicaWatch {
         self.partitions.get(&id).is_some_and(|known| known.is_in_memory)
     }
 
-    /// How often another broker began to lead a partition.
+    /// The number of leader changes across all partitions.
     pub(super) fn failovers(&self) -> u64 {
         let successions =
             self.partitions.values().flat_map(|it| it.leaders.values().zip(it.leaders.values().skip(1)));
@@ -157,7 +157,7 @@ impl Known {
     ) -> Result<(), Violation> {
         let stats = replica.look();
         let Some(strength) = stats.strength.filter(|_| replica.leads()) else { return Ok(()) };
-        // What the leader has heard: between two looks the replicas in sync may have been enough for a moment.
+        // Compare partition epochs in the leader's metadata: the ISR may have been large enough briefly between two checks.
         let broker = servers.iter().find(|server| server.id() == node).and_then(Server::broker);
         let epoch = broker.and_then(|broker| {
             let image = broker.image();
@@ -173,7 +173,7 @@ impl Known {
     }
 
     fn compare_producers(&self, replica: &Partition, watermark: Offset) -> Result<(), Violation> {
-        // A leader cannot see that logs part among records that it has deleted, so a follower may remember a batch from there.
+        // A leader cannot detect divergence among records it has deleted, so a follower's producer state may keep a batch from there.
         let (start, end) = replica.extent();
         let wrong = replica.with_producers(|producers| {
             let mut remembered = producers
@@ -194,7 +194,7 @@ impl Known {
         })
     }
 
-    /// Holds a range of a replica against the ledger; gives how far it could be read.
+    /// Compares a range of a replica with the ledger, and returns the offset up to which it was readable.
     fn compare(
         &mut self,
         node: NodeId,
@@ -223,7 +223,7 @@ impl Known {
     }
 }
 
-/// What a consumer would get; none of a log that is being cut or closed.
+/// Reads as a consumer would; `None` while the log is being truncated or closed.
 pub(super) fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
     let request = ReadRequest {
         from,
@@ -252,7 +252,7 @@ fn holders<'a>(
     };
     let Ok(offsets) = leader.offsets(registered.leader_epoch) else { return Vec::new() };
     let isr = leader.isr();
-    // A leader that has more in sync than the image says has heard of a later change.
+    // If the leader's ISR has members that the image lacks, the leader knows of a later change.
     let is_current = isr.iter().all(|node| registered.isr.contains(node));
     let in_sync = replicas.iter().filter(|(node, _)| {
         isr.contains(node) && registered.isr.contains(node)
@@ -261,7 +261,7 @@ fn holders<'a>(
     in_sync.map(|(node, replica)| (*node, &**replica, offsets.high_watermark)).collect()
 }
 
-/// A leader that was deposed and has not heard of it may lack what its successor acknowledged.
+/// Checks only the newest leader: a stale leader may lack records that its successor acknowledged.
 fn has_acknowledged(
     leader: &Partition,
     image: &Image,
@@ -289,14 +289,14 @@ fn in_sync(leader: &Partition, replicas: &Replicas, image: &Image) -> Result<(),
 fn waits_for_isr(leader: &Partition, image: &Image) -> Result<(), Violation> {
     let registered = image.topics.partition(leader.id.topic_id, leader.id.partition);
     let Some((registered, known)) = registered.zip(leader.maximal_registration()) else { return Ok(()) };
-    // The controller's answer may reach the leader before any image has the change.
+    // The controller's response may reach the leader before any image has the change.
     let is_comparable =
         registered.leader_epoch == known.leader_epoch && registered.partition_epoch >= known.partition_epoch;
     let waits = registered.isr.iter().all(|node| known.isr.contains(node));
     require("leader_waits_for_isr", !is_comparable || waits, || format!("{known:?}, and {registered:?}"))
 }
 
-/// Cuts the power of a copy of one node's disks, and looks there for the last committed batch of each partition.
+/// Simulates a power loss on a copy of one node's disks, and checks that each partition's last committed batch survives.
 pub(super) fn look_at_disks(
     servers: &[Server],
     damaged: &BTreeMap<TopicIdPartition, Damage>,

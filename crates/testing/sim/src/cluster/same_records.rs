@@ -1,4 +1,4 @@
-//! The invariant `in_sync_serve_same`: in a cluster at rest, all replicas of a partition give a consumer the same records.
+//! The invariant `in_sync_serve_same`: in an idle cluster, all replicas of a partition serve the same records.
 //!
 //! Replicas compact and delete at different times. So records are compared from the highest log start offset on, and of a compacted
 //! topic only the last one of each key. Keys that transactions wrote are left out there: an aborted record may be gone on one replica.
@@ -49,7 +49,7 @@ pub(super) fn compare(servers: &[Server]) -> Result<(), Violation> {
     Ok(())
 }
 
-/// What has to be equal of each log.
+/// Reduces each log to the records that must be equal on all replicas.
 fn views(logs: Vec<Vec<Served>>, is_compacted: bool) -> Vec<BTreeSet<Served>> {
     if !is_compacted {
         return logs.into_iter().map(BTreeSet::from_iter).collect();

@@ -1,4 +1,4 @@
-//! Seeds of a share group in a cluster. They draw their own plans, and leave the other seeds of clusters as they are.
+//! Cluster simulations with a share group. They have their own plans, so they do not change the other cluster seeds.
 
 use headwater_runtime::Random;
 
@@ -9,7 +9,7 @@ use crate::scenario::Report;
 use crate::shares::{ShareClients, SharePlan};
 use crate::story;
 
-/// Plays a seed of a share group, with plans that `change` may alter.
+/// Runs a share group seed after applying `change` to its plans.
 #[must_use]
 pub fn run_shares(seed: u64, change: impl FnOnce(&mut Plan, &mut SharePlan)) -> Report {
     let mut random = Random::new(seed ^ 0x5A_A2E5_5EED);
@@ -52,7 +52,7 @@ fn violations(world: &World, group: &ShareClients) -> Vec<crate::Violation> {
 async fn play(world: &mut World, group: &ShareClients) -> Result<(), Abort> {
     world.become_whole().await?;
     let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
-    // In the other seeds the faults also fall on the creation of the topics and the initialization of share state.
+    // In the other seeds, faults also hit topic creation and the initialization of share state.
     if !world.random.chance(4) {
         world.until(|_| (!group.has_begun()).then(|| "the share group gets no records".to_owned())).await?;
     }

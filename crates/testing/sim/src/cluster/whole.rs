@@ -1,4 +1,4 @@
-//! What a cluster comes to when it is left alone: the invariant `converges`.
+//! The invariant `converges`: the state that a cluster must reach after the faults end.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,7 +43,8 @@ pub(super) fn absent(servers: &[Server]) -> Option<String> {
     Some(format!("broker {} is fenced", fenced.id))
 }
 
-/// What is missing until all nodes serve with the same metadata, and all partitions have a leader and all their replicas in sync.
+/// Describes why the cluster is not fully healthy: all nodes serving with the same metadata, all partitions with a leader and a full
+/// ISR.
 pub(super) fn lack(servers: &[Server]) -> Option<String> {
     if let Some(absent) = absent(servers) {
         return Some(absent);
@@ -71,7 +72,7 @@ pub(super) fn lack(servers: &[Server]) -> Option<String> {
     ))
 }
 
-/// What is missing, when nobody writes, until all replicas have committed the same, and only they have a folder.
+/// Describes why an idle cluster has not converged: all replicas committed to the same offset, and no stray partition directories.
 pub(super) fn differences(servers: &[Server]) -> Option<String> {
     let image = newest_image(servers)?;
     for (id, replicas) in replicas(servers) {

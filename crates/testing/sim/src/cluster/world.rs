@@ -1,4 +1,4 @@
-//! The nodes of one seed, and the passing of time under watch.
+//! Holds the nodes of one seed, and advances virtual time while checking invariants.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,13 +26,13 @@ use crate::invariants::{Violation, require};
 use crate::routes::Routes;
 use crate::server::{Phase, STOP_FAILED, Server};
 
-/// Time between two looks at all replicas.
+/// The interval between checks of all replicas.
 const LOOK: Duration = Duration::from_millis(20);
-/// One look in so many goes to the disks too.
+/// One in this many checks also inspects the disks.
 const DISKS_ONE_IN: u64 = 12;
-/// Time in which whatever is waited for must happen.
+/// The timeout for every awaited condition.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Clocks run faster or slower by up to so many millionths.
+/// The maximum clock drift, in parts per million.
 const DRIFT_PPM: u64 = 10_000;
 
 /// Why a seed ends early.
@@ -57,23 +57,23 @@ pub(super) struct World {
     pub client: Client,
     /// The machine of the clients.
     pub clients: Node,
-    /// Nodes whose disks give errors in their present life, so that they may give up.
+    /// Nodes with disk errors in their current incarnation, which are therefore allowed to exit.
     pub ailing: BTreeSet<NodeId>,
     /// Nodes that start as soon as their process has ended.
     pub wanted: BTreeSet<NodeId>,
-    /// The faults that last.
+    /// The active faults.
     pub outages: Vec<(NodeId, Fault)>,
     /// Nodes with a disk that has no free space at all.
     pub out_of_space: BTreeSet<NodeId>,
     /// Copies of each node's disks from before its last start.
     pub backups: BTreeMap<NodeId, Backup>,
-    /// Damaged replicas; one of a partition at most.
+    /// Damaged replicas, at most one per partition.
     pub damaged: BTreeMap<TopicIdPartition, Damage>,
-    /// A disk was replaced or damaged since the cluster was whole.
+    /// A disk was replaced or damaged since the cluster was last fully healthy.
     pub has_lost_copies: bool,
-    /// A voter with a new disk that has not taken the place of its old self yet.
+    /// A voter with a new disk that has not yet replaced its old entry in the voter set.
     pub rejoining: Option<NodeId>,
-    /// The node that suffered a fault that [comes alone](Fault::comes_alone) since the cluster was whole.
+    /// The node that [may have silently lost records](Fault::comes_alone) since the cluster was last fully healthy.
     pub forgetful: Option<(NodeId, Fault)>,
     /// The newest metadata that any node has had.
     pub image: Option<Arc<Image>>,
@@ -83,7 +83,7 @@ pub(super) struct World {
 }
 
 impl World {
-    /// Formatted nodes that are off.
+    /// Creates and formats the nodes without starting them.
     pub(super) fn new(seed: u64, plan: Plan, mut random: Random) -> Self {
         let sim = Sim::with_config(seed, plan.ground.clone());
         let ids: BTreeSet<i32> = plan.roles.voters.iter().chain(&plan.roles.brokers).copied().collect();
@@ -134,12 +134,12 @@ impl World {
         self.servers.iter().find(|server| server.id() == id).expect("a node of the plan")
     }
 
-    /// Changes the numbers of the report.
+    /// Updates the report's counters.
     pub(super) fn count(&self, change: impl FnOnce(&mut Counts)) {
         change(&mut self.client.history.borrow_mut().counts);
     }
 
-    /// Lets so much time pass.
+    /// Advances virtual time by `time`.
     pub(super) async fn pass(&mut self, time: Duration) -> Result<(), Abort> {
         let end = self.sim.elapsed() + time;
         while self.sim.elapsed() < end {
@@ -148,12 +148,12 @@ impl World {
         Ok(())
     }
 
-    /// Lets time pass until nothing is `missing` any more.
+    /// Advances virtual time until `missing` returns `None`.
     pub(super) async fn until(&mut self, missing: impl Fn(&Self) -> Option<String>) -> Result<(), Abort> {
         self.until_or("converges", missing).await
     }
 
-    /// The same, with the name of the invariant that is violated if it takes too long.
+    /// Like `until`, but reports a timeout as a violation of `invariant`.
     pub(super) async fn until_or(
         &mut self,
         invariant: &'static str,
@@ -249,7 +249,7 @@ impl World {
         self.rejoining = self.rejoining.filter(|id| !has_rejoined(self.server(*id), &voters));
     }
 
-    /// Does what a service manager does.
+    /// Reaps and restarts node processes, like a service manager.
     fn supervise(&mut self) -> Result<(), Violation> {
         for server in &self.servers {
             let id = server.id();
@@ -296,7 +296,7 @@ impl World {
         Ok(())
     }
 
-    /// Ends all processes: their tasks hold the world, which holds them.
+    /// Ends all processes, to break the reference cycle between their tasks and the simulation.
     pub(super) fn end(&self) {
         self.client.history.borrow_mut().counts.failovers = self.replicas.failovers();
         self.servers.iter().for_each(Server::kill);

@@ -1,5 +1,5 @@
-//! The invariant `becomes_writable`: while faults last, a partition with a healthy in-sync or eligible replica takes a record at
-//! `acks=all` again, provided that the quorum has a majority and `min.insync.replicas` replicas are healthy.
+//! The invariant `becomes_writable`: during faults, a partition with a healthy in-sync or eligible replica accepts `acks=all` writes
+//! again, provided that the quorum has a majority and `min.insync.replicas` replicas are healthy.
 
 use std::time::Duration;
 
@@ -9,10 +9,10 @@ use super::clients::{Clients, Probe};
 use super::fault::Fault;
 use super::world::{Abort, World};
 
-/// A node may take records for about so long before it checks its free space again.
+/// Roughly how long a node may accept records before it checks its free space again.
 const DISK_FILLS: Duration = Duration::from_secs(2);
 
-/// Sends one record to each partition of the steady topics, and waits for those that have to take it.
+/// Sends one record to each partition of the long-lived topics, and waits for the partitions that must accept it.
 pub(super) async fn probe(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     if world.outages.iter().any(|(_, fault)| fault.slows_other_nodes()) {
         return Ok(());
@@ -39,7 +39,7 @@ fn has_quorum(world: &World) -> bool {
     2 * voters.iter().filter(votes).count() > voters.len()
 }
 
-/// Describes the partition, if it has to take records.
+/// Describes the partition if it is required to be writable.
 fn must_take(world: &World, probe: &Probe) -> Option<String> {
     let (topic, index) = (world.image.as_ref()?.topics.by_id(probe.place.topic)?, probe.place.partition);
     let state = topic.partition(PartitionIndex(index))?;

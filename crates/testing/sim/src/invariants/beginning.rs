@@ -1,12 +1,12 @@
-//! Where logs begin: where clients or their topics' retention let them, and nowhere else.
+//! Log start offsets advance exactly as DeleteRecords and retention allow.
 
 use super::kept;
 use crate::history::{History, LastRead, PartitionHistory, Place, Retention};
 
 pub(super) fn deleted_stays_deleted(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // The checkpoint that says where logs begin is the only place where it is written. As in the reference, a follower says that it has
-    // deleted before it writes its own.
+    // The log start offset is stored only in its checkpoint file. As in Apache Kafka, a follower confirms a deletion before it writes
+    // its checkpoint.
     for (place, partition) in kept(history).filter(|_| !history.damaged && !history.replicated) {
         let told = partition.deletions.told;
         let back = partition.last_reads.iter().find(|read| read.start < told);
@@ -26,7 +26,7 @@ pub(super) fn nothing_goes_too_early(history: &History) -> Vec<String> {
     violations
 }
 
-/// Why a log does not rightly begin where it does.
+/// Describes the violation if the log start offset has advanced too far.
 fn too_early(
     history: &History,
     place: Place,
@@ -39,10 +39,10 @@ fn too_early(
     }
     match history.retention(place) {
         Retention::All => Some(format!("the log begins at {start}, and nobody asked for more than {asked}")),
-        // Compaction takes what is young as well, and makes the log smaller at any time.
+        // Compaction also removes recent records, and can shrink the log at any time.
         _ if history.is_compacted(place) => None,
         Retention::Bytes(limit) => {
-            // A power loss takes bytes from the end after others went at the beginning.
+            // A power loss can drop the log's tail after retention has deleted its head.
             let whole = !history.forgot_since(0) && history.counts.disk_faults == 0;
             (whole && read.bytes < limit)
                 .then(|| format!("{} bytes are left where {limit} are to be kept", read.bytes))
@@ -78,7 +78,7 @@ pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
             violations.push(format!("{place} lies in {:?}", partition.lies));
             continue;
         }
-        // The folder of a copy is no promise of the disk's, and a directory that failed gets nothing.
+        // A future replica's directory is not durable, and a failed log directory accepts no moves.
         let sure = |it: &&crate::history::Move| {
             it.taken && !history.forgot_since(it.life) && history.counts.disk_faults == 0
         };
@@ -92,7 +92,7 @@ pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
     violations
 }
 
-/// How many partitions lost something to their topics' retention.
+/// The number of partitions from which retention deleted records.
 #[must_use]
 pub fn retained(history: &History) -> u64 {
     let began_later = |(_, partition): &(&Place, &PartitionHistory)| {

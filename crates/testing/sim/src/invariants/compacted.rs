@@ -1,4 +1,4 @@
-//! Of each key the last record stays.
+//! Compaction keeps the last record of each key.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::history::{History, LastRead, PartitionHistory};
 struct Newest {
     offset: i64,
     tombstone: bool,
-    /// A tombstone may lie behind it, of which nobody knows where it is or whether it survived.
+    /// A later tombstone may exist, whose offset or survival is unknown.
     may_be_deleted: bool,
 }
 
@@ -45,7 +45,7 @@ fn newest(history: &History, partition: &PartitionHistory) -> BTreeMap<u32, Newe
     newest
 }
 
-/// The first key that is not as it must be.
+/// Describes the first key that violates the invariant.
 fn wrong(newest: &BTreeMap<u32, Newest>, read: &LastRead) -> Option<String> {
     newest.iter().find_map(|(key, newest)| {
         let of_key = || read.records.iter().filter(|seen| seen.key == Some(*key));
@@ -53,7 +53,7 @@ fn wrong(newest: &BTreeMap<u32, Newest>, read: &LastRead) -> Option<String> {
         match last {
             Some(last) if last >= newest.offset => None,
             None if newest.tombstone || newest.may_be_deleted => None,
-            // It went with all that was as old.
+            // The record is below the log start offset.
             None if newest.offset < read.start => None,
             Some(last) if newest.tombstone => Some(format!(
                 "the key of the record at {last} was deleted at {}: the log has {}..{}",

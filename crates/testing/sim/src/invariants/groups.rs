@@ -1,24 +1,24 @@
-//! What members of groups were told.
+//! The invariants of consumer groups.
 //!
 //! Each invariant was seen to find a bug that was planted in the coordinator, in the first 40 seeds:
 //!
 //! | invariant | found | in seeds |
 //! |---|---|---:|
 //! | `one_owner_in_a_generation` | SyncGroup gave every member the first one's assignment | 6 |
-//! | `one_owner_at_once` | a partition was given on before its owner had released it | 4 |
+//! | `one_owner_at_once` | a partition was reassigned before its owner had released it | 4 |
 //! | `generations_never_go_back` | a group that was loaded counted its generations from 0 | 1 |
 //! | `old_generations_do_not_commit` | OffsetCommit did not compare the generation | 10 |
 //! | `commits_stay` | a commit was acknowledged and its record not written, when the offset grew by one | 20 |
-//! | `groups_survive` | no session ran after a restart, so members stayed for ever | 9 |
-//! | `offsets_go_with_their_topic` | nobody looked for topics that vanished | 11 |
-//! | `groups_converge` | heartbeats did not tell of a rebalance; consumer groups did not hear of new partitions | 1; 2 |
+//! | `groups_survive` | session timers did not start after a restart, so members never expired | 9 |
+//! | `offsets_go_with_their_topic` | the coordinator did not check for deleted topics | 11 |
+//! | `groups_converge` | heartbeats did not signal a rebalance; consumer groups missed new partitions | 1; 2 |
 
 use std::collections::BTreeSet;
 
 use crate::group_history::{FetchedOffset, GroupHistory};
 use crate::history::History;
 
-/// So many of a kind are told.
+/// The maximum number of violations reported per invariant and group.
 const FEW: usize = 3;
 
 fn each<'a>(
@@ -85,7 +85,7 @@ fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String>
         ));
     }
     let floor = floor.filter(|floor| sent.order < floor.order)?;
-    // A commit whose answer never came may happen at any time while that life lasts.
+    // A commit without a response may take effect at any time during that node incarnation.
     let may_be_late = !sent.answered && sent.life >= floor.life;
     (!may_be_late).then(|| format!("{place}: {sent:?} in life {life}, and {floor:?} was acknowledged before"))
 }

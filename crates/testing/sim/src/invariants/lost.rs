@@ -1,4 +1,4 @@
-//! What was acknowledged is there.
+//! Acknowledged records are not lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ pub(super) fn no_acknowledged_record_lost(history: &History) -> Vec<String> {
             let there: BTreeSet<RecordId> = read.records.iter().filter_map(|seen| seen.id).collect();
             let lost = partition.sent.iter().filter_map(|(id, sent)| {
                 let acknowledged = sent.acknowledged.filter(|it| history.must_survive(it))?;
-                // Another invariant says where the log may begin. A duplicate's offset is not known.
+                // Another invariant checks the log start offset. A duplicate's offset is unknown.
                 let before = acknowledged.offset.map_or(read.start > 0, |offset| offset < read.start);
                 (!there.contains(id) && !before).then_some((id, acknowledged))
             });
@@ -48,7 +48,7 @@ pub(super) fn acknowledged_where_told(history: &History) -> Vec<String> {
                     break;
                 }
                 None if offset < read.start => {}
-                // Another invariant says so.
+                // Another invariant reports the missing record.
                 None => break,
             }
         }
@@ -56,7 +56,7 @@ pub(super) fn acknowledged_where_told(history: &History) -> Vec<String> {
     violations
 }
 
-/// How many acknowledged records are gone that nobody promised to keep.
+/// The number of lost records whose acknowledgement did not guarantee durability.
 #[must_use]
 pub fn lost_rightly(history: &History) -> u64 {
     let mut lost = 0;

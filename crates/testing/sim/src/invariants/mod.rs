@@ -1,4 +1,4 @@
-//! The named invariants, as a table. Each is a pure look at the [`History`]; what it returns are its violations.
+//! The table of named invariants. Each is a pure function from the [`History`] to its violations.
 
 pub mod beginning;
 mod compacted;
@@ -16,14 +16,14 @@ use crate::history::{History, PartitionHistory, Place};
 
 /// One invariant.
 pub struct Invariant {
-    /// Its name, as it is printed.
+    /// The name used in reports.
     pub name: &'static str,
-    /// What it says.
+    /// A one-line statement of the invariant.
     pub says: &'static str,
     check: fn(&History) -> Vec<String>,
 }
 
-/// All of them.
+/// All invariants.
 #[rustfmt::skip]
 pub const INVARIANTS: &[Invariant] = &[
     Invariant { name: "no_acknowledged_record_lost", check: lost::no_acknowledged_record_lost,
@@ -105,9 +105,9 @@ pub const INVARIANTS: &[Invariant] = &[
 /// An invariant that did not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Which.
+    /// The invariant's name.
     pub invariant: &'static str,
-    /// How.
+    /// A description of the violation.
     pub what: String,
 }
 
@@ -126,7 +126,7 @@ pub(crate) fn require(
     if holds { Ok(()) } else { Err(Violation { invariant, what: what() }) }
 }
 
-/// Holds all invariants against a history.
+/// Checks all invariants against a history.
 #[must_use]
 pub fn check_all(history: &History) -> Vec<Violation> {
     let mut violations = Vec::new();
@@ -137,12 +137,12 @@ pub fn check_all(history: &History) -> Vec<Violation> {
     violations
 }
 
-/// Those of them that keep all their records.
+/// The partitions of topics that are neither deleted nor compacted.
 fn complete(history: &History) -> impl Iterator<Item = (&Place, &PartitionHistory)> {
     kept(history).filter(|(place, _)| !history.is_compacted(**place))
 }
 
-/// The partitions of topics that nobody deletes.
+/// The partitions of topics whose deletion was never requested.
 fn kept(history: &History) -> impl Iterator<Item = (&Place, &PartitionHistory)> {
     let deleting = |place: &Place| history.topics.get(&place.topic).is_some_and(|topic| topic.deleting);
     history.partitions.iter().filter(move |(place, _)| !deleting(place))

@@ -1,4 +1,4 @@
-//! What lies in the log: each record once, in order, without holes, and nothing else.
+//! The log contains each record once, in order, without gaps, and nothing else.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,11 +1,11 @@
-//! What was once visible stays as it was.
+//! Data that was visible to consumers never changes.
 
 use std::collections::BTreeMap;
 
 use super::kept;
 use crate::history::{History, Place, Retention, Seen};
 
-/// Whether what was visible in `life` may look different in the later life `then`.
+/// Whether data that was visible in node incarnation `life` may differ in the later incarnation `then`.
 fn may_forget(history: &History, place: Place, life: usize, then: usize) -> bool {
     use crate::history::End;
     let lives = history.lives.get(life..then).unwrap_or_default();
@@ -42,7 +42,7 @@ pub(super) fn high_watermark_monotonic(history: &History) -> Vec<String> {
         let mut highest = (0, 0);
         for &(life, high_watermark) in &partition.high_watermarks {
             let (before, known) = highest;
-            // Two consumers' answers may overtake each other within a life.
+            // Responses to two consumers may arrive out of order within one node incarnation.
             if high_watermark < known && before == life {
                 continue;
             }
@@ -73,7 +73,7 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
         let [before, after] = partition.last_reads.as_slice() else { continue };
-        // Retention goes on between the two, and each replica has its own.
+        // Retention continues between the two reads, independently on each replica.
         let moves_on =
             history.retention(*place) != Retention::All && (after.start > before.start || history.replicated);
         // A deletion that was never acknowledged may have reached one replica and not another.
@@ -88,7 +88,7 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
         let same = (before.start == after.start || moves_on)
             && before.end == after.end
             && match history.is_compacted(*place) {
-                // It goes on between the two, and another replica may not be as far.
+                // Compaction continues between the two reads, and another replica may have compacted less.
                 true => history.replicated || is.iter().all(|record| was.contains(record)),
                 false => was == is,
             };

@@ -1,4 +1,4 @@
-//! What clients were told.
+//! Invariants of the responses that clients received.
 
 use super::{complete, kept};
 use crate::history::{History, PartitionHistory, Place, Retention};
@@ -18,7 +18,7 @@ pub(super) fn latest_covers_acknowledged(history: &History) -> Vec<String> {
 
 pub(super) fn time_finds_first(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // What is compacted may change between the reading and the question.
+    // A compacted log may change between the read and the ListOffsets request.
     for (place, partition) in complete(history) {
         for read in &partition.last_reads {
             for &(timestamp, found) in &read.by_time {
@@ -35,9 +35,8 @@ pub(super) fn time_finds_first(history: &History) -> Vec<String> {
 
 pub(super) fn producer_state_survives(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
-    // Of a producer's batches in a compacted segment only the last is sure to stay, here as in the reference: whoever sends
-    // an older one again after a restart may hear that it is out of order.
-    // The same holds for batches that left the log at its beginning.
+    // As in Apache Kafka, compaction is guaranteed to keep only a producer's last batch, so resending an older one after a restart may
+    // fail as out of order. The same applies to batches below the log start offset.
     let whole = |(place, partition): &(&Place, &PartitionHistory)| {
         history.retention(**place) == Retention::All && partition.deletions.asked == 0
     };

@@ -50,7 +50,7 @@ pub(super) async fn consume(workload: Rc<Workload>, number: u64) {
             }
         }
         if !assigned.is_empty() {
-            // Locks belong to a session. With an id of its own, none inherits those of the one before.
+            // Locks belong to a session. A new member id per session prevents it from inheriting the previous session's locks.
             let (member, partition) = (format!("member-{number}-{session}"), random.pick(&assigned));
             if let Err(lost) = Session::run(&workload, member, partition, &mut random).await {
                 client.tell(format_args!("share consumer {number}, partition {partition}: {lost}"));
@@ -152,7 +152,7 @@ impl<'a> Session<'a> {
         Err(Lost(what))
     }
 
-    /// Returns the places of the new deliveries in the history.
+    /// Fetches once and returns the indexes of the new deliveries in the history.
     async fn fetch(&mut self, random: &mut Random) -> Result<Range<usize>, Lost> {
         let partitions =
             vec![FetchPartition { partition_index: self.partition, ..FetchPartition::default() }];

@@ -1,4 +1,4 @@
-//! What the clients of a share group did and were told. Times are those of the clients' machine.
+//! The requests and responses of a share group's clients. Times are from the clients' clock.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -35,13 +35,13 @@ pub(super) struct Acknowledgement {
 
 #[derive(Default)]
 pub(super) struct ShareHistory {
-    /// In the order of their arrival.
+    /// All deliveries, in order of arrival.
     pub deliveries: Vec<Delivery>,
     /// By partition, the offset below which records may have been deleted.
     pub deleted_before: BTreeMap<i32, i64>,
     /// Responses that no client should get.
     pub unexpected: Vec<String>,
-    /// Known when the group has no lag any more.
+    /// The final state, set once the group has no lag.
     pub end: Option<End>,
 }
 

@@ -12,7 +12,7 @@ use super::SharePlan;
 use super::history::{Acknowledgement, Delivery, End, RecordId, ShareHistory};
 use crate::invariants::{Violation, require};
 
-/// The clocks of two machines drift apart by up to this part of the time.
+/// The clocks of two machines drift apart by at most the elapsed time divided by this.
 const DRIFT_DIVISOR: u32 = 40;
 
 /// The deliveries of each record that was not deleted, in the order of their arrival.

@@ -1,6 +1,6 @@
-//! A share group under the faults of a cluster: its clients, what they were told, and the invariants over that.
+//! A share group under cluster faults: its clients, their history and its invariants.
 //!
-//! [`cluster::run_shares`](crate::cluster::run_shares) plays these seeds. Each turns a random part of the extensions on.
+//! [`cluster::run_shares`](crate::cluster::run_shares) runs these seeds. Each enables a random subset of the extensions.
 
 mod consumer;
 mod history;
@@ -33,7 +33,7 @@ const LOCK: Duration = Duration::from_millis(1_500);
 pub struct SharePlan {
     /// Partitions of the topic.
     pub partitions: i32,
-    /// Consumers.
+    /// The number of consumers.
     pub consumers: u64,
     /// `share.delivery.count.limit`.
     pub delivery_limit: u64,
@@ -69,7 +69,7 @@ impl SharePlan {
         }
     }
 
-    /// Broker settings with which a few seconds hold expired locks, snapshots and pruning.
+    /// Broker settings that cause lock expiry, snapshots and pruning within a few seconds.
     pub(crate) fn broker_settings(random: &mut Random) -> BTreeMap<String, String> {
         let numbers = [
             ("group.share.record.lock.duration.ms", LOCK.as_millis() as u64),
@@ -89,7 +89,7 @@ impl SharePlan {
     }
 }
 
-/// What all clients of the group share.
+/// The state shared by all clients of the group.
 struct Workload {
     client: Client,
     plan: SharePlan,
@@ -105,7 +105,7 @@ impl Workload {
         Duration::from_nanos(self.client.runtime.now().0)
     }
 
-    /// The leader epoch that a broker has for a partition. No client can see this; the invariants need it to tell a deposed leader's
+    /// A broker's leader epoch for a partition. Clients cannot see it; the invariants need it to distinguish a stale leader's
     /// deliveries from its successor's.
     fn true_epoch(&self, broker: std::net::SocketAddr, partition: i32) -> Option<i32> {
         let broker = self.servers.iter().find(|server| server.address() == broker)?.broker()?;

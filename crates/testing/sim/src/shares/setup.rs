@@ -1,4 +1,4 @@
-//! The life of the share group: its settings and topics, producers and consumers, and the look at its final state.
+//! Runs the share group workload: creates its settings and topics, starts producers and consumers, and reads the final state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -30,13 +30,13 @@ use crate::workload::topics::{NewTopic, create, grow};
 use crate::workload::{Stage, Topic};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
-/// Acknowledged batches of each partition at most, so that the consumers catch up in the end.
+/// The maximum number of acknowledged batches per partition, so that the consumers eventually catch up.
 const MAX_BATCHES: u64 = 80;
 const KEYS: u64 = 12;
 const MAX_DELAY_MS: u64 = 5_000;
 
 pub(super) async fn run(mut workload: Workload) {
-    // Before the topics: a broker that knows them then knows the settings too.
+    // Configure first, so that any broker that knows the topics also knows the settings.
     retry(&workload.client, async || configure(&workload).await).await;
     let dead_letter_topic = create_topic(&workload, DEAD_LETTER_TOPIC, 1).await.id;
     let mut topic = create_topic(&workload, TOPIC, workload.plan.partitions).await;

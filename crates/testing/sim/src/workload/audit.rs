@@ -1,4 +1,4 @@
-//! Compares Metadata with what was acknowledged.
+//! Compares Metadata responses with the acknowledged topic changes.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,10 @@ use headwater_protocol::messages::metadata_response::{MetadataResponse, Metadata
 use crate::client::{Client, Lost};
 use crate::history::{History, MetadataFault, Place, TopicHistory};
 
-/// Asks for all topics once and writes down what is missing, too much or different.
+/// Requests metadata for all topics and records those that are missing, unexpected or different.
 ///
 /// # Errors
-/// [`Lost`] when there is no answer.
+/// [`Lost`] if there is no response.
 pub async fn audit(client: &Client) -> Result<(), Lost> {
     let (life, expected) = {
         let history = client.history.borrow();
@@ -27,7 +27,7 @@ pub async fn audit(client: &Client) -> Result<(), Lost> {
     let found: BTreeMap<Uuid, &MetadataResponseTopic> =
         answer.topics.iter().map(|topic| (topic.topic_id, topic)).collect();
     for (id, topic) in &expected {
-        // Its deletion, or more partitions, may have been asked for meanwhile.
+        // The topic's deletion, or more partitions, may have been requested meanwhile.
         let now = history.topics.get(id).unwrap_or(topic);
         let topic = &TopicHistory { deleting: now.deleting, growing_to: now.growing_to, ..topic.clone() };
         if let Some(what) = compare(topic, found.get(id).copied()) {
@@ -62,7 +62,7 @@ fn compare(expected: &TopicHistory, found: Option<&MetadataResponseTopic>) -> Op
 
 fn note_epochs(history: &mut History, life: usize, id: Uuid, topic: &MetadataResponseTopic) {
     for partition in &topic.partitions {
-        // Without a leader the epoch is that of the leader before.
+        // A leaderless partition has the epoch of its previous leader.
         if partition.leader_id < 0 {
             continue;
         }

@@ -1,4 +1,4 @@
-//! Topics that come and go: created, written to, deleted, created again under the same name, and given more partitions.
+//! Short-lived topics: created, written to, deleted, recreated under the same name, and given more partitions.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -12,10 +12,10 @@ use super::topics::{NewTopic, create, delete, grow};
 use super::{Stage, Switch, Topic};
 use crate::client::Client;
 
-/// Names after which it has done enough.
+/// The number of topic names that the workload uses.
 const ROUNDS: u32 = 6;
 
-/// Goes on until the switch says otherwise; topics that stay are added to `kept`.
+/// Runs until `switch` stops it. Topics that remain are added to `kept`.
 pub async fn churn(client: Client, switch: Switch, first_producer: u32, kept: Rc<RefCell<Vec<Topic>>>) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut producer = first_producer;
@@ -39,7 +39,7 @@ pub async fn churn(client: Client, switch: Switch, first_producer: u32, kept: Rc
             }
         }
         if random.chance(2) {
-            // More partitions while somebody writes to those that are there.
+            // Add partitions while a producer writes to the existing ones.
             let (writer, number, before) = (client.clone(), producer, topic.clone());
             let writing = async move { fill(&writer, number, &before).await };
             let writing = client.runtime.spawn_local("writer of a growing topic", writing);

@@ -1,8 +1,8 @@
-//! Which error codes mean "ask again" to a well-behaved client.
+//! The error codes that a client retries.
 
 use headwater_base::ErrorCode;
 
-/// True for answers that a client repeats its request after: the node starts, stops, or its disk is in trouble.
+/// Whether an error is retriable: the node is starting or stopping, or has disk problems.
 #[must_use]
 pub fn is_passing(code: ErrorCode) -> bool {
     matches!(

@@ -1,4 +1,4 @@
-//! A consumer that follows partitions as far as they may be read, and sometimes reads again what it has read.
+//! A consumer that follows partitions to their end, and sometimes seeks back to reread records.
 
 use std::time::Duration;
 
@@ -21,37 +21,37 @@ use crate::history::{OutOfRange, Place};
 
 /// First version of Fetch that names topics by id.
 const TOPIC_IDS_FROM: i16 = 13;
-/// ListOffsets: behind the last record.
+/// ListOffsets: the offset after the last record.
 pub const LATEST: i64 = -1;
 /// ListOffsets: the first record.
 pub const EARLIEST: i64 = -2;
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-/// What a consumer is like.
+/// The parameters of a consumer.
 #[derive(Clone, Debug)]
 pub struct Plan {
     /// Version of Fetch.
     pub version: i16,
-    /// With an incremental session.
+    /// Whether to use an incremental fetch session.
     pub session: bool,
     /// How long a fetch may wait for data.
     pub max_wait_ms: i32,
-    /// Bytes of an answer.
+    /// The maximum size of a Fetch response.
     pub max_bytes: i32,
     /// Longest pause between two fetches.
     pub think: Duration,
-    /// One fetch in so many begins anew somewhere before; 0 for never.
+    /// One in this many fetches seeks to a random earlier offset; 0 for never.
     pub rewind_one_in: u64,
 }
 
-/// What a partition's part of an answer was.
+/// The result of one partition in a Fetch response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Taken {
-    /// Records, or none.
+    /// Success, with or without records.
     Good,
-    /// An error that passes.
+    /// A retriable error.
     Later,
-    /// The log does not have the position.
+    /// The fetch offset is out of range.
     OutOfRange,
 }
 
@@ -78,14 +78,14 @@ impl Consumer {
         Self { client, plan, switch, random, partitions, fetch_session }
     }
 
-    /// The same of one partition of each topic: in a cluster the others have other leaders.
+    /// Restricts the consumer to one partition of each topic, because in a cluster the partitions have different leaders.
     #[must_use]
     pub fn only(mut self, partition: i32) -> Self {
         self.partitions.retain(|(_, place, _)| place.partition == partition);
         self
     }
 
-    /// Consumes until the switch says otherwise.
+    /// Consumes until the switch signals a stop.
     pub async fn run(mut self) {
         while self.switch.stage() == Stage::Running {
             if self.session().await.is_err() {
@@ -96,7 +96,7 @@ impl Consumer {
 
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
-        // Nobody knows whether the last request of the connection before was taken.
+        // It is unknown whether the broker processed the previous connection's last request.
         self.fetch_session.reset();
         while self.switch.stage() == Stage::Running {
             self.client.pause(self.plan.think).await;
@@ -149,7 +149,7 @@ impl Consumer {
         FetchRequest { session_id, session_epoch, ..fetch_request(&self.plan, topics) }
     }
 
-    /// Takes what came. When some of it was an error, gives the partitions whose positions were out of range.
+    /// Processes a Fetch response. If it had any error, returns the partitions whose positions were out of range.
     fn take(&mut self, life: usize, answer: &FetchResponse) -> Option<Vec<usize>> {
         let mut lost = Vec::new();
         let mut good = match self.fetch_session.answered(answer.error_code, answer.session_id) {
@@ -183,7 +183,7 @@ impl Consumer {
         (!good).then_some(lost)
     }
 
-    /// Whoever asks for the end must be told of everything that was acknowledged before.
+    /// Records a ListOffsets(latest) result, which must cover every record acknowledged before the request.
     async fn ask_latest(&mut self, connection: &mut Connection) -> Result<(), Lost> {
         let index = self.random.below(self.partitions.len() as u64) as usize;
         let (topic, place, _) = self.partitions[index].clone();
@@ -198,7 +198,7 @@ impl Consumer {
     }
 }
 
-/// The offset behind everything that was acknowledged and must still be there.
+/// The offset after the last acknowledged record that must still exist.
 fn acknowledged_end(history: &crate::history::History, place: Place) -> i64 {
     let Some(partition) = history.partitions.get(&place) else { return 0 };
     let acknowledged = partition.sent.values().filter_map(|sent| sent.acknowledged);
@@ -227,10 +227,10 @@ pub fn fetch_request(plan: &Plan, topics: Vec<FetchTopic>) -> FetchRequest {
     }
 }
 
-/// Goes to where the log begins, from a position that was out of range.
+/// Resets an out-of-range position to the log start offset.
 ///
 /// # Errors
-/// [`Lost`] when there is no answer.
+/// [`Lost`] if there is no response.
 pub async fn reset(
     client: &Client,
     connection: &mut Connection,
@@ -247,7 +247,7 @@ pub async fn reset(
     Ok(())
 }
 
-/// Writes down what a partition's part of an answer shows.
+/// Records one partition of a Fetch response in the history.
 pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data: &PartitionData) -> Taken {
     let has_damaged_replica =
         client.history.borrow().partitions.get(&place).is_some_and(|it| it.has_damaged_replica);
@@ -268,7 +268,7 @@ pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data
     let mut history = client.history.borrow_mut();
     match decode(bytes, place, life) {
         Ok((mut seen, next)) => {
-            // Batches come whole: what lies before the position was not asked for.
+            // Batches are returned whole, so drop the records before the fetch offset.
             seen.retain(|record| record.offset >= *position);
             history.counts.seen += seen.len() as u64;
             let beyond = seen.iter().find(|record| record.offset >= data.high_watermark);
@@ -295,10 +295,10 @@ pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data
     }
 }
 
-/// One offset of a partition; `None` when the node cannot tell now.
+/// Looks up one offset of a partition; `None` if the node returns an error.
 ///
 /// # Errors
-/// [`Lost`] when there is no answer.
+/// [`Lost`] if there is no response.
 pub async fn list_offsets(
     client: &Client,
     connection: &mut Connection,

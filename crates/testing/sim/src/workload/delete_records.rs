@@ -1,4 +1,4 @@
-//! Lets partitions begin later while others write and read them (DeleteRecords).
+//! Sends DeleteRecords while other clients produce and consume.
 
 use std::time::Duration;
 
@@ -15,19 +15,19 @@ use super::{Stage, Switch, Topic};
 use crate::client::{Client, Lost};
 use crate::history::Place;
 
-/// The offset that stands for the high watermark.
+/// The special offset that means the high watermark.
 const ALL: i64 = -1;
 /// Longest pause between two deletions.
 const PAUSE: Duration = Duration::from_millis(60);
 
-/// Deletes now and then, until the switch says otherwise.
+/// Deletes records at random intervals until `switch` stops it.
 pub async fn delete_records(client: Client, switch: Switch, topic: Topic) {
     let mut random = Random::new(client.runtime.random_u64());
     while switch.stage() == Stage::Running {
         client.pause(PAUSE).await;
         let partition = random.below(topic.partitions as u64) as i32;
         let place = Place { topic: topic.id, partition };
-        // What was asked for may happen although the answer never comes: it is written down before.
+        // A deletion may take effect without a response, so it is recorded before it is sent.
         let _ = once(&client, &topic, place, &mut random).await;
     }
 }

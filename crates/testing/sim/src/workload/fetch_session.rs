@@ -1,4 +1,4 @@
-//! The consumer's half of an incremental fetch session (KIP-227): only what changed is asked for again.
+//! The client side of an incremental fetch session (KIP-227): requests list only the partitions that changed.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,7 @@ pub struct FetchSession {
 }
 
 impl FetchSession {
-    /// A session to be begun, or none at all.
+    /// The initial state. If `wanted` is false, fetches use no session.
     #[must_use]
     pub fn new(wanted: bool) -> Self {
         Self { wanted, id: 0, epoch: if wanted { 0 } else { NO_SESSION }, told: BTreeMap::new() }
@@ -35,20 +35,20 @@ impl FetchSession {
         (self.id, self.epoch)
     }
 
-    /// Whether the node has to be told of this position; it counts as told then.
+    /// Returns whether the next request must include this position, and marks it as sent.
     pub fn tell(&mut self, place: Place, position: i64) -> bool {
         let known = self.told.insert(place, position);
         self.epoch <= 0 || known != Some(position)
     }
 
-    /// Takes note of an answer; false when the session is over.
+    /// Updates the session from a response; false if the session has ended.
     ///
     /// # Errors
-    /// The code, if no session explains it.
+    /// Any error code other than an expected session error.
     pub fn answered(&mut self, error_code: i16, session_id: i32) -> Result<bool, ErrorCode> {
         match ErrorCode::from_code(error_code) {
             ErrorCode::None if self.epoch == NO_SESSION => Ok(true),
-            // The node may have no place for one more.
+            // The node's session cache may be full.
             ErrorCode::None if session_id == 0 && self.epoch == 0 => Ok(true),
             ErrorCode::None => {
                 self.id = session_id;

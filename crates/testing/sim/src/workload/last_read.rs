@@ -15,13 +15,13 @@ use crate::history::{LastRead, Place, Seen};
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// Fetches without anything new after which a reader gives up.
 const MAX_IDLE: usize = 20;
-/// Random timestamps that a reader asks for.
+/// The number of random timestamps that a reader looks up.
 const TIMES: usize = 4;
 
-/// Reads every partition of these topics to its end; what was found is added to the history.
+/// Reads every partition of these topics to its end and adds the results to the history.
 ///
 /// # Errors
-/// [`Lost`] when the node does not answer.
+/// [`Lost`] if the node does not respond.
 pub async fn read_all(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
     let mut connection = client.connect().await?;
     for topic in topics {
@@ -50,7 +50,7 @@ async fn ask(
     Err(Lost(format!("{} {} has no offsets", topic.name, place.partition)))
 }
 
-/// Reads a partition; anew when its beginning goes meanwhile.
+/// Reads a partition, and starts over if its log start offset changes meanwhile.
 async fn read(
     client: &Client,
     connection: &mut Connection,
@@ -111,13 +111,13 @@ async fn read_from(
     Ok(LastRead { start, end, records, by_time, bytes, at_ms })
 }
 
-/// Bytes of the batches that came whole.
+/// The total size of the complete batches.
 fn whole_batches(data: &PartitionData) -> u64 {
     let Records::Bytes(bytes) = &data.records else { return 0 };
     batches(bytes).map_while(Result::ok).map(|batch| batch.header().size() as u64).sum()
 }
 
-/// Asks for the offsets of some of the timestamps that were read, and of one behind them all.
+/// Looks up the offsets for some of the timestamps read, and for one later than all of them.
 async fn ask_times(
     client: &Client,
     connection: &mut Connection,

@@ -1,4 +1,4 @@
-//! What clients do: producers, consumers, those who create and delete topics, and the readers at the end.
+//! The client workloads: producers, consumers, topic administration and the final readers.
 
 pub mod audit;
 pub mod churn;
@@ -25,44 +25,44 @@ use headwater_base::Uuid;
 /// A topic that workloads use.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topic {
-    /// Its name.
+    /// The topic's name.
     pub name: String,
-    /// Its id.
+    /// The topic id.
     pub id: Uuid,
-    /// Its number of partitions.
+    /// The partition count.
     pub partitions: i32,
     /// acks=all waits for the disk.
     pub on_disk: bool,
-    /// Of each key only the last record has to stay.
+    /// The topic is compacted: only the last record of each key must remain.
     pub compacted: bool,
 }
 
-/// How a scenario tells its workloads what is wanted of them. Clones are the same switch.
+/// The signal with which a scenario stops its workloads. Clones share the state.
 #[derive(Clone, Default)]
 pub struct Switch {
     stage: Rc<Cell<Stage>>,
 }
 
-/// What is wanted.
+/// The requested state of the workloads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Stage {
-    /// Go on.
+    /// Keep running.
     #[default]
     Running,
-    /// Bring what was begun to its end, then stop.
+    /// Finish pending work, then stop.
     Finishing,
     /// Stop.
     Over,
 }
 
 impl Switch {
-    /// What is wanted now.
+    /// The current stage.
     #[must_use]
     pub fn stage(&self) -> Stage {
         self.stage.get()
     }
 
-    /// Changes what is wanted.
+    /// Sets the stage for all workloads that share this switch.
     pub fn set(&self, stage: Stage) {
         self.stage.set(stage);
     }

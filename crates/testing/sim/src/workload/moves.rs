@@ -1,5 +1,4 @@
-//! Moves partitions between the node's log directories while others write and read them (AlterReplicaLogDirs), and looks
-//! in the end where they lie.
+//! Moves partitions between log directories (AlterReplicaLogDirs) under load, and records their final locations.
 
 use std::time::Duration;
 
@@ -21,7 +20,7 @@ use crate::history::{Move, Place};
 const PAUSE: Duration = Duration::from_millis(80);
 const LOOK: Duration = Duration::from_millis(20);
 
-/// Moves a partition now and then, until the switch says otherwise. `astray` is a planted bug: it goes elsewhere.
+/// Moves partitions at random intervals until `switch` stops it. `astray` plants a bug: moves go to the wrong directory.
 pub async fn move_about(
     client: Client,
     switch: Switch,
@@ -36,7 +35,7 @@ pub async fn move_about(
         let place = Place { topic: topic.id, partition };
         let chosen = random.below(directories.len() as u64) as usize;
         let path = directories[(chosen + usize::from(astray)) % directories.len()].clone();
-        // Whoever gets no answer does not know where it lies.
+        // Without a response, the partition's location is unknown.
         let _ = once(&client, &topic, place, &directories[chosen], path).await;
     }
 }
@@ -67,7 +66,7 @@ async fn once(
             history.counts.moves += 1;
             history.partition(place).moved = Some(Move { taken: true, ..moved });
         }
-        // It has no log yet, or none any more.
+        // The replica's log does not exist yet, or no longer exists.
         ErrorCode::ReplicaNotAvailable => {}
         code if is_passing(code) => {}
         code => {
@@ -78,10 +77,10 @@ async fn once(
     Ok(())
 }
 
-/// Waits until nothing is on its way any more, and writes down where the partitions of these topics lie.
+/// Waits until no move is in progress, and records the log directories of these topics' partitions.
 ///
 /// # Errors
-/// [`Lost`] when the node does not answer.
+/// [`Lost`] if the node does not respond.
 pub async fn look(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
     let request = DescribeLogDirsRequest { topics: None };
     let answer = loop {

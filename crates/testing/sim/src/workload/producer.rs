@@ -1,7 +1,7 @@
-//! A producer that never gives up: idempotent with acks=all, or plain with acks=1.
+//! A producer that retries indefinitely: idempotent with acks=all, or non-idempotent with acks=1.
 //!
-//! It keeps up to five requests under way, each with batches for one or more partitions, and sends what was not
-//! acknowledged again, in order and with the same sequences, over as many connections and lives of the node as it takes.
+//! It keeps up to five requests in flight, each with batches for one or more partitions. It resends unacknowledged batches in order and
+//! with the same sequences, across reconnects and node restarts.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -27,24 +27,24 @@ const TOPIC_IDS_FROM: i16 = 13;
 const ZSTD_FROM: i16 = 7;
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-/// What a producer is like.
+/// The parameters of a producer.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Its number; its records carry it.
+    /// The producer's number, which its records contain.
     pub number: u32,
-    /// acks=all and idempotence, else acks=1 and neither.
+    /// Idempotent with acks=all if true, otherwise non-idempotent with acks=1.
     pub idempotent: bool,
-    /// acks=all without idempotence: what a producer does whose sequences are forgotten. A planted bug.
+    /// A planted bug: acks=all without idempotence, as if the producer's sequences were lost.
     pub without_sequences: bool,
     /// Version of Produce.
     pub version: i16,
-    /// Requests under way; Kafka's client allows five with idempotence.
+    /// The maximum in-flight requests; Kafka's client allows five with idempotence.
     pub max_under_way: usize,
-    /// Records of a batch.
+    /// The maximum records per batch.
     pub max_records: u64,
     /// Longest pause between two requests.
     pub think: Duration,
-    /// Batches after which it has said all it wanted to.
+    /// The maximum number of batches to produce.
     pub max_batches: u64,
 }
 
@@ -71,14 +71,14 @@ impl Producer {
         Self { client, plan, switch, random, queues, identity, made: 0, under_way: VecDeque::new() }
     }
 
-    /// The same for one partition of each topic.
+    /// Restricts the producer to one partition of each topic.
     #[must_use]
     pub fn only(mut self, partition: i32) -> Self {
         self.queues.retain(|queue| queue.place.partition == partition);
         self
     }
 
-    /// Produces until the switch says otherwise and everything is acknowledged.
+    /// Produces until the switch signals a stop and everything is acknowledged.
     pub async fn run(mut self) {
         while self.switch.stage() != Stage::Over {
             match self.session().await {
@@ -91,7 +91,7 @@ impl Producer {
         }
     }
 
-    /// What is done over one connection.
+    /// Produces on one connection.
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
         self.under_way.clear();
@@ -159,7 +159,7 @@ impl Producer {
         for step in 0..self.queues.len() {
             let index = (start + step) % self.queues.len();
             let queue = &mut self.queues[index];
-            // Without sequences only one at a time keeps the order.
+            // Without sequences, ordering requires a single in-flight batch.
             if parts.len() == most || (!self.plan.idempotent && queue.sent > 0) {
                 continue;
             }
@@ -182,7 +182,7 @@ impl Producer {
         Ok(true)
     }
 
-    /// Sees to it that most queues have something to send.
+    /// Generates batches so that most queues have one to send.
     fn make_batches(&mut self) {
         let now_ms = self.client.runtime.wall_clock_ms();
         for index in 0..self.queues.len() {
@@ -216,7 +216,7 @@ impl Producer {
         }
     }
 
-    /// Takes an answer to its queues; false if something has to be sent again.
+    /// Applies a response to the queues; false if a batch must be resent.
     fn settle(
         &mut self,
         life: usize,
@@ -263,7 +263,7 @@ impl Producer {
         }
     }
 
-    /// A batch was refused. Gives what the whole connection has to be given up for.
+    /// Handles a rejected batch. Returns an error if the connection must be abandoned.
     fn refused(&mut self, life: usize, index: usize, first: u64, code: ErrorCode) -> Option<Lost> {
         let queue = &mut self.queues[index];
         let is_first = queue.batches.front().is_some_and(|batch| batch.first == first);
@@ -276,7 +276,7 @@ impl Producer {
         ));
         let was_rewinding = std::mem::replace(&mut queue.rewinding, true);
         if !self.plan.idempotent {
-            // It may lie in the log all the same, and will be sent again.
+            // The batch may have been appended anyway, and will be resent.
             mark_repeated(&self.client, queue, self.plan.number, 1);
         }
         match code {
@@ -288,7 +288,7 @@ impl Producer {
                 self.forget_identity();
                 Some(Lost("a new identity is needed".to_owned()))
             }
-            // One before it failed.
+            // An earlier batch failed.
             ErrorCode::OutOfOrderSequenceNumber => None,
             code if is_passing(code) => None,
             code => {
@@ -299,7 +299,7 @@ impl Producer {
         }
     }
 
-    /// The log forgot this producer: what is not acknowledged may be there, and is sent again as somebody else's.
+    /// The log lost this producer's state. Unacknowledged batches may have been appended, and are resent under a new producer id.
     fn forget_identity(&mut self) {
         self.identity = None;
         for queue in &mut self.queues {
@@ -308,7 +308,7 @@ impl Producer {
         }
     }
 
-    /// Queues whose failed batches are all answered begin again with the first.
+    /// Rewinds each failed queue to its first batch once it has no request in flight.
     fn start_over(&mut self) {
         for index in 0..self.queues.len() {
             let waits = self.under_way.iter().any(|(_, parts)| parts.iter().any(|part| part.0 == index));
@@ -319,7 +319,7 @@ impl Producer {
     }
 }
 
-/// The first `count` batches may come to lie in the log twice.
+/// Records that the first `count` batches may be duplicated in the log.
 fn mark_repeated(client: &Client, queue: &Queue, producer: u32, count: usize) {
     let mut history = client.history.borrow_mut();
     let partition = history.partition(queue.place);

@@ -12,9 +12,9 @@ use crate::history::Place;
 /// A batch that is not acknowledged.
 #[derive(Clone, Debug)]
 pub struct Batch {
-    /// Number of its first record.
+    /// The number of the batch's first record.
     pub first: u64,
-    /// Its records.
+    /// The batch's records.
     pub drafts: Vec<Draft>,
     /// Sequence of its first record.
     pub base_sequence: i32,
@@ -24,22 +24,22 @@ pub struct Batch {
 
 #[derive(Debug)]
 pub struct Queue {
-    /// Where to.
+    /// The target topic.
     pub topic: Topic,
-    /// Where to.
+    /// The target partition.
     pub place: Place,
     /// Number of the next record.
     pub next_number: u64,
-    /// Not acknowledged, in order.
+    /// The unacknowledged batches, in order.
     pub batches: VecDeque<Batch>,
-    /// How many of them, from the first, are sent and not answered.
+    /// The number of batches at the front that are in flight.
     pub sent: usize,
     next_sequence: i32,
     /// The first record of the latest batch that was acknowledged.
     newest_acknowledged: u64,
-    /// The log knows the producer. A log that does not takes any sequence, so only one batch may be under way before.
+    /// The log has state for this producer. Until then it accepts any sequence, so only one batch may be in flight.
     pub known: bool,
-    /// A batch failed: nothing is sent before all that is under way is answered, then everything from the first.
+    /// A batch failed: sending pauses until all in-flight batches have a response, then restarts from the first.
     pub rewinding: bool,
 }
 
@@ -60,7 +60,7 @@ impl Queue {
         }
     }
 
-    /// Adds a batch behind all others.
+    /// Appends a batch to the queue.
     pub fn push(&mut self, drafts: Vec<Draft>, codec: Codec) {
         let count = drafts.len();
         let (first, base_sequence) = (self.next_number, self.next_sequence);
@@ -69,7 +69,7 @@ impl Queue {
         self.batches.push_back(Batch { first, drafts, base_sequence, codec });
     }
 
-    /// The number of the first record of the next batch to send, and the batch's bytes; it counts as sent.
+    /// Marks the next batch as sent, and returns its first record's number and its bytes.
     pub fn take(&mut self, identity: Identity) -> Option<(u64, Vec<u8>)> {
         if self.rewinding || (!self.known && self.sent > 0) {
             return None;
@@ -81,13 +81,13 @@ impl Queue {
         Some((batch.first, bytes))
     }
 
-    /// Takes an answered batch away. Its records are acknowledged.
+    /// Removes an acknowledged batch.
     pub fn acknowledged(&mut self, first: u64) -> Option<Batch> {
         let at = self.batches.iter().position(|batch| batch.first == first)?;
         self.sent = self.sent.saturating_sub(1);
         self.newest_acknowledged = self.newest_acknowledged.max(first);
         let batch = self.batches.remove(at);
-        // Nor may more than the log remembers overtake a batch that is to be sent again.
+        // A batch that awaits a retry must not be overtaken by more batches than the log's producer state retains.
         self.known = self.batches.front().is_none_or(|next| next.first > self.newest_acknowledged);
         batch
     }
@@ -98,7 +98,7 @@ impl Queue {
         self.rewinding = false;
     }
 
-    /// The log forgot the producer: a new identity begins with sequence 0.
+    /// Restarts the sequences at 0 for a new producer id, after the log lost the producer's state.
     pub fn renumber(&mut self) {
         self.rewind();
         self.known = false;
@@ -111,7 +111,7 @@ impl Queue {
     }
 }
 
-/// Sequences wrap to 0 behind 2^31 − 1.
+/// Sequences wrap to 0 after 2^31 − 1.
 fn advance(sequence: i32, count: usize) -> i32 {
     ((i64::from(sequence) + count as i64) % (i64::from(i32::MAX) + 1)) as i32
 }

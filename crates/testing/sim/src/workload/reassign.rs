@@ -1,4 +1,4 @@
-//! Moves replicas between brokers while others write and read them, takes that back, and elects preferred leaders.
+//! Reassigns replicas under load, cancels reassignments, and elects preferred leaders.
 
 use std::time::Duration;
 
@@ -17,11 +17,11 @@ use crate::client::{Client, Lost};
 const PAUSE: Duration = Duration::from_millis(300);
 const REPLICAS: usize = 3;
 
-/// Goes on until the switch says otherwise.
+/// Requests random changes until `switch` stops it.
 pub async fn reassign(client: Client, switch: Switch, brokers: Vec<i32>) {
     let mut random = Random::new(client.runtime.random_u64());
     while switch.stage() == Stage::Running {
-        // Whatever becomes of it, no record may be lost.
+        // The result is ignored: no record may be lost in either case.
         let _ = once(&client, brokers.clone(), &mut random).await;
         client.pause(PAUSE).await;
     }

@@ -1,4 +1,4 @@
-//! Records that know who made them and where they belong.
+//! Test records that embed their producer and partition.
 
 use headwater_base::{ProducerEpoch, ProducerId, Uuid};
 use headwater_records::{
@@ -10,9 +10,9 @@ use headwater_runtime::Random;
 use crate::history::{Place, RecordId, Seen};
 
 const CODECS: [Codec; 5] = [Codec::None, Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd];
-/// Topic id, partition, producer, number.
+/// The size of an encoded record identity: topic id, partition, producer, number.
 const IDENTITY: usize = 16 + 4 + 4 + 8;
-/// Bytes that a batch may have when it is taken apart.
+/// The maximum decompressed size of a batch.
 const MAX_BATCH: usize = 16 << 20;
 
 /// A record before it is put into a batch.
@@ -22,11 +22,11 @@ pub struct Draft {
     pub key: Option<Vec<u8>>,
     /// Value: identity and padding. Without one, a header has the identity.
     pub value: Option<Vec<u8>>,
-    /// Identity.
+    /// The encoded topic id, partition, producer and record number.
     pub identity: Vec<u8>,
     /// Has a header.
     pub header: bool,
-    /// Milliseconds.
+    /// The record's timestamp, in milliseconds.
     pub timestamp: i64,
 }
 
@@ -41,7 +41,7 @@ impl Draft {
             1..=9 => random.below(400),
             _ => random.below(40),
         };
-        // Half of it compresses well.
+        // Half of the records get compressible padding.
         let compressible = random.chance(2);
         for _ in 0..padding / 8 {
             let word = if compressible { 0x6865_6164 } else { random.next_u64() };
@@ -51,7 +51,7 @@ impl Draft {
         Self { key, value: Some(value), identity, header: random.chance(5), timestamp }
     }
 
-    /// A record for a compacted topic: of one of a few keys, now and then without a value.
+    /// A record for a compacted topic: it has one of a few keys and is sometimes a tombstone.
     #[must_use]
     pub fn keyed(place: Place, id: RecordId, timestamp: i64, random: &mut Random) -> Self {
         let draft = Self::random(place, id, timestamp, random);
@@ -59,13 +59,13 @@ impl Draft {
         Self { key: Some(random.below(30).to_be_bytes().to_vec()), value, ..draft }
     }
 
-    /// What a consumer's copy must have.
+    /// The checksum of key and value, which the consumed record must match.
     #[must_use]
     pub fn checksum(&self) -> u32 {
         checksum(self.key.as_deref(), self.value.as_deref())
     }
 
-    /// What stands for its key in the history.
+    /// The checksum that represents the key in the history.
     #[must_use]
     pub fn key_checksum(&self) -> Option<u32> {
         self.key.as_deref().map(crc32c)
@@ -86,7 +86,7 @@ fn checksum(key: Option<&[u8]>, value: Option<&[u8]>) -> u32 {
     value.map_or(2, crc32c).rotate_left(7) ^ key
 }
 
-/// Who a producer is to the log.
+/// A producer id and epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
     /// −1 without idempotence.
@@ -144,25 +144,25 @@ fn build(
     builder.build()
 }
 
-/// Any codec.
+/// A random codec.
 pub fn random_codec(random: &mut Random, with_zstd: bool) -> Codec {
     let count = if with_zstd { CODECS.len() } else { CODECS.len() - 1 };
     CODECS[random.below(count as u64) as usize]
 }
 
-/// Takes apart what a fetch gave: whole batches, of which the last may be cut off. Also gives the offset behind them, which
-/// compaction may leave without a record.
+/// Decodes fetched batches, of which the last may be truncated. Also returns the offset after the last batch, which after compaction
+/// need not follow the last record.
 ///
 /// # Errors
-/// What is wrong with the bytes, in words.
+/// A description of the corruption.
 pub fn decode(bytes: &[u8], place: Place, life: usize) -> Result<(Vec<Seen>, i64), String> {
     decode_chosen(bytes, place, life, |_| true)
 }
 
-/// As [`decode`], of some batches alone.
+/// Like [`decode`], but only for the batches that `choose` accepts.
 ///
 /// # Errors
-/// What is wrong with the bytes, in words.
+/// A description of the corruption.
 pub fn decode_chosen(
     bytes: &[u8],
     place: Place,
@@ -174,7 +174,7 @@ pub fn decode_chosen(
     for batch in batches(bytes) {
         let batch = match batch {
             Ok(batch) => batch,
-            // As Kafka does, an answer ends where its bytes are used up.
+            // As in Kafka, a response may end with a partial batch at its size limit.
             Err(BatchError::Truncated { .. }) => break,
             Err(error) => return Err(error.to_string()),
         };
@@ -212,7 +212,7 @@ fn records(
     Ok(())
 }
 
-/// Who made a record, if it belongs to this partition.
+/// Decodes a record's identity, if it belongs to this partition.
 fn identity(value: &[u8], place: Place) -> Option<RecordId> {
     let (topic, rest) = value.split_first_chunk::<16>()?;
     let (partition, rest) = rest.split_first_chunk::<4>()?;

@@ -1,4 +1,4 @@
-//! Waits until logs are as small as their topics want them.
+//! Waits until logs are within their retention limits.
 
 use std::time::Duration;
 
@@ -9,16 +9,16 @@ use super::Topic;
 use crate::client::{Client, Lost};
 use crate::history::{Place, Retention};
 
-/// Virtual time in which retention has to be through.
+/// The virtual-time limit for retention to finish.
 const PATIENCE: Duration = Duration::from_secs(20);
 const LOOK: Duration = Duration::from_millis(50);
-/// Segments of topics with a limit are no larger.
+/// The maximum segment size of topics with size-based retention.
 pub const SEGMENT_BYTES: u64 = 60_000;
 
-/// Writes down whose logs stay too large although nobody writes any more.
+/// Records the logs that stay above their retention limit after writes have stopped.
 ///
 /// # Errors
-/// [`Lost`] when the node does not answer.
+/// [`Lost`] if the node does not respond.
 pub async fn settle(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
     let end = client.runtime.now() + PATIENCE;
     loop {
@@ -44,7 +44,7 @@ async fn too_large(client: &Client, topics: &[Topic]) -> Result<Vec<String>, Los
             let place = Place { topic: topic.id, partition: partition.partition_index };
             let most = match history.retention(place) {
                 Retention::All => continue,
-                // What is over the limit and smaller than the oldest segment stays.
+                // An excess smaller than the oldest segment is not deleted.
                 Retention::Bytes(bytes) => bytes + SEGMENT_BYTES,
                 Retention::Time(_) => 0,
             };

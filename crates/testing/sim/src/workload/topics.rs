@@ -1,4 +1,4 @@
-//! Creating, growing and deleting topics, until it is known that it happened.
+//! Creates topics, adds partitions and deletes topics, retrying until the change is confirmed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -24,14 +24,14 @@ use crate::history::{Retention, TopicHistory};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-/// A topic to be.
+/// A topic to create.
 #[derive(Clone, Debug)]
 pub struct NewTopic {
-    /// Its name.
+    /// The topic's name.
     pub name: String,
-    /// Its number of partitions.
+    /// The partition count.
     pub partitions: i32,
-    /// Its configuration.
+    /// The topic's settings.
     pub configs: BTreeMap<String, String>,
 }
 
@@ -40,7 +40,7 @@ impl NewTopic {
         self.configs.get("cleanup.policy").is_some_and(|policy| policy.starts_with("compact"))
     }
 
-    /// What its configuration does not keep.
+    /// The retention limit in the topic's settings.
     fn retention(&self) -> Retention {
         let limit = |name: &str| self.configs.get(name).and_then(|value| value.parse::<i64>().ok());
         match (limit("retention.bytes"), limit("retention.ms")) {
@@ -55,7 +55,7 @@ impl NewTopic {
     }
 }
 
-/// Creates a topic, however often it takes; `None` when the switch says that all is over.
+/// Creates a topic, with unlimited retries; `None` if the scenario ends first.
 pub async fn create(client: &Client, switch: &Switch, new: &NewTopic) -> Option<Topic> {
     while switch.stage() != Stage::Over {
         match try_create(client, new).await {
@@ -109,7 +109,7 @@ async fn try_create(client: &Client, new: &NewTopic) -> Result<Option<Uuid>, Los
     let Some(result) = answer.topics.first() else { return Err(Lost("an empty answer".to_owned())) };
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(Some(result.topic_id)),
-        // An answer before was lost.
+        // An earlier attempt succeeded, but its response was lost.
         ErrorCode::TopicAlreadyExists => id_of(client, &new.name).await,
         // The only broker is fenced while the node stops.
         ErrorCode::InvalidReplicationFactor => Ok(None),
@@ -132,11 +132,11 @@ async fn id_of(client: &Client, name: &str) -> Result<Option<Uuid>, Lost> {
     };
     let answer: MetadataResponse = client.ask(12, &request).await?;
     let id = answer.topics.first().filter(|topic| topic.error_code == 0).map(|topic| topic.topic_id);
-    // A broker that lags knows the topic that had the name before.
+    // A lagging broker may return the deleted topic of the same name.
     Ok(id.filter(|id| client.history.borrow().topics.get(id).is_none_or(|topic| !topic.deleted)))
 }
 
-/// Gives a topic more partitions, however often it takes; false when the switch says that all is over.
+/// Adds partitions to a topic, with unlimited retries; false if the scenario ends first.
 pub async fn grow(client: &Client, switch: &Switch, topic: &mut Topic, count: i32) -> bool {
     if let Some(history) = client.history.borrow_mut().topics.get_mut(&topic.id) {
         history.growing_to = count;
@@ -165,7 +165,7 @@ async fn try_grow(client: &Client, topic: &Topic, count: i32) -> Result<bool, Lo
     let there = format!("Topic already has {count} partition(s).");
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(true),
-        // An answer before was lost.
+        // An earlier attempt succeeded, but its response was lost.
         ErrorCode::InvalidPartitions if result.error_message.as_ref() == Some(&there) => Ok(true),
         // The only broker is fenced while the node stops.
         ErrorCode::InvalidReplicationFactor => Ok(false),
@@ -179,7 +179,7 @@ async fn try_grow(client: &Client, topic: &Topic, count: i32) -> Result<bool, Lo
     }
 }
 
-/// Deletes a topic, however often it takes; false when the switch says that all is over.
+/// Deletes a topic, with unlimited retries; false if the scenario ends first.
 pub async fn delete(client: &Client, switch: &Switch, topic: &Topic) -> bool {
     if let Some(history) = client.history.borrow_mut().topics.get_mut(&topic.id) {
         history.deleting = true;

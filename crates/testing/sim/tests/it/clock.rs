@@ -1,4 +1,4 @@
-//! Case C2: the wall clock goes back under a topic that stamps its records.
+//! Case C2: the wall clock moves backwards while a topic uses `LogAppendTime`.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::Records;
@@ -16,7 +16,7 @@ use crate::support::Bench;
 
 const HOUR_MS: i64 = 3_600_000;
 
-/// Appends one record; the time that the node gave it.
+/// Appends one record and returns its log append time.
 async fn append(bench: &Bench, topic: &Topic) -> i64 {
     // Large, so that index entries are made.
     let draft =
@@ -33,7 +33,7 @@ async fn append(bench: &Bench, topic: &Topic) -> i64 {
     part.log_append_time_ms
 }
 
-/// Offset and time of the first record that is not older.
+/// The offset and timestamp of the first record at or after `timestamp`.
 async fn look_up(bench: &Bench, topic: &Topic, timestamp: i64) -> (i64, i64) {
     let partition = ListOffsetsPartition { timestamp, ..ListOffsetsPartition::default() };
     let topics = vec![ListOffsetsTopic { name: topic.name.clone(), partitions: vec![partition] }];
@@ -63,7 +63,7 @@ fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
         assert!(times.windows(2).any(|pair| pair[1] < pair[0]), "the clock went back: {times:?}");
         for life in 0..3 {
             for around in times.clone().into_iter().flat_map(|time| [time - 1, time, time + 1]) {
-                // What a reader of the whole log would find.
+                // The result that a full scan of the log would give.
                 let expected = times.iter().position(|time| *time >= around);
                 let expected = expected.map_or((-1, -1), |at| (at as i64, times[at]));
                 assert_eq!(look_up(&bench, &topic, around).await, expected, "{around}, life {life}");

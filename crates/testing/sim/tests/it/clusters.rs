@@ -1,4 +1,4 @@
-//! Seeds of whole clusters. `./test --full clusters` plays many more.
+//! Seeded cluster simulations. `./test --full clusters` runs many more.
 
 use headwater_sim::cluster::{self, Fault, Plan};
 use headwater_sim::history::Counts;
@@ -6,7 +6,7 @@ use headwater_sim::seeds::run_many;
 
 const USUALLY: u64 = 12;
 
-/// Plays seeds of a changed plan, none of which may violate an invariant.
+/// Runs seeds with a modified plan and asserts that no invariant is violated.
 pub fn hold(seeds: u64, change: impl Fn(&mut Plan)) -> Counts {
     let sums = run_many(
         1,
@@ -16,13 +16,13 @@ pub fn hold(seeds: u64, change: impl Fn(&mut Plan)) -> Counts {
     );
     println!("{}", sums.line());
     assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
-    // A run in which little happens proves little.
+    // Guard against runs with too little activity to test anything.
     assert!(sums.counts.acknowledged > 10 * seeds, "{:?}", sums.counts);
     assert!(sums.counts.unprotected <= seeds / 4, "too many seeds ended early: {:?}", sums.counts);
     sums.counts
 }
 
-/// Records on disk, and one kind of fault.
+/// Reduces a plan to one topic in disk mode and one kind of fault.
 pub fn only(fault: Fault, plan: &mut Plan) {
     (plan.faults, plan.in_rounds, plan.count) = (vec![fault], false, 10);
     (plan.groups, plan.transactions, plan.churn, plan.reassignments, plan.deletions) =
@@ -47,7 +47,7 @@ fn x1_nodes_are_killed_again_and_again() {
 }
 
 #[test]
-fn x2_leaders_stand_still_and_go_on() {
+fn x2_leaders_freeze_and_resume() {
     hold(1, |plan| only(Fault::Freeze, plan));
 }
 

@@ -11,12 +11,12 @@ use headwater_sim::cluster::{Fault, Plan};
 use crate::clusters::{hold, only};
 use crate::planted_replication::finds_in;
 
-/// A leader lacks what was committed or acknowledged.
+/// The invariants that fail when a leader lacks committed or acknowledged records.
 const LOST: &[&str] = &["leader_has_committed", "leader_has_acknowledged", "in_sync_have_committed"];
 /// Replicas have different records below their high watermarks.
 const DIVERGED: &[&str] = &["committed_stays", "in_sync_serve_same"];
 
-/// Three brokers under a controller of their own, and these faults round after round.
+/// Three brokers with a dedicated controller, and these faults repeated in rounds.
 fn rounds(faults: &[Fault], plan: &mut Plan) {
     only(faults[0], plan);
     (plan.faults, plan.in_rounds, plan.count) = (faults.to_vec(), true, 3 * faults.len() as u64);
@@ -47,7 +47,7 @@ fn full_disks(plan: &mut Plan) {
     rounds(&[Fault::FullDisk, Fault::Resets], plan);
 }
 
-/// A leader is cut off with records of its own. Its successor compacts, and a copy of that log leads with an old high watermark.
+/// A leader is isolated with unreplicated records. Its successor compacts, and a copy of that log leads with a stale high watermark.
 fn compacted_copy_leads(plan: &mut Plan) {
     rounds(&[Fault::Isolation, Fault::LostDisk, Fault::LostDisk, Fault::LostDisk, Fault::KillAll], plan);
     eligible_leader_replicas(1, plan);

@@ -1,4 +1,4 @@
-//! Compaction takes away the batches by which a new replica would know where an epoch begins.
+//! Compaction removes the batches from which a new replica would learn the start offsets of leader epochs.
 
 use std::time::Duration;
 
@@ -38,7 +38,7 @@ fn holds(node: &Server, key: &str) -> bool {
 }
 
 #[test]
-fn what_was_never_committed_goes_although_the_leader_cannot_tell() {
+fn uncommitted_records_are_truncated_although_compaction_hid_the_divergence() {
     let three = Three::new(1, &[("log.cleaner.backoff.ms", "100")]);
     let [first, copy, compacting] = &three.nodes[..] else { panic!("three nodes") };
     three.until(Three::all_serve);
@@ -123,7 +123,7 @@ fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
 
 /// With one record, the follower's log ends in the leader's gap. With many, the leader truncates it to the end of that gap.
 #[test]
-fn what_was_never_committed_goes_although_the_leader_has_no_high_watermark() {
+fn uncommitted_records_are_truncated_although_the_leader_has_no_high_watermark() {
     for count in [1, 40] {
         assert!(!keeps_uncommitted(count, PlantedBug::Nothing), "{count}");
         assert!(keeps_uncommitted(count, PlantedBug::UnprovenRecordsKept), "{count}");

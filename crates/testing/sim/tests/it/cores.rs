@@ -1,4 +1,4 @@
-//! Connections go from one core to another while requests are under way.
+//! Connections migrate between cores while requests are in flight.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -19,7 +19,7 @@ use crate::support::Bench;
 
 const CONNECTIONS: usize = 6;
 const ROUNDS: usize = 80;
-/// Requests under way at once. The last of them is too large for one read.
+/// The number of pipelined requests. The last is too large for one read.
 const PIPELINED: usize = 4;
 
 fn request(topic: &Topic, bytes: usize) -> ProduceRequest {
@@ -34,7 +34,7 @@ fn request(topic: &Topic, bytes: usize) -> ProduceRequest {
     ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 60_000, topic_data: vec![topic_data] }
 }
 
-/// Writes in rounds; every request is answered, in the order in which they were sent.
+/// Produces in rounds and checks that every request gets a response, in order.
 async fn produce(client: Client, topic: Topic) {
     let mut connection = client.connect().await.unwrap();
     let mut last = -1;
@@ -55,7 +55,7 @@ async fn produce(client: Client, topic: Topic) {
 }
 
 #[test]
-fn requests_are_answered_in_order_while_connections_move() {
+fn responses_stay_in_order_while_connections_move() {
     let bench = Bench::new(11, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
@@ -95,7 +95,7 @@ fn fetch(topic: &Topic, fetch_offset: i64) -> FetchRequest {
     }
 }
 
-/// Fetches wait for a record that the same connection brings behind them.
+/// Each fetch waits for a record that a later request on the same connection produces.
 async fn wait_for_own_records(client: Client, topic: Topic) {
     let mut connection = client.connect().await.unwrap();
     for offset in 0..100 {
@@ -110,9 +110,9 @@ async fn wait_for_own_records(client: Client, topic: Topic) {
     }
 }
 
-/// The second request is begun although the first is not answered, wherever the connection is called to.
+/// The second request is processed while the first is still waiting, whichever core the connection moves to.
 #[test]
-fn a_request_behind_one_that_waits_is_begun() {
+fn a_waiting_request_does_not_block_the_next_one() {
     let bench = Bench::new(12, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {

@@ -1,4 +1,4 @@
-//! A log that is damaged in the middle is replaced by its leader's, unless a promise rests on it.
+//! A log that is corrupt in the middle is replaced with the leader's, unless it is the last in-sync copy.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ fn segment(node: &Server, folder: &str) -> Vec<u8> {
         .collect()
 }
 
-/// The second batch gets the bytes of another block. Gives the segment as it was.
+/// Overwrites part of the second batch, and returns the original segment.
 fn damage(node: &Server) -> Vec<u8> {
     let whole = segment(node, &format!("{TOPIC}-0"));
     let file = node.disks()[0].open(&format!("{TOPIC}-0/{SEGMENT}"), OpenMode::Existing).unwrap();

@@ -1,5 +1,5 @@
-//! How long producers pause when one of three combined nodes goes, in virtual time and with the default settings of nodes and clients.
-//! Each node leads one partition and follows two. The bounds are those of `docs/operate/failover.md`; `--nocapture` prints the times.
+//! How long producers pause when one of three combined nodes goes down, in virtual time and with default node and client settings. Each
+//! node leads one partition and follows two. The bounds are from `docs/operate/failover.md`; `--nocapture` prints the times.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -15,7 +15,7 @@ use headwater_sim::server::{Phase, Server};
 
 use crate::three::{LOOK, TOPIC, Three, start};
 
-/// Holds the worst time of all seeds against its bound.
+/// Asserts that the worst time over all seeds is within the bound.
 #[allow(clippy::print_stdout)]
 fn at_most(bound_ms: u64, what: &str, time_ms: impl Fn(u64) -> u64) {
     let seeds = 0..headwater_testkit::seed_count(2);
@@ -24,7 +24,7 @@ fn at_most(bound_ms: u64, what: &str, time_ms: impl Fn(u64) -> u64) {
     assert!(worst_ms <= bound_ms, "{what}: {worst_ms} ms with seed {seed}");
 }
 
-/// The same for the node of a standby, and for that of the active controller.
+/// Checks the bound for both a standby controller's node and the active controller's node.
 fn of_any_node(bound_ms: u64, what: &str, time_ms: impl Fn(&Three, &Server) -> u64) {
     for (is_active, who) in [(false, "standby"), (true, "active controller")] {
         at_most(bound_ms, &format!("{what}, {who}"), |seed| {
@@ -48,7 +48,7 @@ fn a_kill_is_noticed_at_once() {
 }
 
 #[test]
-fn a_stop_is_hardly_seen() {
+fn a_graceful_stop_barely_pauses_producers() {
     of_any_node(150, "pause at a stop", |three, node| {
         node.stop();
         assert!(
@@ -59,7 +59,7 @@ fn a_stop_is_hardly_seen() {
     });
 }
 
-/// Whether a record is lost that a leader has acknowledged to acks=1 before its stop: the next leader gives its offset to another one.
+/// Whether stopping a leader loses a record acknowledged with acks=1, which shows as the next leader reusing its offset.
 fn a_stop_loses_records(seed: u64, planted: PlantedBug) -> bool {
     let three = Three::with_bug(seed, &[], planted);
     three.create_topic();
@@ -105,7 +105,7 @@ fn a_killed_node_is_soon_in_sync_again() {
 }
 
 #[test]
-fn a_node_that_is_back_before_it_is_missed_waits_for_no_session() {
+fn an_immediate_restart_does_not_wait_for_the_session_timeout() {
     of_any_node(2_000, "in sync after a kill and a start at once", |three, node| {
         start(node);
         three.until(Three::all_in_sync)
@@ -113,7 +113,7 @@ fn a_node_that_is_back_before_it_is_missed_waits_for_no_session() {
 }
 
 #[test]
-fn nor_do_all_nodes_after_a_kill() {
+fn a_restart_of_all_killed_nodes_does_not_wait_for_the_session_timeout() {
     at_most(2_000, "in sync after a kill of all", |seed| {
         let three = Three::under_load(seed);
         three.nodes.iter().for_each(start);
@@ -128,7 +128,7 @@ fn a_node_that_is_cut_off_just_after_it_was_unfenced_starts_later() {
     let is_unfenced = |it: &Three| it.image().is_some_and(|image| image.cluster.is_active(node.id()));
     node.kill();
     three.until(|it| !is_unfenced(it));
-    // The controller's answer comes before the node's own metadata say the same.
+    // The controller's response arrives before the node's own metadata shows it as unfenced.
     three.sim.set_disk_delay(node.node(), Duration::from_millis(200));
     start(node);
     three.until(is_unfenced);
@@ -144,7 +144,7 @@ fn a_node_that_is_cut_off_just_after_it_was_unfenced_starts_later() {
 }
 
 #[test]
-fn a_controller_that_is_elected_again_is_asked_again() {
+fn a_reelected_controller_receives_requests_again() {
     let three = Three::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
     three.create_topic();
     let [controller, broker, _] = &three.nodes[..] else { panic!("three nodes") };
@@ -153,7 +153,7 @@ fn a_controller_that_is_elected_again_is_asked_again() {
         let (asker, answered, clients) = (broker.broker().unwrap(), answered.clone(), three.clients.clone());
         three.sim.run_until(async move {
             clients.spawn_detached("asker", async move {
-                // Any answer will do.
+                // Any response will do.
                 asker.quorum.ask(AlterPartitionRequest::default()).await.unwrap();
                 answered.set(answered.get() + 1);
             });
@@ -172,7 +172,7 @@ fn a_controller_that_is_elected_again_is_asked_again() {
 }
 
 #[test]
-fn silence_is_left_to_the_session() {
+fn a_silent_node_is_fenced_only_after_the_session_timeout() {
     of_any_node(14_000, "fenced after a power loss", |three, node| {
         node.power_loss();
         let fenced_ms = three.until(|it| it.image().is_some_and(|image| !image.cluster.is_active(node.id())));
@@ -192,7 +192,7 @@ fn records_while_flapping(three: &Three, node: &Server) -> i64 {
     offset() - before
 }
 
-/// Nodes that serve, of which the third is a standby.
+/// Three serving nodes, of which the third is a standby controller.
 fn third_stands_by(of_third: &[(&str, &str)]) -> Three {
     let three = Three::new(1, of_third);
     three.nodes[2].kill();
@@ -204,7 +204,7 @@ fn third_stands_by(of_third: &[(&str, &str)]) -> Three {
 }
 
 #[test]
-fn broken_connections_fence_nobody() {
+fn broken_connections_fence_no_broker() {
     for advertised in ["PLAINTEXT://node3:9092", "PLAINTEXT://node3:1"] {
         let three = third_stands_by(&[("advertised.listeners", advertised)]);
         assert_eq!(records_while_flapping(&three, &three.nodes[2]), 0, "{advertised}");
@@ -232,7 +232,7 @@ fn after_a_stop_of_all_two_nodes_lead_without_the_last() {
         node.stop();
         assert!(three.until(|_| node.phase() == Phase::Stopped) < 5_000, "also without a majority");
     }
-    // The second has left ISRs of two, and can show that it has stopped cleanly.
+    // The second node left ISRs of size two, and can prove that it shut down cleanly.
     three.nodes[..2].iter().for_each(start);
     three.until(|it| it.all_partitions(|partition| partition.leader == three.nodes[1].id()));
     assert!(three.all_partitions(|it| it.leader_recovery_state == LeaderRecoveryState::Recovered));

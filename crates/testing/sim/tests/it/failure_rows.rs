@@ -24,7 +24,7 @@ use crate::support::Bench;
 use crate::three::{Three, start};
 
 const DAY_MS: i64 = 86_400_000;
-/// In a filter of ACLs.
+/// The wildcard value in an ACL filter.
 const ANY: i8 = 1;
 
 /// The files of a directory, with their bytes.
@@ -166,7 +166,7 @@ fn r9_the_producer_writes_each_record_to_its_own_partition() {
     }
 }
 
-/// Creates or deletes the ACL of a topic, however often it has to be requested.
+/// Creates or deletes the ACL of a topic, retrying until it succeeds.
 async fn change_acl(client: &Client, topic: &str, creates: bool) {
     let creation = AclCreation {
         resource_type: 2,

@@ -16,7 +16,7 @@ fn set_free(node: &Server, free: u64) {
     node.disks()[0].report_space(Space { total: TOTAL, free });
 }
 
-/// Three partitions under load. The nodes look at their free space at every append, because little of it is left.
+/// Three partitions under load. Free space is so low that the nodes check it at every append.
 fn nearly_full(planted: PlantedBug) -> Three {
     let three = Three::with_bug(1, &[], planted);
     three.nodes.iter().for_each(|node| set_free(node, TOTAL / 20 + 500));
@@ -46,7 +46,7 @@ fn d6_writes_go_on_without_the_full_node_and_it_returns_with_space() {
     let pause_ms = three.pause_ms();
     assert!(pause_ms < 2_000, "{pause_ms} ms");
 
-    // Space for a few records is not enough to return.
+    // Space for a few records is not enough to rejoin the ISR.
     set_free(full, TOTAL / 20 + 500);
     let epochs = partition_epochs(&three);
     three.sim.run_for(Duration::from_secs(12));

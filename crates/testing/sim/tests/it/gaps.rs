@@ -1,4 +1,4 @@
-//! What was acknowledged from memory may go with the power, but nothing stays behind it.
+//! A power loss may drop records that were acknowledged from memory, but no later record may survive them.
 
 use std::time::Duration;
 
@@ -6,9 +6,9 @@ use headwater_sim::server::Phase;
 
 use crate::support::Bench;
 
-/// The machine's boot id is noted only when a start is through, so the next one does not find it.
+/// The machine's boot id is recorded only when startup completes, so the start after an interrupted one does not find it.
 #[test]
-fn no_records_stay_behind_lost_ones_after_a_start_that_was_cut_short() {
+fn an_interrupted_start_leaves_no_records_after_lost_ones() {
     let mut lost = 0;
     for seed in 0..40 {
         let bench = Bench::new(seed, &[]);

@@ -1,4 +1,4 @@
-//! What a node may still do while it is out of touch with a part of the cluster, and what the others do meanwhile.
+//! The behavior of a node that is partitioned from part of the cluster, and of the other nodes meanwhile.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ fn leader_and_follower(unclean_elections: bool) -> Three {
 }
 
 #[test]
-fn x3_a_controller_that_stood_still_commits_nothing() {
+fn x3_a_controller_that_was_frozen_commits_nothing() {
     let three = Three::under_load(1);
     let old = three.find(true).unwrap();
     let others: Vec<&Server> = three.nodes.iter().filter(|node| node.id() != old.id()).collect();
@@ -43,7 +43,7 @@ fn x3_a_controller_that_stood_still_commits_nothing() {
     three.sim.run_for(20 * SECOND);
     assert!(others.iter().any(|other| is_active(other)));
 
-    // By its own clock the sessions of the other brokers are over.
+    // By the old controller's clock, the other brokers' sessions have expired.
     three.sim.set_frozen(old.node(), false);
     three.until(|_| !is_active(old));
     assert!(three.nodes.iter().all(knows_all_alive));
@@ -66,7 +66,7 @@ fn n3_a_leader_without_a_controller_acknowledges_only_with_its_whole_isr() {
     follower.kill();
     three.sim.run_for(10 * LOOK);
     let acknowledged = three.acknowledged();
-    // Longer than `replica.lag.time.max.ms` and the pause between two looks at it.
+    // Longer than `replica.lag.time.max.ms` plus its check interval.
     three.sim.run_for(50 * SECOND);
     assert_eq!(three.acknowledged(), acknowledged);
 
@@ -75,7 +75,7 @@ fn n3_a_leader_without_a_controller_acknowledges_only_with_its_whole_isr() {
 }
 
 #[test]
-fn n4_a_link_that_comes_and_goes_causes_no_election() {
+fn n4_a_flapping_link_causes_no_election() {
     for down in [SECOND, 10 * SECOND] {
         let three = Three::under_load(1);
         let (active, standby) = (three.find(true).unwrap(), three.find(false).unwrap());
@@ -92,7 +92,7 @@ fn n4_a_link_that_comes_and_goes_causes_no_election() {
     }
 }
 
-/// The follower is killed, the leader takes more records and loses its power, and the follower comes back.
+/// The follower is killed, the leader accepts more records and loses power, and the follower restarts.
 fn without_the_last_replica_in_sync(unclean_elections: bool) -> Three {
     let three = leader_and_follower(unclean_elections);
     let [_, leader, follower] = &three.nodes[..] else { panic!("three nodes") };

@@ -1,4 +1,4 @@
-//! Requests of the first protocol of transactions that come over a connection which their sender has given up.
+//! Transaction requests from before KIP-890 that arrive on a connection which their sender has abandoned.
 
 use std::time::Duration;
 
@@ -82,7 +82,7 @@ fn a_late_commit_does_not_end_the_next_transaction() {
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::ConcurrentTransactions);
         assert_eq!(end(&mut new, producer, false).await, ErrorCode::None);
 
-        // A client that uses both connections asks again.
+        // A client that really uses both connections succeeds on its retry.
         begin(client, &mut new, producer).await;
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::ConcurrentTransactions);
         assert_eq!(end(&mut old, producer, true).await, ErrorCode::None);
@@ -101,7 +101,7 @@ fn a_marker_after_a_long_silence_has_to_be_sent_again() {
     three.sim.run_until(async move {
         let mut connection = client.connect().await.unwrap();
         let refused = ErrorCode::NotLeaderOrFollower;
-        // The seconds of silence, the level of `transaction.version`, and the answer.
+        // The idle seconds, the level of `transaction.version`, and the expected error code.
         let cases =
             [(10, 0, ErrorCode::None), (30, 0, refused), (0, 0, ErrorCode::None), (30, 2, ErrorCode::None)];
         for (producer_epoch, (silence_s, transaction_version, expected)) in (0..).zip(cases) {

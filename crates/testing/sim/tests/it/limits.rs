@@ -1,4 +1,4 @@
-//! Cases E3, P2 and P8: more than a node wants to hold at once, or for long.
+//! Cases E3, P2 and P8: clients that exceed a node's memory or idle time limits.
 
 use std::time::Duration;
 
@@ -25,8 +25,8 @@ fn large(topic: &Topic) -> ProduceRequest {
     ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 60_000, topic_data: vec![topic_data] }
 }
 
-/// Twenty clients with five requests each under way, twenty times what the pool holds: reads stop and resume, and
-/// everybody is answered.
+/// Twenty clients with five in-flight requests each, twenty times the memory pool: reads pause and resume, and every request gets a
+/// response.
 #[test]
 fn e3_more_requests_than_memory() {
     let limits = [("queued.max.request.bytes", "1000000"), ("socket.request.max.bytes", "300000")];
@@ -56,9 +56,9 @@ fn e3_more_requests_than_memory() {
     });
 }
 
-/// Thousands of requests whose answers nobody reads: the node stops reading, and goes on in order when the peer does.
+/// A peer sends thousands of requests and reads no responses: the node stops reading, and resumes in order when the peer reads.
 #[test]
-fn p8_answers_that_nobody_reads() {
+fn p8_unread_responses_apply_backpressure() {
     const REQUESTS: usize = 50_000;
     let bench = Bench::new(8, &[]);
     let sim = bench.sim.clone();
@@ -88,7 +88,7 @@ fn p8_answers_that_nobody_reads() {
     });
 }
 
-/// Who trickles and never says anything is idle; who has said something may take his time with the next request.
+/// A connection that trickles bytes without completing its first request is idle. Later requests may arrive slowly.
 #[test]
 fn p2_a_first_request_that_does_not_come_ends_the_connection() {
     const IDLE: Duration = Duration::from_secs(10);

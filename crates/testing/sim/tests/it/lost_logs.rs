@@ -1,4 +1,4 @@
-//! A replica counts as having the records only on evidence, and one that has them counts.
+//! A replica is trusted to have its records only with evidence, and a replica that has them is trusted.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +26,7 @@ struct Cluster {
     roles: Roles,
 }
 
-/// How a cluster differs from the usual one.
+/// The parameters of a test cluster.
 #[derive(Clone, Copy)]
 struct Setup {
     level: i16,
@@ -212,7 +212,7 @@ impl Cluster {
     }
 }
 
-/// What a node that is off loses.
+/// The data that a stopped node loses.
 #[derive(Clone, Copy, Debug)]
 enum Loss {
     Disk,
@@ -220,7 +220,7 @@ enum Loss {
     DiskWithSameId,
     /// The partition's directory.
     Folder,
-    /// The records of its segment.
+    /// The records in the partition's segment.
     Segment,
 }
 
@@ -293,7 +293,7 @@ fn d14_a_partition_waits_when_its_last_electable_replica_has_lost_its_log() {
         cluster.node(3).power_loss();
         cluster.start(&[3]);
         cluster.assert_stays_leaderless(TOPIC);
-        // Node 3 is the preferred replica, and the election passes it over.
+        // Node 3 is the preferred replica, but the election skips it.
         cluster.elect_uncleanly();
         assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), RECORDS, "level {level}, {loss:?}");
     }
@@ -428,7 +428,7 @@ fn a_rolled_back_replica_truncates_no_other() {
         cluster.assert_stays_leaderless("pair");
         cluster.elect_uncleanly();
         assert_eq!(cluster.records_with("pair", &[2, 3]), 2 * RECORDS);
-        // Once it has caught up, it is trusted again.
+        // Once the rolled-back replica has caught up, it is trusted again.
         cluster.stop(2);
         cluster.start(&[3]);
         assert_eq!(cluster.records_with("pair", &[3]), 2 * RECORDS);

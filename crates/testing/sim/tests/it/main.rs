@@ -1,4 +1,4 @@
-//! Whole nodes, from seeds.
+//! Seeded simulation tests of whole nodes.
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
 mod clock;

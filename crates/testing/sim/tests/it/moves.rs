@@ -37,15 +37,15 @@ async fn request_move(bench: &Bench, directory: &str) -> ErrorCode {
     ErrorCode::from_code(answer.results[0].partitions[0].error_code)
 }
 
-/// Compaction leaves holes between segments, which a start after a power loss would take for losses if the copy did not
-/// say that they may be there.
+/// Compaction leaves offset gaps between segments. Recovery after a power loss would treat them as data loss unless the moved copy
+/// records that gaps are expected.
 #[test]
 fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
     let bench = Bench::with_directories(5, 2, &[("log.cleaner.backoff.ms", "10")]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
-        // Indexes are soon full, so that what is left of several segments does not go into one.
+        // Small indexes prevent the cleaner from merging several segments into one.
         let compacted = [
             ("cleanup.policy", "compact"),
             ("segment.ms", "30"),
@@ -55,7 +55,7 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
         ];
         let topic = bench.topic_with("t", &compacted).await;
         for number in 0..RECORDS {
-            // Some stay, and all others between them go.
+            // Every fifth record survives compaction; those in between are removed.
             let key = if number % 5 == 0 { format!("key {number}") } else { "key".to_owned() };
             bench.write(&topic, &key).await;
             bench.client.runtime.sleep(Duration::from_millis(5)).await;
@@ -70,7 +70,7 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
     });
 }
 
-/// What a power loss takes from a copy cannot be told from what compaction took from the log. The log has all of it.
+/// In a future replica, gaps from a power loss are indistinguishable from compaction gaps. The source log still has all records.
 #[test]
 fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
     let mut moved = 0;
@@ -94,13 +94,13 @@ fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
             usize::from(to != from)
         });
     }
-    // Where the power takes the copy's folder, too, nothing says that there was a move.
+    // If the power loss also removes the future replica's directory, no trace of the move remains.
     assert!(moved > 10, "{moved} moves went on");
 }
 
-/// Tools ask again and again until a partition lies where they want it, and give up when it is not on its way there either.
+/// Tools poll until a partition is in the target directory, and give up if no move to it is in progress either.
 #[test]
-fn whoever_looks_sees_a_move_under_way_or_done() {
+fn a_move_is_always_reported_as_in_progress_or_done() {
     let bench = Bench::with_directories(6, 3, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
@@ -129,7 +129,7 @@ fn whoever_looks_sees_a_move_under_way_or_done() {
     });
 }
 
-/// Followers find their divergence by these offsets.
+/// Followers use the start offsets of epochs to detect divergence.
 #[test]
 fn a_move_keeps_the_start_of_an_epoch_whose_first_records_are_compacted() {
     let bench = Bench::with_directories(7, 2, &[("log.cleaner.backoff.ms", "10")]);

@@ -16,7 +16,7 @@ fn play(seeds: std::ops::Range<u64>, swarm: &Swarm) -> Counts {
     counts
 }
 
-/// kill -9 in the middle of appends, at any moment: nothing acknowledged is lost, in memory mode neither.
+/// kill -9 at any moment during appends loses no acknowledged record, even in memory mode.
 #[test]
 fn d1_kill_in_the_middle_of_appends() {
     let swarm = Swarm { kills: true, slow_appends: true, ..Swarm::none(5) };
@@ -25,7 +25,7 @@ fn d1_kill_in_the_middle_of_appends() {
     assert_eq!(counts.lost_rightly, 0, "a kill takes nothing, whatever was promised");
 }
 
-/// All replicas there are lose their power at one moment, hundreds of times.
+/// All replicas lose power at the same moment, hundreds of times.
 #[test]
 fn d2_power_loss() {
     let swarm = Swarm { power_losses: true, early_deaths: true, ..Swarm::none(8) };
@@ -33,7 +33,7 @@ fn d2_power_loss() {
     assert!(counts.power_losses >= 200 && counts.acknowledged > 1_000, "{counts:?}");
 }
 
-/// The power goes between the changes of rolls, checkpoints, renames and creations.
+/// Power fails between the disk operations of segment rolls, checkpoints, renames and creations.
 #[test]
 fn d3_power_loss_between_changes() {
     let longest_life = Duration::from_millis(40);
@@ -42,14 +42,14 @@ fn d3_power_loss_between_changes() {
     assert!(counts.power_losses >= 50, "{counts:?}");
 }
 
-/// Indexes, snapshots, epochs and checkpoints are missing or rubbish: the logs alone tell everything.
+/// Indexes, snapshots, epoch files and checkpoints are missing or corrupt, and are rebuilt from the logs.
 #[test]
-fn d11_helping_files_are_missing_or_rubbish() {
+fn d11_auxiliary_files_are_missing_or_corrupt() {
     let swarm = Swarm { kills: true, stops: true, power_losses: true, damage: true, ..Swarm::none(5) };
     play(2_000..2_025, &swarm);
 }
 
-/// The disk is full for a while: refused, and taken again when there is space.
+/// Writes are rejected while the disk is full, and accepted again when there is space.
 #[test]
 fn d6_a_full_disk_recovers_by_itself() {
     let swarm = Swarm { kills: true, full_disk: true, ..Swarm::none(4) };
@@ -57,7 +57,7 @@ fn d6_a_full_disk_recovers_by_itself() {
     assert!(counts.disk_faults > 0, "{counts:?}");
 }
 
-/// Reads, writes and syncs fail: what was acknowledged stays, what was not is not acknowledged later.
+/// Reads, writes and syncs fail: acknowledged records survive, and failed writes are not acknowledged later.
 #[test]
 fn d4_d5_the_disk_fails() {
     let swarm = Swarm { kills: true, power_losses: true, disk_errors: true, ..Swarm::none(5) };
@@ -65,8 +65,7 @@ fn d4_d5_the_disk_fails() {
     assert!(counts.disk_faults > 0, "{counts:?}");
 }
 
-/// Partitions are moved between directories, compacted ones too, and the power goes: the copies are as good as what they
-/// were made from.
+/// Partitions, including compacted ones, move between directories during power losses: the copies are as durable as their sources.
 #[test]
 fn moved_partitions_survive_power_losses() {
     let swarm = Swarm { power_losses: true, moves: true, ..Swarm::none(6) };
@@ -74,7 +73,7 @@ fn moved_partitions_survive_power_losses() {
     assert!(counts.moves > 100 && counts.power_losses > 50, "{counts:?}");
 }
 
-/// Power losses, kills and a failing disk at any step of a transaction: its outcome is one for all partitions and offsets.
+/// Power losses, kills and disk errors at any step of a transaction: its outcome is the same for all partitions and offsets.
 #[test]
 fn t6_everything_fails_at_any_step_of_a_transaction() {
     let swarm =
@@ -83,9 +82,9 @@ fn t6_everything_fails_at_any_step_of_a_transaction() {
     assert!(counts.transactions > 30 && counts.power_losses > 30 && counts.disk_faults > 10, "{counts:?}");
 }
 
-/// Logs lose their beginnings to clients and to retention, over kills, stops and power losses.
+/// DeleteRecords and retention advance log start offsets across kills, stops and power losses.
 #[test]
-fn logs_begin_where_they_should() {
+fn log_start_offsets_follow_deletions_and_retention() {
     let swarm = Swarm { kills: true, stops: true, power_losses: true, shrinks: true, ..Swarm::none(5) };
     let counts = play(6_000..6_020, &swarm);
     assert!(counts.deletions > 40 && counts.retained > 5, "{counts:?}");

@@ -1,6 +1,6 @@
-//! Headwater's own client against a simulated node that is killed, loses its power and its connections: what was
-//! acknowledged is there once, in order and where it was said to be; a group reads all of it, each member without gaps, and
-//! nobody begins before what was committed or behind what anybody wanted to commit.
+//! The native client against a simulated node with kills, power losses and disconnects. Acknowledged records are stored once, in order
+//! and at the reported offsets. A group reads all of them, each member without gaps, and no member starts before the committed offset
+//! or after the highest attempted commit.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,25 +20,25 @@ use headwater_sim::server::{Phase, Server};
 const TOPIC: &str = "t";
 const PARTITIONS: i32 = 3;
 const RECORDS: u64 = 200;
-/// Virtual time in which everything comes to an end once nothing breaks any more.
+/// The virtual-time limit for everything to finish after the last fault.
 const REST: Duration = Duration::from_secs(120);
 
 fn at(index: i32) -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// What is known of one partition.
+/// The observed state of one partition.
 #[derive(Default)]
 struct Known {
     /// Number of a record by the offset that its acknowledgement names.
     acked: BTreeMap<i64, u64>,
     delivered: BTreeSet<i64>,
     committed: i64,
-    /// The highest offset that anybody asked to be committed.
+    /// The highest offset that any member tried to commit.
     wanted: i64,
 }
 
-/// All that clients were told, and what is wrong with it.
+/// The results that clients received, and the violations found in them.
 #[derive(Default)]
 struct Story {
     partitions: Vec<Known>,
@@ -183,7 +183,7 @@ fn take(spans: &Spans, partition: i32, offset: i64) {
     story.partitions[partition as usize].delivered.insert(offset);
 }
 
-/// One member after the other: each lives for a while, and leaves with or without a word.
+/// Runs a series of members. Each consumes for a while, and is then either closed or dropped.
 async fn read(runtime: Runtime, config: Properties, mut random: Random, story: Shared) {
     while !story.borrow().over {
         let consumer = Consumer::from_properties(&runtime, &config).expect("a configuration");
@@ -205,7 +205,7 @@ async fn read(runtime: Runtime, config: Properties, mut random: Random, story: S
             }
         }
         if random.chance(2) {
-            // A commit may fail when the node is away; then others read again.
+            // A commit may fail while the node is down; other members then reread the records.
             let _ = runtime.timeout(Duration::from_secs(2), consumer.close()).await;
         }
     }
@@ -229,7 +229,7 @@ async fn commit(consumer: &Consumer, spans: &Spans, story: &Shared) {
     }
 }
 
-/// The node's lives, each with its troubles and its end.
+/// Repeatedly injects faults into the node and restarts it.
 async fn break_things(world: &mut World) {
     let driver = world.sim.driver();
     for _ in 0..1 + world.random.below(4) {
@@ -269,7 +269,7 @@ async fn serving(world: &World) {
     }
 }
 
-/// All that is in the topic, read by one who is in no group.
+/// Reads the whole topic with a consumer that has no group.
 async fn read_all(world: &World) -> Vec<Vec<(i64, u64)>> {
     let config = world.with(&[("auto.offset.reset", "earliest")]);
     let consumer = Consumer::from_properties(&world.runtime, &config).expect("a configuration");
@@ -313,7 +313,7 @@ fn check(story: &mut Story, found: &[Vec<(i64, u64)>]) {
     story.wrong.extend(wrong);
 }
 
-/// What is planted to see that it is found.
+/// A bug that is planted to verify that the test detects it.
 #[derive(Clone, Copy, PartialEq)]
 enum Planted {
     Nothing,
@@ -321,7 +321,7 @@ enum Planted {
     NoSequences,
 }
 
-/// What a seed led to.
+/// The result of running a seed.
 struct Played {
     wrong: Vec<String>,
     rebalances: u64,
@@ -329,7 +329,7 @@ struct Played {
     trace: u64,
 }
 
-/// Plays a seed.
+/// Runs a seed.
 fn play(seed: u64, planted: Planted) -> Played {
     let mut world = World::new(seed);
     if planted == Planted::SyncsLie {
@@ -424,11 +424,11 @@ fn is_found(planted: Planted, sign: &str) -> bool {
 }
 
 #[test]
-fn what_a_lying_disk_loses_is_found() {
+fn losses_from_ignored_syncs_are_detected() {
     assert!(is_found(Planted::SyncsLie, "was acknowledged"));
 }
 
 #[test]
-fn what_is_written_twice_without_sequences_is_found() {
+fn duplicates_without_idempotence_are_detected() {
     assert!(is_found(Planted::NoSequences, "out of order or twice"));
 }

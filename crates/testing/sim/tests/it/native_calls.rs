@@ -1,6 +1,5 @@
-//! Every call of Headwater's own client while its node is away, silent or dying, and every call dropped at each of its waits: it
-//! succeeds when the node is back, it ends in time with an error that may be tried again when the node is not, and the client
-//! is as good as before when somebody lost interest.
+//! Tests every call of the native client while its node is down, unresponsive or crashing, and cancels every call at each await point.
+//! A call succeeds if the node returns, and otherwise fails in time with a retriable error. Cancellation leaves the client usable.
 
 use std::cell::Cell;
 use std::future::{Future, poll_fn};
@@ -22,14 +21,14 @@ use headwater_sim::faults;
 use headwater_sim::server::{Phase, Server};
 
 const TOPIC: &str = "t";
-/// What a call may take with all its attempts, in milliseconds.
+/// The time limit for a call including its retries, in milliseconds.
 const ALLOWED_MS: u64 = 8_000;
 
 fn at(index: i32) -> TopicPartition {
     TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(index) }
 }
 
-/// One of each kind.
+/// One client of each kind.
 struct Clients {
     runtime: Runtime,
     address: String,
@@ -87,7 +86,7 @@ fn all<K, T>(answers: Each<K, T>) -> Outcome {
     answers.into_iter().try_for_each(|(_, answer)| answer.map(drop))
 }
 
-/// A code that says that an earlier attempt had done it.
+/// Treats `code` as success, because it means that an earlier attempt succeeded.
 fn done_before(outcome: Outcome, code: ErrorCode) -> Outcome {
     outcome.or_else(|error| if error.is(code) { Ok(()) } else { Err(error) })
 }
@@ -99,7 +98,7 @@ fn topic_resource() -> headwater_client::admin::ConfigResource {
 async fn read_again(it: &Clients) -> Outcome {
     it.consumer.seek(&at(0), 0)?;
     let batch = it.consumer.poll(Duration::from_millis(ALLOWED_MS)).await?;
-    // Who polls in vain is told nothing; here it is a failure like others.
+    // An empty poll is normally no error; this test treats it as a timeout.
     let nothing = || Error::api(ErrorCode::RequestTimedOut, Some("nothing was read".to_owned()));
     if batch.is_empty() { Err(nothing()) } else { Ok(()) }
 }
@@ -141,7 +140,7 @@ const CALLS: &[Call] = calls! {
     alter_group_offsets: |it| all(it.admin.alter_group_offsets("h", vec![(at(0), 1.into())]).await?);
     delete_group_offsets: |it| {
         all(it.admin.alter_group_offsets("h", vec![(at(0), 1.into())]).await?)?;
-        // Without offsets the group is soon forgotten.
+        // A group without offsets is soon deleted.
         let deleted = it.admin.delete_group_offsets("h", &[at(0)]).await.and_then(all);
         done_before(deleted, ErrorCode::GroupIdNotFound)
     };
@@ -184,7 +183,7 @@ const CALLS: &[Call] = calls! {
     consumer_partitions_for: |it| it.consumer.partitions_for(TOPIC).await.map(drop);
 };
 
-/// What a client that has asked before knows by itself.
+/// The calls that a client serves from its cache after the first time.
 const KNOWN: &[&str] = &["api_versions", "partitions_for"];
 
 struct World {
@@ -217,7 +216,7 @@ impl World {
     }
 }
 
-/// Plays a scenario with a node that serves and has a topic with a record in each partition.
+/// Runs a scenario against a serving node that has a topic with one record per partition.
 fn play<F: Future<Output = ()> + 'static>(seed: u64, scenario: impl FnOnce(Rc<World>) -> F + 'static) {
     let sim =
         Sim::with_config(seed, SimConfig { time_limit: Duration::from_secs(36_000), ..SimConfig::default() });
@@ -243,7 +242,7 @@ fn play<F: Future<Output = ()> + 'static>(seed: u64, scenario: impl FnOnce(Rc<Wo
     });
 }
 
-/// Polls a future so often and then drops it; whether it was done before.
+/// Polls a future up to `polls` times and drops it. Returns whether it completed.
 async fn dropped_after(polls: u32, future: impl Future) -> bool {
     let (mut future, mut left) = (pin!(future), polls);
     poll_fn(|context| {
@@ -265,7 +264,7 @@ fn a_call_may_be_dropped_at_each_of_its_waits() {
     play(1, async |world| {
         for call in CALLS {
             let mut waits = 0;
-            // A client that knows nothing yet has the most to wait for, one that has done it before the least.
+            // A new client has the most await points, and one that has made the call before has the fewest.
             for anew in [true, false] {
                 let mut clients = world.clients();
                 for polls in 1.. {
@@ -325,7 +324,7 @@ fn without_a_node_a_call_ends_in_time() {
     for silent in [false, true] {
         play(9, async move |world| {
             for call in CALLS {
-                // Who knows the node, and who never saw it.
+                // Test both a client that has connected before and a new one.
                 for known in [true, false] {
                     if known && KNOWN.contains(&call.0) {
                         continue;
@@ -379,12 +378,12 @@ fn an_idle_partition_holds_up_no_other() {
             ("max.poll.records", "10"),
         ];
         let consumer = Consumer::from_properties(&clients.runtime, &clients.with(&pairs)).unwrap();
-        // At the end of the second one each fetch waits for half a second.
+        // At the end of the second partition, each fetch waits for half a second.
         consumer.assign(vec![at(0), at(1)]);
         let (begun, mut read) = (clients.runtime.now(), 0);
         while read < 402 {
             read += consumer.poll(Duration::from_secs(5)).await.unwrap().len();
-            // Work, for which the next fetches do not have to wait.
+            // Simulated processing time, which must not delay the next fetches.
             clients.runtime.sleep(Duration::from_millis(5)).await;
         }
         let took = clients.runtime.now().since(begun);
@@ -392,10 +391,9 @@ fn an_idle_partition_holds_up_no_other() {
     });
 }
 
-/// Retention overtakes a consumer that is slow with what it has: what it would fetch next is gone, and it has yet to use up
-/// what was fetched before.
+/// Retention deletes the records at a slow consumer's fetch position while it still has buffered records to process.
 #[test]
-fn who_is_overtaken_by_retention_asks_in_peace() {
+fn a_consumer_overtaken_by_retention_does_not_busy_loop() {
     play(5, async |world| {
         let clients = world.clients();
         for _ in 0..400 {
@@ -417,7 +415,7 @@ fn who_is_overtaken_by_retention_asks_in_peace() {
             let before = world.sim.trace_events();
             clients.runtime.sleep(Duration::from_secs(1)).await;
             let events = world.sim.trace_events() - before;
-            // A node and a consumer that do nothing make about 1,200; asking without a rest made ten times as many.
+            // An idle node and consumer cause about 1,200 events; a busy loop of requests caused ten times as many.
             assert!(events < 3_000, "{events} events in a second");
             let batch = consumer.poll(Duration::from_secs(5)).await.unwrap();
             if batch.records().any(|record| record.offset() >= 300) {
@@ -428,7 +426,7 @@ fn who_is_overtaken_by_retention_asks_in_peace() {
 }
 
 #[test]
-fn what_nobody_acknowledges_has_its_bounds_and_leaves_before_the_close() {
+fn acks_0_records_are_bounded_in_memory_and_sent_before_close() {
     play(4, async |world| {
         let clients = world.clients();
         let pairs = [("acks", "0"), ("buffer.memory", "300000"), ("max.block.ms", "500")];

@@ -154,7 +154,7 @@ struct Database {
     revocations: usize,
 }
 
-/// Keeps its offsets in the database and gives up its waits often.
+/// A sink that stores its offsets in the database and often cancels its waits.
 async fn sink(
     runtime: Runtime,
     mut consumer: SharedConsumer,

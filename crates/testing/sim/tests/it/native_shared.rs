@@ -151,7 +151,7 @@ impl AsyncDeserializer<u8> for Versioned<'_> {
 }
 
 #[test]
-fn a_format_that_waits_tells_an_outage_from_a_bad_record() {
+fn an_async_format_distinguishes_an_outage_from_a_bad_record() {
     play(4, &[], async |Scene { base, .. }| {
         let is_up = AtomicBool::new(true);
         let topic = AsyncTopic::new("t", Immediate(Text), Versioned(&is_up));

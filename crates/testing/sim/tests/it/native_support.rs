@@ -25,7 +25,7 @@ const SINGLE_NODE: &[(&str, &str)] = &[
 
 pub struct Scene {
     pub bench: Rc<Bench>,
-    /// Of the clients' machine.
+    /// The runtime of the clients' machine.
     pub runtime: Runtime,
     pub base: BaseConfig,
 }

@@ -1,12 +1,12 @@
-//! Bugs that are planted must be found, or the checker checks nothing.
+//! Verifies that the invariants detect planted bugs.
 
 use headwater_sim::faults::Swarm;
 use headwater_sim::{Planted, run, run_with};
 
-/// Any change of the product shifts all schedules, so this is many times what any of the bugs takes.
+/// The maximum seeds to try. Any product change alters all schedules, so this is many times what any bug needs.
 const SEARCH: u64 = 1_000;
 
-/// Plays seeds until the invariant finds the bug.
+/// Runs seeds until the invariant detects the bug.
 pub fn finds(invariant: &str, planted: Planted) {
     let found =
         (0..SEARCH).find(|seed| run(*seed, planted).violations.iter().any(|it| it.invariant == invariant));
@@ -15,55 +15,55 @@ pub fn finds(invariant: &str, planted: Planted) {
 }
 
 #[test]
-fn sync_taken_out_loses() {
+fn ignored_syncs_lose_records() {
     finds("no_acknowledged_record_lost", Planted::SyncsLie);
 }
 
 #[test]
-fn memory_taken_for_disk_loses() {
+fn memory_mode_treated_as_durable_loses_records() {
     finds("no_acknowledged_record_lost", Planted::MemoryTakenForDisk);
 }
 
 #[test]
-fn sequences_taken_out_duplicate() {
+fn missing_sequences_cause_duplicates() {
     finds("no_duplicate", Planted::NoSequences);
 }
 
 #[test]
-fn sync_of_offsets_taken_out_loses_commits() {
+fn ignored_offset_syncs_lose_commits() {
     finds("commits_stay", Planted::OffsetsSyncsLie);
 }
 
 #[test]
-fn a_partition_dealt_twice_is_seen() {
+fn a_partition_assigned_twice_is_detected() {
     finds("one_owner_in_a_generation", Planted::AssignsTwice);
 }
 
 #[test]
-fn records_that_go_too_early_are_missed() {
+fn records_deleted_too_early_are_detected() {
     for planted in [Planted::KeepsTooLittle, Planted::KeepsTooShortly] {
         finds("nothing_goes_too_early", planted);
     }
 }
 
 #[test]
-fn records_that_do_not_go_are_seen() {
+fn records_kept_past_retention_are_detected() {
     finds("old_records_go", Planted::KeepsTooMuch);
 }
 
 #[test]
-fn sync_of_log_starts_taken_out_brings_records_back() {
+fn ignored_log_start_syncs_restore_deleted_records() {
     finds("deleted_stays_deleted", Planted::StartsSyncsLie);
 }
 
 #[test]
-fn partitions_that_go_astray_are_found() {
+fn moves_to_the_wrong_directory_are_detected() {
     finds("lies_where_it_was_moved", Planted::MovesElsewhere);
 }
 
-/// Only a job that stands still in the middle of a sync lets anybody write meanwhile.
+/// A write can overlap a sync only if the I/O job yields during the sync.
 #[test]
-fn appends_that_a_sync_forgets_are_missed_where_jobs_have_steps() {
+fn appends_lost_during_a_sync_are_detected_with_interleaved_jobs() {
     let found = |steps, seeds| {
         let swarm = Swarm { power_losses: true, steps, ..Swarm::none(12) };
         let mut reports = (0..seeds).map(|seed| run_with(seed, Planted::SyncsForget, |_| swarm.clone()));

@@ -1,4 +1,4 @@
-//! Bugs that are planted in the replication of whole nodes. Those in its rules are found by the simulation of `core/replica`.
+//! Replication bugs planted in whole nodes. The simulation in `core/replica` covers bugs in the replication rules.
 
 use headwater_base::PlantedBug;
 use headwater_sim::cluster::{self, Fault, Plan};
@@ -6,12 +6,12 @@ use headwater_sim::seeds::run_caught;
 
 use crate::clusters::only;
 
-/// Any change of the product shifts all schedules, so this is many times what any of the bugs takes.
+/// The maximum seeds to try. Any product change alters all schedules, so this is many times what any bug needs.
 const SEARCH: u64 = 300;
-/// A play ends with the first of these that sees replicas disagree about what is committed.
+/// The invariants that fail when replicas disagree about committed records. A run ends at the first failure.
 const REPLICAS: &[&str] =
     &["committed_stays", "leader_has_committed", "in_sync_have_committed", "watermark_never_falls"];
-/// Replicas agree, and a producer was told something else.
+/// The invariants that fail when replicas agree with each other but contradict an acknowledgement.
 const TOLD: &[&str] = &["leader_has_acknowledged", "no_acknowledged_record_lost", "acknowledged_where_told"];
 
 /// As [`finds_in`], with one kind of fault.
@@ -22,7 +22,7 @@ fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Pla
     });
 }
 
-/// Plays seeds until one of the invariants fails with the bug, and none without it.
+/// Runs seeds until one of the invariants fails with the bug, and none without it.
 pub fn finds_in(invariants: &[&str], bug: PlantedBug, change: impl Fn(&mut Plan)) {
     let play = |seed, planted| {
         run_caught(seed, |seed| {
@@ -47,7 +47,7 @@ fn leaders_that_commit_alone() {
 }
 
 #[test]
-fn leaders_that_do_not_wait_for_who_joins() {
+fn leaders_that_do_not_wait_for_a_joining_replica() {
     finds(&["leader_waits_for_isr"], PlantedBug::JoiningNotCounted, Fault::SlowLinks, |_| {});
 }
 
@@ -57,7 +57,7 @@ fn leaders_that_shrink_the_isr_alone() {
 }
 
 #[test]
-fn followers_that_fetch_on_before_the_disk_has_it() {
+fn followers_that_fetch_before_syncing() {
     finds(&["committed_is_on_disk"], PlantedBug::FetchesBeforeSync, Fault::SlowDisk, |plan| {
         plan.ground.slow_job_one_in = 1;
     });

@@ -6,12 +6,12 @@ use headwater_sim::Planted;
 use crate::planted::finds;
 
 #[test]
-fn answers_that_leave_before_the_decision_is_committed() {
+fn responses_sent_before_the_decision_is_committed() {
     finds("all_or_nothing", Planted::InProduct(PlantedBug::AnswersBeforeDecision));
 }
 
 #[test]
-fn offsets_that_count_at_once() {
+fn transactional_offsets_applied_before_the_commit() {
     finds("offsets_with_records", Planted::InProduct(PlantedBug::OffsetsAtOnce));
 }
 
@@ -26,7 +26,7 @@ fn timeouts_that_do_not_fence() {
 }
 
 #[test]
-fn ends_that_are_decided_anew() {
+fn transaction_outcomes_that_are_decided_twice() {
     finds("all_or_nothing", Planted::InProduct(PlantedBug::DecidesAnew));
 }
 

@@ -13,7 +13,7 @@ use crate::compacted_replicas::{administer, write};
 use crate::three::{TOPIC, Three};
 
 const SEGMENT: &str = "t-0/00000000000000000000.log";
-/// Bytes of a batch with the base offset, the length, the leader epoch, the magic, and the records.
+/// Byte positions in a batch: within the base offset, the length, the leader epoch, the magic and the records.
 const FIELDS: [u64; 5] = [7, 11, 14, 16, 70];
 
 fn name() -> TopicPartition {

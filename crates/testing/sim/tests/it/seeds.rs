@@ -1,4 +1,4 @@
-//! Seeds at random. `HEADWATER_SEEDS` sets how many, `HEADWATER_SEED` plays one.
+//! Seeded single-node simulations. `HEADWATER_SEEDS` sets the number of seeds; `HEADWATER_SEED` runs a single one.
 
 use headwater_sim::seeds::{run_checked, run_many};
 use headwater_sim::{Planted, run};
@@ -31,7 +31,7 @@ fn all_invariants_hold_for_all_seeds() {
     );
     println!("{}", sums.line());
     assert!(sums.failed.is_empty(), "seeds that failed: {:?}", sums.failed);
-    // A run in which little happens proves little.
+    // Guard against runs with too little activity to test anything.
     let counts = &sums.counts;
     assert!(counts.acknowledged > 100 * count && counts.seen > 100 * count, "{counts:?}");
     assert!(counts.power_losses > count / 2 && counts.starts > 2 * count, "{counts:?}");

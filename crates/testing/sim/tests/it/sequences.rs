@@ -1,4 +1,4 @@
-//! Case R6: what a partition remembers of an idempotent producer, also over power losses.
+//! Case R6: a partition's idempotent producer state, including across power losses.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::Records;
@@ -21,7 +21,7 @@ async fn identity(bench: &Bench) -> Identity {
     Identity { producer_id: answer.producer_id, producer_epoch: answer.producer_epoch }
 }
 
-/// Sends `count` records from a sequence on; gives code and base offset.
+/// Sends `count` records starting at `base_sequence`. Returns the error code and the base offset.
 async fn send(
     bench: &Bench,
     topic: &Topic,
@@ -34,7 +34,7 @@ async fn send(
         value: Some(b"value".to_vec()),
         identity: Vec::new(),
         header: false,
-        // A producer that was silent for a day is forgotten by the next start.
+        // Use the current time: a restart expires producers that have been idle for a day.
         timestamp: bench.client.runtime.wall_clock_ms(),
     };
     let bytes = encode(&vec![draft; count], identity, base_sequence, Codec::None);
@@ -62,7 +62,7 @@ fn r6_sequences_are_remembered() {
                 assert_eq!(sent, (ErrorCode::None, i64::from(batch) * 2));
             }
             for life in 0..3 {
-                // The last five are answered with what the original was answered.
+                // Retries of the last five batches get their original responses.
                 for batch in 2..7 {
                     let again = send(&bench, &topic, one, batch * 2, 2).await;
                     assert_eq!(again, (ErrorCode::None, i64::from(batch) * 2), "life {life}, batch {batch}");
@@ -82,7 +82,7 @@ fn r6_sequences_are_remembered() {
     }
 }
 
-/// The first answer behind a kill shows all that was visible before it.
+/// The first response after a kill includes everything that was visible before it.
 #[test]
 fn d1_a_kill_does_not_take_the_high_watermark_back() {
     for seed in 0..20 {

@@ -1,4 +1,4 @@
-//! Seeds of a share group in a cluster, and the bugs that their invariants must find. `./test --full shares` plays many more.
+//! Seeded share group simulations, and the bugs that their invariants must detect. `./test --full shares` runs many more.
 
 use headwater_base::PlantedBug;
 use headwater_sim::cluster::{Fault, run_shares};
@@ -8,7 +8,7 @@ use headwater_sim::shares::SharePlan;
 use crate::clusters::only;
 
 const USUALLY: u64 = 5;
-/// Any change of the product shifts all schedules, so this is many times what any of the bugs takes.
+/// The maximum seeds to try. Any product change alters all schedules, so this is many times what any bug needs.
 const SEARCH: u64 = 100;
 
 #[test]
@@ -35,7 +35,7 @@ fn a_group_that_starts_at_the_end_gets_all_records_of_added_partitions() {
     }
 }
 
-/// Plays seeds in which brokers are killed, until the invariant fails with the bug and none fails without it.
+/// Runs seeds in which brokers are killed, until the invariant fails with the bug and none fails without it.
 fn finds(invariant: &str, bug: PlantedBug, change: fn(&mut SharePlan)) {
     let play = |seed, planted| {
         let run = |seed| {

@@ -12,7 +12,7 @@ use crate::three::{TOPIC, Three};
 
 type Settings = &'static [(&'static str, &'static str)];
 
-/// What `headwater start` and the chart set.
+/// The failover timeout that `headwater start` and the Helm chart set.
 const TIMEOUT: (&str, &str) = ("headwater.failover.timeout.ms", "2000");
 
 fn cluster(seed: u64, voters: &[i32], settings: [Settings; 3]) -> Three {

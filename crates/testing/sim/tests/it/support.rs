@@ -1,4 +1,4 @@
-//! A node and one client, for tests that say themselves what happens.
+//! A node and one client, for scripted tests.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -31,12 +31,12 @@ impl Bench {
         Self::on(Sim::new(seed), 1, overrides)
     }
 
-    /// With several log directories.
+    /// Creates a node with several log directories.
     pub fn with_directories(seed: u64, directories: usize, overrides: &[(&str, &str)]) -> Self {
         Self::on(Sim::new(seed), directories, overrides)
     }
 
-    /// With a disk that takes its time for every second sync.
+    /// Creates a node on which half of the syncs are slow.
     pub fn with_slow_disk(seed: u64) -> Self {
         let slow_job_delay = Duration::from_millis(400);
         Self::on(
@@ -62,7 +62,7 @@ impl Bench {
         self.start_and(|_| {}).await;
     }
 
-    /// The same, and hands over what the node's requests share.
+    /// Like `start`, and passes the broker's shared state to `see`.
     pub async fn start_and(&self, see: impl FnOnce(Arc<Broker>) + 'static) {
         self.server.start(|_, broker| async move { see(broker) });
         for _ in 0..10_000 {
@@ -91,7 +91,7 @@ impl Bench {
         create(&self.client, &Switch::default(), &new).await.expect("a topic")
     }
 
-    /// One record, acknowledged as its topic wants it.
+    /// Produces one record and waits for its acknowledgement in the topic's durability mode.
     pub async fn write(&self, topic: &Topic, key: &str) {
         let timestamp = self.client.runtime.wall_clock_ms();
         let value = Some(b"value".to_vec());
@@ -116,14 +116,14 @@ impl Bench {
         assert_eq!(answer.responses[0].partition_responses[0].error_code, 0);
     }
 
-    /// Where its first partition lies, once no move is under way.
+    /// The log directory of the topic's first partition, once no move is in progress.
     pub async fn directory(&self, topic: &Topic) -> String {
         moves::look(&self.client, std::slice::from_ref(topic)).await.unwrap();
         let place = Place { topic: topic.id, partition: 0 };
         self.client.history.borrow_mut().partition(place).lies[0].clone()
     }
 
-    /// The offsets of all records of its first partition.
+    /// The offsets of all records in the topic's first partition.
     pub async fn offsets(&self, topic: &Topic) -> Vec<i64> {
         read_all(&self.client, std::slice::from_ref(topic)).await.unwrap();
         let place = Place { topic: topic.id, partition: 0 };

@@ -1,4 +1,4 @@
-//! Three combined nodes with the default settings, for tests that go step by step.
+//! Three combined nodes with the default settings, for scripted tests.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ pub const TOPIC: &str = "t";
 pub const LOOK: Duration = Duration::from_millis(5);
 /// Pause between two records of a partition.
 const BETWEEN: Duration = Duration::from_millis(20);
-/// Longer than anything takes, in milliseconds.
+/// The timeout for every wait, in milliseconds.
 const NEVER_MS: u64 = 60_000;
 
 pub struct Three {
@@ -29,18 +29,18 @@ pub struct Three {
     pub clients: Runtime,
     /// Acknowledged records by partition.
     written: Rc<RefCell<[u64; 3]>>,
-    /// The longest that one of them has taken.
+    /// The highest produce latency.
     longest_ms: Rc<Cell<u64>>,
 }
 
 pub fn start(node: &Server) {
-    // What is left of a process that has stopped.
+    // Clean up the previous process first.
     node.kill();
     node.start(|_, _| async {});
 }
 
 impl Three {
-    /// Nodes that start. `of_third` is what the third one has in its file.
+    /// Starts three nodes. `of_third` has extra settings for the third.
     pub fn new(seed: u64, of_third: &[(&str, &str)]) -> Self {
         Self::with_bug(seed, of_third, PlantedBug::Nothing)
     }
@@ -74,7 +74,7 @@ impl Three {
         Self { sim, nodes, clients, written: Rc::default(), longest_ms: Rc::default() }
     }
 
-    /// Nodes with a topic that is written to.
+    /// Starts three nodes and produces continuously to a topic.
     pub fn under_load(seed: u64) -> Self {
         let three = Self::new(seed, &[]);
         three.create_topic();
@@ -122,7 +122,7 @@ impl Three {
         self.sim.run_until(async move { clients.spawn_detached("writer", writing) });
     }
 
-    /// How many milliseconds it takes until something holds.
+    /// Runs until the condition holds, and returns the elapsed milliseconds.
     #[track_caller]
     pub fn until(&self, holds: impl Fn(&Self) -> bool) -> u64 {
         let began = self.sim.elapsed();
@@ -139,7 +139,7 @@ impl Three {
         *self.written.borrow()
     }
 
-    /// Waits until all partitions take records. Gives the longest wait for one since the last call.
+    /// Waits until all partitions accept records. Returns the highest produce latency since the last call.
     pub fn pause_ms(&self) -> u64 {
         let before = self.acknowledged();
         self.until(|it| it.written.borrow().iter().zip(before).all(|(now, before)| *now > before + 5));

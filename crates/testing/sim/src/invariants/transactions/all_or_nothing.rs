@@ -1,4 +1,4 @@
-//! Of a transaction all records are there, or none.
+//! Either all records of a transaction are committed or none.
 
 use super::FEW;
 use crate::history::History;

@@ -1,4 +1,4 @@
-//! Whoever has been fenced writes nothing any more.
+//! A fenced producer can no longer write.
 
 use super::FEW;
 use crate::history::History;

@@ -1,5 +1,4 @@
-//! What must be true of transactions. Tests plant bugs in the product's transactions and see these invariants find them
-//! (`tests/it/planted_transactions.rs`).
+//! The invariants of transactions. `tests/it/planted_transactions.rs` checks that they detect bugs planted in the product.
 
 pub(super) mod all_or_nothing;
 pub(super) mod fenced_producers;
@@ -7,5 +6,5 @@ pub(super) mod no_aborted_read;
 pub(super) mod no_hanging_transaction;
 pub(super) mod offsets_with_records;
 
-/// So many of a kind are told.
+/// The maximum number of violations reported per invariant.
 const FEW: usize = 3;

@@ -1,4 +1,4 @@
-//! A `read_committed` consumer gets at any time what is committed in the end, and all of it.
+//! Every `read_committed` fetch returns exactly the records in its range that are committed at the end of the run.
 
 use std::collections::BTreeSet;
 

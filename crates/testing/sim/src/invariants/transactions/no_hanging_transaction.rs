@@ -1,4 +1,4 @@
-//! Every transaction ends, also one that its producer has left.
+//! Every transaction ends, even if its producer abandons it.
 
 use super::FEW;
 use crate::history::History;

@@ -1,4 +1,4 @@
-//! The offsets of a transaction count exactly when its records do.
+//! A transaction's consumer offsets are committed if and only if its records are.
 
 use super::FEW;
 use crate::history::History;

@@ -1,4 +1,4 @@
-//! The members' own assignor, and the bytes that they exchange through the coordinator.
+//! The client-side assignor, and the encoding of subscriptions and assignments.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub(super) fn subscription(topics: Vec<String>) -> Vec<u8> {
     encoded(&ConsumerProtocolSubscription { topics, ..ConsumerProtocolSubscription::default() })
 }
 
-/// Deals the partitions out, one by one. With `twice` the first one goes to the last member too: a planted bug.
+/// Assigns partitions round-robin. With `twice`, a planted bug, the first partition also goes to the last member.
 pub(super) fn deal(members: &[String], topics: &[Topic], twice: bool) -> Vec<SyncGroupRequestAssignment> {
     let mut given: Vec<BTreeMap<&str, Vec<i32>>> = vec![BTreeMap::new(); members.len()];
     let places =
@@ -53,7 +53,7 @@ pub(super) fn deal(members: &[String], topics: &[Topic], twice: bool) -> Vec<Syn
         .collect()
 }
 
-/// What a member was given; `None` for bytes that are no assignment. Nothing at all is given as no bytes.
+/// Decodes a member's assignment; `None` if it is malformed. No bytes means an empty assignment.
 pub(super) fn given(bytes: &[u8], topics: &[Topic]) -> Option<Vec<Place>> {
     if bytes.is_empty() {
         return Some(Vec::new());
@@ -65,7 +65,7 @@ pub(super) fn given(bytes: &[u8], topics: &[Topic]) -> Option<Vec<Place>> {
     let assignment = ConsumerProtocolAssignment::decode_message(&mut reader, VERSION).ok()?;
     let mut places = Vec::new();
     for given in assignment.assigned_partitions {
-        // A topic that is gone is nobody's business.
+        // Ignore deleted topics.
         let Some(topic) = topics.iter().find(|topic| topic.name == given.topic) else { continue };
         places.extend(
             given.partitions.iter().map(|partition| Place { topic: topic.id, partition: *partition }),

@@ -1,4 +1,4 @@
-//! A member of a classic group, as Kafka's consumer is one.
+//! A member of a classic group that behaves like Kafka's consumer.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -45,13 +45,13 @@ pub(super) struct Member {
     id: String,
     instance: Option<String>,
     generation: i32,
-    /// Where the group's count of generations stood when it asked for its own.
+    /// The group's generation sequence (`GroupHistory::count`) when this member sent JoinGroup.
     count: Option<u64>,
     positions: BTreeMap<Place, i64>,
-    /// What it dealt out when it led, to see that a topic grew.
+    /// The size of the topics that this member assigned as leader, to detect added partitions.
     dealt: Option<usize>,
-    /// A static member that comes back may lead and not know it, so that nobody sees its topics grow (before KIP-814; and
-    /// since then what changed while it was away). When the group is left alone it joins once more.
+    /// Whether the member has done its final rejoin after the faults ended. A returning static member may lead without knowing it and
+    /// miss added partitions (before KIP-814; since then, only those added while it was away).
     checked: bool,
     commits: u64,
 }
@@ -87,7 +87,7 @@ impl Member {
         }
     }
 
-    /// Is a member, again and again, until it may go.
+    /// Runs the member, reconnecting after failures, until it is released.
     pub(super) async fn run(mut self) {
         while self.switch.stage() != Stage::Over && !self.group.released.get() {
             let ended = self.session().await;
@@ -99,7 +99,7 @@ impl Member {
         }
     }
 
-    /// Is a member for as long as a connection lasts. Commits are counted on from so many; gives how many there are then.
+    /// Runs the member for one connection. Continues the commit counter from `commits` and returns its new value.
     pub(super) async fn visit(mut self, commits: u64) -> u64 {
         self.commits = commits;
         let ended = self.session().await;
@@ -121,12 +121,12 @@ impl Member {
         self.client.history.borrow_mut().unexplained.push(what);
     }
 
-    /// Who it is for the log of assignments: a static member comes back under another id.
+    /// The member's name in the assignment history. A static member uses its instance id, because its member id changes.
     fn who(&self) -> String {
         self.instance.clone().unwrap_or_else(|| self.id.clone())
     }
 
-    /// What is done over one connection.
+    /// Joins, syncs and consumes on one connection.
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
         if !self.find(&mut connection).await? {
@@ -142,7 +142,7 @@ impl Member {
             }
             self.group.stands(self.number, Some(Standing { generation: self.generation, places }));
             if !self.plan.mixed && self.random.chance(3) && !self.positions.is_empty() {
-                // As a commit that was on its way for long: of the generation before.
+                // Simulate a delayed commit from the previous generation.
                 self.commit_in(&mut connection, self.generation - 1).await?;
             }
             self.consume(&mut connection).await?;
@@ -192,7 +192,7 @@ impl Member {
                 let group = history.group(&self.group.id);
                 let floor = match self.plan.mixed {
                     false => newest,
-                    // Members of a consumer group are rightly in different epochs: only its own counts.
+                    // Members of a consumer group may be in different epochs, so compare only with this member's own.
                     true if self.count.is_some() && self.count == group.count() => self.generation,
                     true => -1,
                 };
@@ -219,7 +219,7 @@ impl Member {
         self.generation = -1;
     }
 
-    /// Takes its assignment, and makes those of all if it leads.
+    /// Gets the member's assignment with SyncGroup. The leader also computes all assignments.
     async fn sync(
         &mut self,
         connection: &mut Connection,
@@ -278,12 +278,12 @@ impl Member {
         Ok(None)
     }
 
-    /// How much there is to deal out.
+    /// A measure of the subscribed topics and partitions, used to detect changes.
     fn extent(&self) -> usize {
         self.group.topics.borrow().iter().map(|topic| 1_000 + topic.partitions as usize).sum()
     }
 
-    /// Goes on from the committed offsets.
+    /// Resumes from the committed offsets.
     async fn begin(&mut self, connection: &mut Connection, places: &[Place]) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
         let fetched =
@@ -304,7 +304,7 @@ impl Member {
         }
     }
 
-    /// Consumes, commits and sends heartbeats until it has to join again.
+    /// Consumes, commits and sends heartbeats until the member must rejoin.
     async fn consume(&mut self, connection: &mut Connection) -> Result<(), Lost> {
         while !self.group.released.get() && self.switch.stage() != Stage::Over {
             self.client.pause(self.plan.think).await;
@@ -328,7 +328,7 @@ impl Member {
         Ok(())
     }
 
-    /// Now and then it pauses too long, leaves, or forgets who it is. True if it has to join again.
+    /// Randomly stalls, leaves the group or drops the member id. Returns true if the member must rejoin.
     async fn misbehaves(&mut self, connection: &mut Connection) -> Result<bool, Lost> {
         if self.plan.pause_one_in > 0 && self.random.chance(self.plan.pause_one_in) {
             let longest = Duration::from_millis(2 * self.plan.session_timeout_ms as u64);
@@ -362,7 +362,8 @@ impl Member {
         if answer.error_code == 0
             && !self.group.given_away(self.number, asked, places.iter().copied()).is_empty()
         {
-            // A coordinator that loads says so to every heartbeat, as in the reference. Only one that has loaded counts.
+            // As in Apache Kafka, a loading coordinator accepts every heartbeat. Only a loaded coordinator's response confirms
+            // ownership.
             let (topics, version) = (self.group.topics.borrow().clone(), self.versions.fetch);
             match offsets::fetch(&self.client, connection, version, &self.group.id, &topics, &places).await? {
                 Ok(_) => answer = connection.ask(self.versions.heartbeat, &request).await?,
@@ -375,7 +376,7 @@ impl Member {
                 Ok(true)
             }
             ErrorCode::RebalanceInProgress => {
-                // What was read is committed before the partitions are given up, if there is still time.
+                // Commit the consumed offsets before the partitions are revoked, if there is still time.
                 if self.random.chance(2) && !self.positions.is_empty() {
                     self.commit(connection).await?;
                 }
@@ -385,7 +386,7 @@ impl Member {
         }
     }
 
-    /// What an error means for a member; true if it is still one.
+    /// Handles an error code. Returns false if the member must rejoin.
     async fn answered(&mut self, api: &str, code: ErrorCode) -> bool {
         match code {
             ErrorCode::None => true,
@@ -406,13 +407,13 @@ impl Member {
         }
     }
 
-    /// Reads on in one of its partitions and commits that; false if it is out.
+    /// Advances the position in one assigned partition and commits it. Returns false if the member must rejoin.
     async fn commit(&mut self, connection: &mut Connection) -> Result<bool, Lost> {
         let code = self.commit_in(connection, self.generation).await?;
         Ok(self.answered("OffsetCommit", code).await)
     }
 
-    /// The same as of some generation; the answer's code.
+    /// Advances one position and commits it with the given generation. Returns the error code.
     async fn commit_in(&mut self, connection: &mut Connection, generation: i32) -> Result<ErrorCode, Lost> {
         let chosen = self.random.below(self.positions.len() as u64) as usize;
         let Some((place, position)) = self.positions.iter_mut().nth(chosen) else {

@@ -1,7 +1,7 @@
-//! Consumer groups: members that join, commit, pause too long, vanish and come back, over topics that grow and go.
+//! Consumer groups whose members join, commit, stall, crash and return, while topics gain partitions or are deleted.
 //!
-//! A group has topics of its own. Its members behave as well-behaved clients do: they never commit before they were told
-//! their assignment, go on from the committed offset, and stop when they hear that they are out.
+//! Each group has its own topics. Its members follow the protocol: they commit only after receiving an assignment, resume from the
+//! committed offset, and stop when they learn that they were removed.
 
 mod assign;
 mod classic;
@@ -21,41 +21,41 @@ use super::{Stage, Switch, Topic};
 use crate::client::Client;
 use crate::history::Place;
 
-/// Virtual time in which a group that is left alone must come to rest.
+/// The virtual-time limit for an undisturbed group to stabilize.
 const REST: Duration = Duration::from_secs(30);
 const LOOK: Duration = Duration::from_millis(20);
-/// Members have this long to do something before the group is left alone.
+/// How long members keep working before the group is checked for stability.
 const WORK: Duration = Duration::from_millis(60);
 
-/// What a group is like.
+/// The parameters of a group.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Its number; names come from it.
+    /// The group's number, from which its names are derived.
     pub number: u64,
-    /// How many members.
+    /// The number of members.
     pub members: u64,
-    /// How many of them are static.
+    /// The number of static members.
     pub statics: u64,
-    /// How long a member may be silent.
+    /// `session.timeout.ms`.
     pub session_timeout_ms: i32,
     /// How long a rebalance may take.
     pub rebalance_timeout_ms: i32,
-    /// Longest pause between two things that a member does.
+    /// The maximum pause between two actions of a member.
     pub think: Duration,
-    /// One step in so many is a pause that is too long; 0 for never.
+    /// A member stalls, possibly past its session timeout, at one in this many steps; 0 for never.
     pub pause_one_in: u64,
-    /// One step in so many the member leaves or vanishes; 0 for never.
+    /// A member leaves or crashes at one in this many steps; 0 for never.
     pub leave_one_in: u64,
-    /// Members of the protocol in which the coordinator assigns (KIP-848), if the node offers it.
+    /// Members use the consumer protocol (KIP-848), if the node supports it.
     pub modern: bool,
-    /// Each member speaks now the one protocol and now the other, so that the group is mixed and changes between them.
+    /// Members switch between the two protocols, so that the group is mixed and migrates in both directions.
     pub mixed: bool,
     /// The leader gives a partition to two members. A planted bug.
     pub assigns_twice: bool,
 }
 
 impl Plan {
-    /// A group at random.
+    /// Chooses random group parameters.
     pub fn roll(random: &mut Random, number: u64) -> Self {
         let members = 1 + random.below(4);
         let mixed = random.chance(3);
@@ -75,24 +75,24 @@ impl Plan {
     }
 }
 
-/// Where a member stands, as far as it knows.
+/// A member's own view of its generation and assignment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Standing {
     pub(crate) generation: i32,
     pub(crate) places: Vec<Place>,
 }
 
-/// A group, as its members share it.
+/// The state shared by a group's members.
 pub(crate) struct Group {
     client: Client,
     pub(crate) id: String,
-    /// Topics that members subscribe to and that were made; one may be gone again.
+    /// The subscribed topics that have been created; one may since have been deleted.
     pub(crate) topics: RefCell<Vec<Topic>>,
-    /// Where each member stands; `None` while it is out.
+    /// Each member's generation and assignment; `None` while it is not in the group.
     pub(crate) standings: RefCell<BTreeMap<u64, Option<Standing>>>,
-    /// Who holds a partition, as far as it knows, and since when.
+    /// For each partition, the members that consider themselves its owner, and since when.
     holders: RefCell<BTreeMap<Place, BTreeMap<u64, Tick>>>,
-    /// Members may go.
+    /// Set when the members should stop.
     pub(crate) released: Cell<bool>,
 }
 
@@ -113,8 +113,8 @@ impl Group {
         self.standings.borrow_mut().insert(number, standing);
     }
 
-    /// The coordinator takes a member for one that asked at a time and said that it holds these places. Whoever was given one
-    /// of them before that should not have been.
+    /// The coordinator accepted a heartbeat that a member sent at `asked` while owning `places`. Records a violation if another member
+    /// was assigned one of them before that time.
     pub(crate) fn confirmed(&self, number: u64, asked: Tick, places: impl Iterator<Item = Place>) {
         for (place, other) in self.given_away(number, asked, places) {
             let what = format!("{place} is member {number}'s, and was given to member {other} meanwhile");
@@ -123,7 +123,7 @@ impl Group {
         }
     }
 
-    /// Those of a member's places that others were given after it, and before it asked.
+    /// The partitions in `places` that were assigned to other members after this member got them and by the time `asked`.
     pub(crate) fn given_away(
         &self,
         number: u64,
@@ -142,7 +142,7 @@ impl Group {
         given
     }
 
-    /// What keeps the group from being at rest.
+    /// Describes why the group is not stable yet.
     fn unrest(&self, members: u64) -> Option<String> {
         let standings = self.standings.borrow();
         let topics = self.topics.borrow();
@@ -162,9 +162,9 @@ impl Group {
     }
 }
 
-/// Plays a group until the switch says otherwise and it has come to rest; topics that stay are added to `kept`.
+/// Runs a group until `switch` stops it and it has stabilized. Topics that remain are added to `kept`.
 ///
-/// `offsets_topic` is the topic of offsets, if it is made by hand and not by the first who looks for a coordinator.
+/// `offsets_topic` is set if `__consumer_offsets` is created explicitly instead of by the first FindCoordinator.
 pub async fn group(
     client: Client,
     switch: Switch,
@@ -249,7 +249,7 @@ fn start_members(
     (0..plan.members).map(start).collect()
 }
 
-/// A member that comes back in the other protocol, or the same, each time it has left, vanished or lost its connection.
+/// Runs a member that picks a random protocol each time it returns after leaving, crashing or disconnecting.
 async fn speaks_both(client: Client, plan: Plan, switch: Switch, group: Rc<Group>, number: u64) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut commits = 0;
@@ -273,7 +273,7 @@ async fn offers_modern(client: &Client, switch: &Switch) -> bool {
     false
 }
 
-/// A topic that the group consumes for a while.
+/// Creates a topic, lets the group consume it for a while, and deletes it.
 async fn fade(client: &Client, switch: &Switch, group: &Group, new: &NewTopic) {
     let Some(topic) = create(client, switch, new).await else { return };
     group.topics.borrow_mut().push(topic.clone());
@@ -283,7 +283,7 @@ async fn fade(client: &Client, switch: &Switch, group: &Group, new: &NewTopic) {
     }
 }
 
-/// Waits until the group has come to rest.
+/// Waits until the group is stable.
 async fn rest(client: &Client, group: &Group, members: u64) {
     client.runtime.sleep(WORK).await;
     let deadline = client.runtime.now() + REST;

@@ -1,4 +1,4 @@
-//! A member of a consumer group of KIP-848: the coordinator assigns, and the member tells in each heartbeat what it owns.
+//! A member of a KIP-848 consumer group: the coordinator assigns, and the member reports its owned partitions in each heartbeat.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -24,17 +24,17 @@ use crate::client::{Client, Connection, Lost};
 use crate::history::Place;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-/// Version of ConsumerGroupHeartbeat, in which members make their own ids.
+/// The ConsumerGroupHeartbeat version in which members generate their own ids.
 const HEARTBEAT: i16 = 1;
 const JOINS: i32 = 0;
 const LEAVES: i32 = -1;
-/// A static member that will come back.
+/// The epoch with which a static member leaves temporarily.
 const PAUSES: i32 = -2;
 
-/// Whether the node offers the protocol.
+/// Whether the node supports ConsumerGroupHeartbeat.
 ///
 /// # Errors
-/// [`Lost`] when there is no answer.
+/// [`Lost`] if there is no response.
 pub(super) async fn is_offered(client: &Client) -> Result<bool, Lost> {
     let request = ApiVersionsRequest {
         client_software_name: "sim".to_owned(),
@@ -57,8 +57,8 @@ pub(super) struct Member {
     instance: Option<String>,
     epoch: i32,
     owned: BTreeMap<Place, i64>,
-    /// The next heartbeat tells everything, as the first one and each after an error do: only then does the coordinator
-    /// tell an assignment again whose answer was lost.
+    /// The next heartbeat includes all fields, like the first one and each after an error. Only then does the coordinator resend an
+    /// assignment whose response was lost.
     full: bool,
     commits: u64,
 }
@@ -93,7 +93,7 @@ impl Member {
         self.epoch = JOINS;
     }
 
-    /// Is a member, again and again, until it may go.
+    /// Runs the member, reconnecting after failures, until it is released.
     pub(super) async fn run(mut self) {
         while self.switch.stage() != Stage::Over && !self.group.released.get() {
             if let Err(lost) = self.session().await {
@@ -103,7 +103,7 @@ impl Member {
         }
     }
 
-    /// Is a member for as long as a connection lasts. Commits are counted on from so many; gives how many there are then.
+    /// Runs the member for one connection. Continues the commit counter from `commits` and returns its new value.
     pub(super) async fn visit(mut self, commits: u64) -> u64 {
         self.commits = commits;
         let ended = self.session().await;
@@ -123,14 +123,14 @@ impl Member {
         self.instance.clone().unwrap_or_else(|| self.id.clone())
     }
 
-    /// It is out, and owns nothing.
+    /// Drops the membership and all owned partitions.
     fn abandon(&mut self) {
         self.epoch = JOINS;
         self.owned.clear();
         self.group.stands(self.number, None);
     }
 
-    /// What is done over one connection. A member stays what it is when the connection breaks.
+    /// Sends heartbeats and commits on one connection. Membership survives a disconnect.
     async fn session(&mut self) -> Result<(), Lost> {
         let mut connection = self.client.connect().await?;
         while offsets::find(&mut connection, &self.group.id).await? != ErrorCode::None {
@@ -183,14 +183,14 @@ impl Member {
                 let history = &self.client.history;
                 history.borrow_mut().group(&self.group.id).told(life, epoch, answer.member_epoch);
                 self.epoch = answer.member_epoch;
-                // Also what it is told to give up now was its own until now.
+                // The member also owned the partitions that this response revokes, until now.
                 self.group.confirmed(self.number, asked, said.into_keys());
                 self.take(connection, answer.assignment).await?;
             }
             ErrorCode::UnknownMemberId | ErrorCode::FencedMemberEpoch => self.abandon(),
-            // It was put out, and the group became a classic one without it.
+            // The member was removed, and the group then became a classic group.
             ErrorCode::GroupIdNotFound if self.plan.mixed => self.abandon(),
-            // Its place is taken until the session of the one before is over.
+            // The instance id is in use until the previous member's session expires.
             ErrorCode::UnreleasedInstanceId => {
                 self.abandon();
                 self.client.pause(RETRY_PAUSE).await;
@@ -208,7 +208,7 @@ impl Member {
         Ok(())
     }
 
-    /// Gives up what it shall not have any more, and goes on from the committed offsets in what is new.
+    /// Applies an assignment: releases revoked partitions, and resumes new ones from their committed offsets.
     async fn take(&mut self, connection: &mut Connection, assigned: Option<Assignment>) -> Result<(), Lost> {
         if let Some(assigned) = assigned {
             let places: Vec<Place> = assigned
@@ -223,7 +223,7 @@ impl Member {
             if revoked && self.random.chance(2) {
                 self.commit(connection).await?;
                 if self.epoch == JOINS {
-                    // It has learnt that it is out.
+                    // The commit revealed that the member was removed.
                     return Ok(());
                 }
             }
@@ -242,7 +242,7 @@ impl Member {
             }
         }
         let topics = self.group.topics.borrow();
-        // A topic that is gone is taken away by the coordinator, but not yet.
+        // The coordinator may not have revoked the partitions of a deleted topic yet.
         let places =
             self.owned.keys().copied().filter(|place| topics.iter().any(|topic| topic.id == place.topic));
         let places = places.collect();
@@ -253,7 +253,7 @@ impl Member {
 
     async fn begin(&mut self, connection: &mut Connection, new: &[Place]) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
-        // It may be told of a topic before its maker was.
+        // A topic may be assigned before its creator has received the CreateTopics response.
         let positions: BTreeMap<Place, i64> = new.iter().map(|place| (*place, 0)).collect();
         let known: Vec<Place> =
             new.iter().copied().filter(|place| topics.iter().any(|topic| topic.id == place.topic)).collect();
@@ -273,7 +273,7 @@ impl Member {
         }
     }
 
-    /// Reads on in one of its partitions and commits that.
+    /// Advances the position in one owned partition and commits it.
     async fn commit(&mut self, connection: &mut Connection) -> Result<(), Lost> {
         let chosen = self.random.below(self.owned.len() as u64) as usize;
         let Some((place, position)) = self.owned.iter_mut().nth(chosen) else { return Ok(()) };
@@ -293,7 +293,7 @@ impl Member {
         };
         let to = (place.partition, position);
         match offsets::commit(&self.client, connection, self.commit_version, &by, &topic, to).await? {
-            // The next heartbeat tells more.
+            // The next heartbeat updates a stale epoch.
             ErrorCode::None | ErrorCode::StaleMemberEpoch => {}
             ErrorCode::UnknownMemberId | ErrorCode::FencedMemberEpoch | ErrorCode::FencedInstanceId => {
                 self.abandon();
@@ -304,7 +304,7 @@ impl Member {
         Ok(())
     }
 
-    /// Now and then it pauses too long, leaves, or forgets who it is.
+    /// Randomly stalls, leaves the group or drops the member id.
     async fn misbehave(&mut self, connection: &mut Connection) -> Result<(), Lost> {
         if self.plan.pause_one_in > 0 && self.random.chance(self.plan.pause_one_in) {
             let longest = Duration::from_millis(2 * self.plan.session_timeout_ms as u64);

@@ -1,4 +1,4 @@
-//! Committing and fetching offsets, with what must be true of them.
+//! Commits and fetches offsets, and records them for the invariants.
 
 use std::collections::BTreeMap;
 
@@ -23,26 +23,26 @@ use crate::history::Place;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Classic,
-    /// Members may rightly be in different epochs.
+    /// Members may legitimately be in different epochs.
     Modern,
-    /// And epochs begin anew when the group is empty and changes its protocol. A partition's commits are in order all the
-    /// same: whoever has it sends none before all of those who had it have arrived.
+    /// Like `Modern`, and epochs restart when an empty group changes protocol. A partition's commits are still ordered: its owner sends
+    /// none until all commits of previous owners have arrived.
     Mixed,
 }
 
-/// Who commits.
+/// The identity of a committing member.
 pub(super) struct Committer<'a> {
     pub(super) group: &'a str,
     pub(super) member: &'a str,
     pub(super) instance: Option<&'a str>,
     pub(super) generation: i32,
     pub(super) kind: Kind,
-    /// Names the commit, and counts up with each.
+    /// A counter that identifies the commit.
     pub(super) number: u64,
     pub(super) name: u64,
 }
 
-/// Commits one offset; gives the answer's code.
+/// Commits one offset and returns the error code.
 pub(super) async fn commit(
     client: &Client,
     connection: &mut Connection,
@@ -110,7 +110,7 @@ pub(super) async fn commit(
     Ok(code)
 }
 
-/// Looks for a group's coordinator; the answer's code.
+/// Sends FindCoordinator for a group and returns the error code.
 pub(super) async fn find(connection: &mut Connection, group: &str) -> Result<ErrorCode, Lost> {
     let request = FindCoordinatorRequest {
         coordinator_keys: vec![group.to_owned()],
@@ -123,7 +123,7 @@ pub(super) async fn find(connection: &mut Connection, group: &str) -> Result<Err
         .map_or(ErrorCode::UnknownServerError, |found| ErrorCode::from_code(found.error_code)))
 }
 
-/// Commits once without being a member, so that the group has an offset from its beginning on and is never forgotten.
+/// Commits once as a non-member, so that the group has an offset from the start and is never deleted.
 pub(super) async fn anchor(client: &Client, group: &str, topic: &Topic) -> Result<bool, Lost> {
     let mut connection = client.connect().await?;
     if find(&mut connection, group).await? != ErrorCode::None {
@@ -141,7 +141,7 @@ pub(super) async fn anchor(client: &Client, group: &str, topic: &Topic) -> Resul
     Ok(commit(client, &mut connection, 8, &by, topic, (0, 0)).await? == ErrorCode::None)
 }
 
-/// The committed offsets of some places, 0 where there is none; the code if there is an error.
+/// Fetches the committed offsets of `places` (0 if there is none), or returns the error code.
 pub(super) async fn fetch(
     client: &Client,
     connection: &mut Connection,
@@ -185,7 +185,7 @@ pub(super) async fn fetch(
             let place = Place { topic: topic.id, partition: part.partition_index };
             positions.insert(place, part.committed_offset.max(0));
             let mut history = client.history.borrow_mut();
-            // A topic that goes takes its offsets with it.
+            // Deleting a topic also deletes its committed offsets.
             if history.topics.get(&topic.id).is_none_or(|topic| topic.deleting) {
                 continue;
             }

@@ -19,11 +19,10 @@ const MAX_TRIES: usize = 300;
 /// The state of a group whose members are all gone.
 const EMPTY: &str = "Empty";
 
-/// Lists all groups, as soon as they have noticed that their members are gone, and fetches all their offsets; what was
-/// found is added to the history.
+/// Lists all groups once they are empty, fetches all their offsets, and adds the results to the history.
 ///
 /// # Errors
-/// [`Lost`] when the node does not answer.
+/// [`Lost`] if the node does not respond.
 pub async fn view_all(client: &Client) -> Result<(), Lost> {
     let ids: Vec<String> = client.history.borrow().groups.keys().cloned().collect();
     if ids.is_empty() {
@@ -88,7 +87,7 @@ async fn offsets(
     Err(Lost(format!("offsets of {id}: {}", code.name())))
 }
 
-/// What the administrator sees must be as true as what a member sees; nothing that was acknowledged may be missing.
+/// Records an admin client's offsets for the same checks as a member's: no acknowledged commit may be missing.
 fn note_offsets(client: &Client, id: &str, offsets: &BTreeMap<(String, i32), (i64, String)>) {
     let mut history = client.history.borrow_mut();
     let life = history.life();

@@ -1,4 +1,4 @@
-//! What is committed at the end.
+//! Reads the committed records and offsets at the end of a scenario.
 
 use std::time::Duration;
 
@@ -16,13 +16,13 @@ use crate::history::Place;
 use crate::transaction_history::LastCommitted;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-/// Looks after which a transaction that is still open will never end: longer than any may take.
+/// The number of checks after which an open transaction is considered hanging. They outlast any transaction timeout.
 const MAX_TRIES: usize = 500;
 
-/// Waits until all transactions have ended, and reads what is committed; what was found is added to the history.
+/// Waits until all transactions have ended, reads the committed data and adds it to the history.
 ///
 /// # Errors
-/// [`Lost`] when the node does not answer.
+/// [`Lost`] if the node does not respond.
 pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> {
     let mut connection = client.connect().await?;
     let mut last = LastCommitted::default();
@@ -90,7 +90,7 @@ async fn stable_end(
     Ok(ends.0)
 }
 
-/// The last offset that a consumer of this isolation level may read up to; −1 when nobody knows now.
+/// The end offset at this isolation level; −1 if it is currently unavailable.
 async fn latest(
     connection: &mut Connection,
     topic: &Topic,

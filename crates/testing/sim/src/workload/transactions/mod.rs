@@ -23,27 +23,27 @@ use crate::faults::Swarm;
 
 pub use last_committed::last_committed;
 
-/// What the transactions of a scenario are like.
+/// The parameters of the transactional workload.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// Transactional ids.
+    /// The number of transactional ids.
     pub ids: u32,
-    /// Producers that share each of them.
+    /// The number of producers per transactional id.
     pub producers: u32,
-    /// The finalized level of `transaction.version`; below 2 all clients speak the first protocol.
+    /// The finalized level of `transaction.version`; below 2, all clients use the protocol from before KIP-890.
     pub level: i16,
-    /// What was sent over a connection that is lost may arrive much later.
+    /// Requests sent on an abandoned connection may arrive much later.
     pub late_requests: bool,
-    /// The wall clock jumps, and with it the time that a transaction has.
+    /// The wall clock jumps, which affects transaction timeouts.
     pub clock_jumps: bool,
-    /// Topics that are made before anybody looks for a coordinator.
+    /// Internal topics that are created before the first FindCoordinator.
     pub internal_topics: Vec<NewTopic>,
-    /// The topic that they write to.
+    /// The topic that transactions write to.
     pub topic: NewTopic,
 }
 
 impl Plan {
-    /// Transactions at random, among these faults.
+    /// Chooses random parameters that suit the seed's faults.
     pub fn roll(random: &mut Random, swarm: &Swarm) -> Self {
         let mut configs = BTreeMap::new();
         let mut set = |name: &str, value: u64| configs.insert(name.to_owned(), value.to_string());
@@ -68,7 +68,7 @@ impl Plan {
     }
 }
 
-/// The topic of transactions, as somebody may make it before the first one: segments are soon full and compacted.
+/// A pre-created `__transaction_state` topic whose segments fill up and are compacted quickly.
 fn transaction_topic(random: &mut Random) -> NewTopic {
     let configs = [
         ("cleanup.policy", "compact".to_owned()),
@@ -80,7 +80,7 @@ fn transaction_topic(random: &mut Random) -> NewTopic {
     NewTopic { name: "__transaction_state".to_owned(), partitions: 1 + random.below(3) as i32, configs }
 }
 
-/// Plays transactions until the switch says otherwise. `written` becomes the topic that they write to.
+/// Runs transactions until `switch` stops them. Sets `written` to the topic that they write to.
 pub async fn transactions(client: Client, switch: Switch, plan: Plan, written: Rc<RefCell<Option<Topic>>>) {
     for topic in &plan.internal_topics {
         if create(&client, &switch, topic).await.is_none() {
@@ -104,9 +104,9 @@ pub async fn transactions(client: Client, switch: Switch, plan: Plan, written: R
     }
     let mut ids: Vec<u32> = (0..plan.ids).collect();
     while switch.stage() == Stage::Running {
-        // Whoever gets no answer asks again.
+        // The next iteration retries after a failure.
         let _ = requests::fetch_offsets(&client, &topic, &ids).await;
-        // In a cluster the coordinator of the first one is asked.
+        // Rotate, because in a cluster the request goes to the first group's coordinator.
         ids.rotate_left(1);
         client.pause(Duration::from_millis(60)).await;
     }

@@ -1,5 +1,4 @@
-//! A transactional producer. It repeats each request until it has an answer, and begins anew when it hears that the transaction
-//! is not its own any more.
+//! A transactional producer. It retries each request until it gets a response, and reinitializes when it loses its transaction.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,23 +19,23 @@ use crate::transaction_history::{Outcome, Producer as ProducerIdAndEpoch};
 mod write;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
-/// Transactions after which a producer has done enough.
+/// The number of transactions after which a producer stops.
 const MAX_TRANSACTIONS: u64 = 60;
 
-/// What a producer is like.
+/// The parameters of a transactional producer.
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
     /// The number of its transactional id.
     id: u32,
-    /// It speaks the second protocol (KIP-890).
+    /// The producer uses transaction protocol version 2 (KIP-890).
     second: bool,
-    /// Versions of what it sends.
+    /// The API versions of the producer's requests.
     versions: Versions,
     /// `transaction.timeout.ms`.
     timeout_ms: i32,
     /// Longest pause between two steps.
     think: Duration,
-    /// Longest pause before it takes the id again.
+    /// The maximum pause before the producer reinitializes its transactional id.
     rest: Duration,
     /// See [`super::Plan`].
     late_requests: bool,
@@ -54,7 +53,7 @@ struct Versions {
 }
 
 impl Plan {
-    /// A producer at random.
+    /// Chooses random producer parameters.
     pub(super) fn roll(random: &mut Random, id: u32, plan: &super::Plan) -> Self {
         let second = plan.level >= 2 && random.chance(2);
         let versions = match second {
@@ -86,9 +85,9 @@ impl Plan {
     }
 }
 
-/// Why a producer does not go on with its transaction.
+/// Why a producer abandons its transaction.
 pub(super) enum Ended {
-    /// It is not its own any more, or nobody knows how it stands: the producer has to begin anew.
+    /// The producer lost the transaction, or its state is unknown. The producer must reinitialize.
     Gone,
     /// The scenario is over.
     Over,
@@ -97,7 +96,7 @@ pub(super) enum Ended {
 /// What an error code means to a producer.
 enum Verdict {
     Done,
-    /// It has to ask again.
+    /// The request must be retried.
     Again,
     Gone,
 }
@@ -112,7 +111,7 @@ pub(super) struct Producer {
     identity: ProducerIdAndEpoch,
     /// The next sequence of each partition.
     sequences: Vec<i32>,
-    /// How often somebody had asked for the id when this producer got it, if it was the last and all had their answers.
+    /// The id's InitProducerId request count when this producer initialized, if its request was the last and none was pending.
     initializations: Option<u64>,
     /// When its transaction began.
     began: Tick,
@@ -137,7 +136,7 @@ impl Producer {
         }
     }
 
-    /// Makes transactions until the switch says otherwise. The last one may stay open: nobody else will end it.
+    /// Runs transactions until the switch signals a stop. The last one may stay open; no other producer will end it.
     pub(super) async fn run(mut self) {
         let mut made = 0;
         while self.switch.stage() == Stage::Running && made < MAX_TRANSACTIONS {
@@ -155,7 +154,7 @@ impl Producer {
         }
     }
 
-    /// One transaction, from its beginning to its end or to where this producer leaves it.
+    /// Runs one transaction until it ends or this producer abandons it.
     async fn transaction(&mut self) -> Result<(), Ended> {
         self.began = self.client.runtime.now();
         let number = self.client.history.borrow_mut().transactions.begin(self.plan.id);
@@ -174,7 +173,7 @@ impl Producer {
         match self.random.below(14) {
             0 => return Err(Ended::Gone),
             1 => {
-                // So long that the coordinator aborts; then it goes on as if nothing had happened.
+                // Stall until the coordinator aborts the transaction, then continue as if it were still open.
                 let timeout = Duration::from_millis(self.plan.timeout_ms.unsigned_abs().into());
                 self.client.runtime.sleep(timeout + Duration::from_millis(self.random.below(60))).await;
                 self.write(number).await?;
@@ -185,7 +184,7 @@ impl Producer {
         self.end(number, true).await
     }
 
-    /// Asks once. A connection that is lost is replaced at the next request.
+    /// Sends a request once. A failed connection is replaced at the next request.
     async fn try_ask<Q: Message + 'static, A: Message>(&mut self, version: i16, request: &Q) -> Option<A> {
         let connected = match self.connection.take() {
             Some(connection) => Ok(connection),
@@ -201,7 +200,7 @@ impl Producer {
         None
     }
 
-    /// Asks until there is an answer.
+    /// Retries a request until there is a response.
     async fn ask<Q: Message + 'static, A: Message>(&mut self, version: i16, request: &Q) -> Result<A, Ended> {
         while self.switch.stage() != Stage::Over {
             if let Some(answer) = self.try_ask(version, request).await {
@@ -211,7 +210,7 @@ impl Producer {
         Err(Ended::Over)
     }
 
-    /// Becomes the producer of its transactional id.
+    /// Acquires the transactional id with InitProducerId.
     async fn initialize(&mut self) -> Result<(), Ended> {
         let id = self.plan.id;
         let request = InitProducerIdRequest {
@@ -226,7 +225,7 @@ impl Producer {
                 self.client.pause(RETRY_PAUSE).await;
                 continue;
             }
-            // Of two that ask at once nobody knows which one the coordinator hears first.
+            // The order in which the coordinator handles concurrent requests is unknown.
             let (number, asks_alone) = {
                 let mut history = self.client.history.borrow_mut();
                 let counts = history.transactions.initializations.entry(id).or_default();
@@ -279,7 +278,7 @@ impl Producer {
         history.transactions.newest.get(&self.plan.id).is_some_and(|newest| *newest > self.identity)
     }
 
-    /// What was sent by a fenced producer has been taken.
+    /// Records a violation if the accepted request came from a fenced producer.
     fn note_taken(&self, what: &str, was_fenced: bool) {
         if was_fenced {
             let mut history = self.client.history.borrow_mut();
@@ -298,7 +297,7 @@ impl Producer {
             return Verdict::Done;
         }
         self.client.tell(format_args!("{api} of {} {:?}: {}", self.plan.id, self.identity, code.name()));
-        // With the first the markers of the transaction before are on their way.
+        // CONCURRENT_TRANSACTIONS means that the previous transaction's markers are still being written.
         if code == ErrorCode::ConcurrentTransactions || is_passing(code) {
             return Verdict::Again;
         }
@@ -316,7 +315,7 @@ impl Producer {
         Verdict::Gone
     }
 
-    /// Whether another producer, or the time, may have ended its transaction.
+    /// Whether another producer or a timeout may have ended this producer's transaction.
     fn may_be_gone(&self) -> bool {
         let now = self.client.runtime.now();
         let timeout = Duration::from_millis(self.plan.timeout_ms.unsigned_abs().into());
@@ -334,7 +333,7 @@ impl Producer {
         if committed {
             self.set_outcome(number, Outcome::Unknown);
         }
-        // What was sent before may have been taken.
+        // `may_be_over`: an earlier attempt may have succeeded.
         let (mut may_be_over, mut changed) = (false, false);
         while self.switch.stage() != Stage::Over {
             let was_fenced = self.is_fenced();
@@ -348,7 +347,7 @@ impl Producer {
             else {
                 may_be_over = true;
                 if self.plan.late_requests && !self.plan.second {
-                    // In the first protocol the lost request could end the next transaction.
+                    // Before KIP-890, the lost request could end the next transaction.
                     return Err(Ended::Gone);
                 }
                 if committed && self.random.chance(4) {
@@ -357,7 +356,7 @@ impl Producer {
                 continue;
             };
             if changed && answer.error_code == ErrorCode::InvalidTxnState.code() {
-                // It was committed.
+                // The earlier commit request succeeded.
                 return Err(Ended::Gone);
             }
             match self.verdict("EndTxn", answer.error_code) {

@@ -1,5 +1,5 @@
-//! Consumers of transactional records. One at `read_committed` leaves out what was aborted, as Kafka's consumer does: by the list
-//! that comes with the records, and by the markers between them.
+//! Consumers of transactional records. With `read_committed` they filter aborted records as Kafka's consumer does, using the response's
+//! list of aborted transactions and the markers.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::transaction_history::CommittedRead;
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 const MAX_WAIT_MS: i32 = 100;
 
-/// Follows all partitions until the switch says otherwise, and begins anew now and then.
+/// Consumes all partitions until `switch` stops it, and occasionally seeks back.
 pub(super) async fn follow(client: Client, switch: Switch, topic: Topic, isolation_level: i8) {
     let mut random = Random::new(client.runtime.random_u64());
     let mut positions = vec![0; topic.partitions as usize];
@@ -55,14 +55,14 @@ pub(super) async fn follow(client: Client, switch: Switch, topic: Topic, isolati
     }
 }
 
-/// What a fetch asks for beside its position.
+/// The parameters of a fetch other than its offset.
 pub(super) struct Asked {
     pub(super) isolation_level: i8,
     pub(super) max_wait_ms: i32,
     pub(super) max_bytes: i32,
 }
 
-/// Fetches once from a partition; `None` after an error that passes.
+/// Fetches once from a partition; `None` after a retriable error.
 pub(super) async fn fetch(
     client: &Client,
     connection: &mut Connection,
@@ -111,7 +111,7 @@ pub(super) async fn fetch(
     }
 }
 
-/// What a consumer is given of an answer.
+/// Extracts the records that a consumer would deliver from a response.
 fn given(
     data: &PartitionData,
     place: Place,

@@ -1,4 +1,4 @@
-//! Requests about transactions that are the same for all of their users.
+//! Requests shared by the transactional producers and readers.
 
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::find_coordinator_request::FindCoordinatorRequest;
@@ -12,9 +12,9 @@ use super::super::Topic;
 use crate::client::{Client, Connection, Lost};
 use crate::transaction_history::FetchedOffsets;
 
-/// FindCoordinator: of a group.
+/// The FindCoordinator key type for a group.
 pub(super) const GROUP: i8 = 0;
-/// FindCoordinator: of a transactional id.
+/// The FindCoordinator key type for a transactional id.
 pub(super) const TRANSACTION: i8 = 1;
 
 /// The transactional id with a number.
@@ -35,8 +35,8 @@ pub(super) async fn find(connection: &mut Connection, key_type: i8, key: String)
     Ok(answer.coordinators.first().is_some_and(|found| found.error_code == 0))
 }
 
-/// Fetches the stable offsets of the groups of some transactional ids, and writes them down. Gives those that are not stable
-/// now, or cannot be had.
+/// Fetches and records the stable offsets of these transactional ids' groups. Returns the ids whose offsets are unstable or
+/// unavailable.
 pub(super) async fn fetch_offsets(client: &Client, topic: &Topic, ids: &[u32]) -> Result<Vec<u32>, Lost> {
     let mut connection = client.connect().await?;
     let (life, floors) = {

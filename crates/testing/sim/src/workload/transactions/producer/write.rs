@@ -1,4 +1,4 @@
-//! What a transaction consists of: records, and the offsets of a group.
+//! Writes the records and consumer offsets of a transaction.
 
 use std::collections::BTreeSet;
 
@@ -35,7 +35,7 @@ struct Batch {
 }
 
 impl Producer {
-    /// Writes to some partitions, and now and then to one of them twice at once.
+    /// Writes to some partitions, sometimes with two concurrent batches for one of them.
     pub(super) async fn write(&mut self, number: u32) -> Result<(), Ended> {
         let partitions = self.partitions();
         if !self.plan.second {
@@ -67,7 +67,7 @@ impl Producer {
         Ok(())
     }
 
-    /// Aborts with records on their way. Nobody knows their sequences any more, so the producer has to begin anew.
+    /// Aborts with records in flight. Their sequences are then unknown, so the producer must reinitialize.
     async fn give_up(&mut self, number: u32) -> Result<(), Ended> {
         self.end(number, false).await?;
         Err(Ended::Gone)
@@ -92,7 +92,7 @@ impl Producer {
         Batch { partition, bytes }
     }
 
-    /// Sends each batch in a request of its own, all at once, and waits for the answers; `None` if the connection broke.
+    /// Pipelines one request per batch and waits for the responses; `None` if the connection broke.
     async fn send(&mut self, batches: &[Batch]) -> Option<Vec<ProduceResponse>> {
         let mut connection = match self.connection.take() {
             Some(connection) => connection,
@@ -124,7 +124,7 @@ impl Producer {
         Some(answers)
     }
 
-    /// Gives the batches that have to be sent again.
+    /// Processes the responses and returns the batches to resend.
     fn settle(
         &mut self,
         batches: Vec<Batch>,
@@ -136,7 +136,7 @@ impl Producer {
             let topic = answer.responses.first();
             let code = topic.and_then(|topic| topic.partition_responses.first()).map(|part| part.error_code);
             let code = code.unwrap_or(ErrorCode::UnknownServerError.code());
-            // One before it failed.
+            // An earlier batch for the partition failed.
             let is_behind =
                 code == ErrorCode::OutOfOrderSequenceNumber.code() && waits.contains(&batch.partition);
             let verdict = if is_behind { Verdict::Again } else { self.verdict("Produce", code) };
