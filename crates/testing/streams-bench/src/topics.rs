@@ -66,7 +66,7 @@ pub async fn wait(servers: &str, application: &str, slack: i64, inputs: &[&str])
         if !reached(&input_ends, 0) {
             continue;
         }
-        // What is committed has been produced, so the ends that are read now include it.
+        // The output of committed input has been produced, so end offsets read now include it.
         let topics = admin.list_topics().await?;
         let internal = topics.iter().map(|topic| topic.name.as_str()).filter(|name| {
             name.starts_with(&format!("{application}-"))

@@ -21,7 +21,7 @@ struct Best {
     auction: i64,
 }
 
-/// After a repartitioning, records are out of order by as much as one input partition is ahead of another. None is to be late.
+/// After repartitioning, records are out of order by the skew between input partitions. The grace period must cover that.
 const GRACE: std::time::Duration = hours(1);
 
 pub fn topology(application: &str, data: &str, names: &str) -> Outcome<Topology> {
@@ -91,7 +91,7 @@ fn prices<'a>(bids: Stream<'a, i64, Bid>, store: &str) -> Table<'a, Windowed<i64
     )
 }
 
-/// NEXMark 3: who sells in category 10 in three states?
+/// NEXMark 3: the sellers in category 10 from three states.
 fn local_items<'a>(auctions: Stream<'a, i64, Auction>, persons: Stream<'a, i64, Person>, output: &str) {
     let local = persons
         .filter(|_, person| ["OR", "ID", "CA"].contains(&person.state.as_str()))
@@ -107,7 +107,7 @@ fn local_items<'a>(auctions: Stream<'a, i64, Auction>, persons: Stream<'a, i64, 
         .to(&Topic::new(output, Number, Text));
 }
 
-/// NEXMark 8: who opens an auction within ten seconds of joining?
+/// NEXMark 8: the users that open an auction within ten seconds of joining.
 fn new_sellers<'a>(auctions: Stream<'a, i64, Auction>, persons: Stream<'a, i64, Person>, output: &str) {
     persons
         .join("q8", auctions.select_key(|_, auction| auction.seller), Within::after(seconds(10)).grace(GRACE))
