@@ -1,4 +1,4 @@
-//! What the tests of all crates share. It depends on nothing, so every crate can have it as a dev-dependency.
+//! Test utilities for all crates. This crate has no dependencies, so every crate can use it as a dev-dependency.
 
 pub mod http;
 mod random;

@@ -1,10 +1,10 @@
-//! Scripts: text files of commands and what they print. `UPDATE=1` rewrites what they print; read the difference before committing it.
+//! Scripts: text files of commands and their expected output. `UPDATE=1` rewrites the output; review the diff before committing it.
 //!
 //! Empty lines and lines that begin with `#` are comments.
 
 use std::path::Path;
 
-/// How a script tells output from commands.
+/// How a script separates output from commands.
 #[derive(Clone, Copy, Debug)]
 pub enum Format {
     /// Output follows its command, indented by this many spaces.
