@@ -50,7 +50,7 @@ pub fn run(_: &[String]) -> Outcome {
     });
     findings.extend(scripted.map(|directory| format!("{directory}: build scripts are not used here")));
     findings.extend(check_order());
-    findings.extend(check_floors(LAYERS));
+    findings.extend(check_layers(LAYERS));
     findings.extend(modules::check(&root)?);
     if findings.is_empty() {
         return Ok(format!("the imports of {} crates point downward", manifests.len()));
@@ -116,7 +116,7 @@ fn check_order() -> Vec<String> {
 }
 
 /// No row may allow a dependency on a higher layer, of a service on the broker, or of the broker's crates on `schema`.
-fn check_floors(rows: &[Row]) -> Vec<String> {
+fn check_layers(rows: &[Row]) -> Vec<String> {
     let floor = |row: &Row| FLOORS.iter().position(|floor| row.folder.split('/').nth(1) == Some(floor));
     let find = |name: &str| rows.iter().find(|row| row.folder.rsplit('/').next() == Some(name));
     let mut findings = Vec::new();
@@ -197,7 +197,7 @@ mod tests {
             "crates/shell/broker: its floor may not use schema",
             "crates/services/host: its floor may not use broker",
         ];
-        assert_eq!(check_floors(&rows), expected);
+        assert_eq!(check_layers(&rows), expected);
     }
 
     #[test]

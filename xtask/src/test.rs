@@ -33,7 +33,7 @@ Ends with the line `N passed, N failed`, and with an exit code other than 0 if a
 
 /// The parsed command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Wanted {
+enum TestCommand {
     /// `--help`.
     Help,
     /// The named suites, or all if none is named.
@@ -45,7 +45,7 @@ enum Wanted {
 }
 
 /// The directories of a test run.
-struct Places {
+struct Directories {
     /// The root of the repository.
     root: PathBuf,
     /// The cache for downloads and the results of `--full`.
@@ -54,7 +54,7 @@ struct Places {
     target: PathBuf,
 }
 
-impl Places {
+impl Directories {
     fn find() -> Result<Self, String> {
         let root = workspace_root();
         let given = |name: &str| std::env::var_os(name).map(PathBuf::from);
@@ -80,12 +80,12 @@ impl Places {
 }
 
 pub fn run(arguments: &[String]) -> Outcome {
-    let places = Places::find()?;
+    let places = Directories::find()?;
     match parse(arguments)? {
-        Wanted::Help => Ok(format!("\n{USAGE}\n\n{}\n{}", rings::listed(), full::listed())),
-        Wanted::Rings { quick, names } if names.is_empty() => run::run(&places, quick, Selection::All),
-        Wanted::Rings { quick, names } => run::run(&places, quick, Selection::Named(&names)),
-        Wanted::Changed { quick } => {
+        TestCommand::Help => Ok(format!("\n{USAGE}\n\n{}\n{}", rings::listed(), full::listed())),
+        TestCommand::Rings { quick, names } if names.is_empty() => run::run(&places, quick, Selection::All),
+        TestCommand::Rings { quick, names } => run::run(&places, quick, Selection::Named(&names)),
+        TestCommand::Changed { quick } => {
             let files = changed::files(&places.root)?;
             let workspace = changed::Workspace::read(&places.root)?;
             let names =
@@ -93,17 +93,17 @@ pub fn run(arguments: &[String]) -> Outcome {
             eprintln!("{} changed files select: {}", files.len(), names.join(" "));
             run::run(&places, quick, Selection::Among(&names))
         }
-        Wanted::Full { area, limit } => full::run(&places, &area, limit),
+        TestCommand::Full { area, limit } => full::run(&places, &area, limit),
     }
 }
 
-fn parse(arguments: &[String]) -> Result<Wanted, String> {
+fn parse(arguments: &[String]) -> Result<TestCommand, String> {
     let (mut quick, mut area, mut limit, mut names) = (false, None, Duration::from_secs(30 * 60), Vec::new());
     let mut changed = false;
     let mut words = arguments.iter();
     while let Some(word) = words.next() {
         match word.as_str() {
-            "-h" | "--help" => return Ok(Wanted::Help),
+            "-h" | "--help" => return Ok(TestCommand::Help),
             "--quick" => quick = true,
             "--changed" => changed = true,
             "--full" => {
@@ -122,10 +122,10 @@ fn parse(arguments: &[String]) -> Result<Wanted, String> {
         _ if changed && (area.is_some() || !names.is_empty()) => {
             Err("--changed takes no ring and no area".to_owned())
         }
-        None if changed => Ok(Wanted::Changed { quick }),
+        None if changed => Ok(TestCommand::Changed { quick }),
         Some(_) if quick || !names.is_empty() => Err("--full takes one area and no rings".to_owned()),
-        Some(area) => Ok(Wanted::Full { area, limit }),
-        None => Ok(Wanted::Rings { quick, names }),
+        Some(area) => Ok(TestCommand::Full { area, limit }),
+        None => Ok(TestCommand::Rings { quick, names }),
     }
 }
 
@@ -133,23 +133,23 @@ fn parse(arguments: &[String]) -> Result<Wanted, String> {
 mod tests {
     use super::*;
 
-    fn parsed(line: &str) -> Result<Wanted, String> {
+    fn parsed(line: &str) -> Result<TestCommand, String> {
         parse(&line.split_whitespace().map(str::to_owned).collect::<Vec<_>>())
     }
 
     #[test]
     fn options() {
         let rings = |quick, names: &[&str]| {
-            Ok(Wanted::Rings { quick, names: names.iter().map(|&name| name.to_owned()).collect() })
+            Ok(TestCommand::Rings { quick, names: names.iter().map(|&name| name.to_owned()).collect() })
         };
         let full = |minutes: u64| {
-            Ok(Wanted::Full { area: "kills".to_owned(), limit: Duration::from_secs(minutes * 60) })
+            Ok(TestCommand::Full { area: "kills".to_owned(), limit: Duration::from_secs(minutes * 60) })
         };
         assert_eq!(parsed(""), rings(false, &[]));
         assert_eq!(parsed("--quick unit kills"), rings(true, &["unit", "kills"]));
         assert_eq!(parsed("--full kills"), full(30));
         assert_eq!(parsed("--full kills --minutes 5"), full(5));
-        assert_eq!(parsed("--changed --quick"), Ok(Wanted::Changed { quick: true }));
+        assert_eq!(parsed("--changed --quick"), Ok(TestCommand::Changed { quick: true }));
         for wrong in ["--changed unit", "--full", "--ful", "--full kills unit", "--minutes"] {
             assert!(parsed(wrong).is_err(), "{wrong}");
         }

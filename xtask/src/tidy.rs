@@ -123,7 +123,7 @@ const ALLOWED: &[Allowed] = &[
 pub fn run(_: &[String]) -> Outcome {
     let root = workspace_root();
     let sources = source::read_all(&root)?;
-    let findings = excuse(check(&root, &sources)?, ALLOWED);
+    let findings = apply_exemptions(check(&root, &sources)?, ALLOWED);
     if findings.is_empty() {
         return Ok(format!("{} source files are in order", sources.len()));
     }
@@ -147,7 +147,7 @@ fn check(root: &Path, sources: &[Source]) -> Result<Vec<Finding>, String> {
 }
 
 /// Removes exempt findings, and adds a finding for each unused exemption.
-fn excuse(findings: Vec<Finding>, allowed: &[Allowed]) -> Vec<Finding> {
+fn apply_exemptions(findings: Vec<Finding>, allowed: &[Allowed]) -> Vec<Finding> {
     let covers =
         |row: &Allowed, finding: &Finding| finding.path.starts_with(row.path) && finding.rule == row.rule;
     let idle = allowed.iter().filter(|row| !findings.iter().any(|finding| covers(row, finding)));
@@ -178,9 +178,9 @@ mod tests {
     fn exemptions_apply_and_unused_ones_are_reported() {
         let finding = Finding { path: "a/b.rs".to_owned(), line: 3, rule: "size", what: String::new() };
         let row = |path, rule| Allowed { path, rule, reason: "because" };
-        assert_eq!(excuse(vec![finding.clone()], &[row("a/", "size")]), []);
-        assert_eq!(excuse(vec![finding.clone()], &[]), [finding]);
-        let idle = excuse(Vec::new(), &[row("a/", "size")]);
+        assert_eq!(apply_exemptions(vec![finding.clone()], &[row("a/", "size")]), []);
+        assert_eq!(apply_exemptions(vec![finding.clone()], &[]), [finding]);
+        let idle = apply_exemptions(Vec::new(), &[row("a/", "size")]);
         assert_eq!((idle.len(), idle[0].rule), (1, "allowed"));
     }
 }

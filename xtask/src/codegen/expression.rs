@@ -42,14 +42,14 @@ impl When {
 }
 
 /// The context for generating a field's expressions.
-pub struct Place<'a> {
+pub struct FieldContext<'a> {
     pub layouts: &'a Layouts<'a>,
     /// The versions of the structure around the field.
     pub versions: Versions,
     pub flexible: When,
 }
 
-impl Place<'_> {
+impl FieldContext<'_> {
     fn flex(&self, field: &Field) -> &str {
         // A tagged field only exists in flexible versions.
         match (field.inflexible, field.tag) {

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::expression::{Place, When};
+use super::expression::{FieldContext, When};
 use super::layout::{self, Layout, Layouts, member, rust_type};
 use crate::names::snake;
 use crate::notation::{Field, Message};
@@ -72,7 +72,7 @@ fn structure(out: &mut String, layouts: &Layouts<'_>, layout: &Layout<'_>) -> Re
         }
         out.push_str("}\n}\n}\n\n");
     }
-    let place = Place {
+    let place = FieldContext {
         layouts,
         versions: layout.versions,
         flexible: When::within(layouts.message.flexible, layout.versions),
@@ -125,7 +125,7 @@ fn has_word(text: &str, word: &str) -> bool {
     text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|part| part == word)
 }
 
-fn prologue(body: &mut String, place: &Place<'_>) {
+fn prologue(body: &mut String, place: &FieldContext<'_>) {
     if has_word(body, "flex") {
         body.insert_str(0, &format!("let flex = {};\n", place.flexible.condition()));
     }
@@ -138,12 +138,12 @@ fn tagged<'a>(layout: &Layout<'a>) -> Vec<&'a Field> {
 }
 
 /// The condition that a tagged field exists, given a flexible version of its struct.
-fn when_tagged(field: &Field, layout: &Layout<'_>, place: &Place<'_>) -> When {
+fn when_tagged(field: &Field, layout: &Layout<'_>, place: &FieldContext<'_>) -> When {
     let flexible = place.layouts.message.flexible.and_then(|flexible| flexible.intersect(layout.versions));
     When::within(Some(field.versions), flexible.unwrap_or(layout.versions))
 }
 
-fn reading(layout: &Layout<'_>, place: &Place<'_>, defaults: &[String]) -> Result<String, String> {
+fn reading(layout: &Layout<'_>, place: &FieldContext<'_>, defaults: &[String]) -> Result<String, String> {
     let tagged = tagged(layout);
     let flexible = place.flexible != When::Never;
     let mut body = String::new();
@@ -179,7 +179,7 @@ fn reading(layout: &Layout<'_>, place: &Place<'_>, defaults: &[String]) -> Resul
     Ok(body)
 }
 
-fn reading_tags(tagged: &[&Field], layout: &Layout<'_>, place: &Place<'_>) -> String {
+fn reading_tags(tagged: &[&Field], layout: &Layout<'_>, place: &FieldContext<'_>) -> String {
     if tagged.is_empty() {
         return "r.skip_tags();\n".to_string();
     }
@@ -200,7 +200,7 @@ fn reading_tags(tagged: &[&Field], layout: &Layout<'_>, place: &Place<'_>) -> St
     out
 }
 
-fn writing(layout: &Layout<'_>, place: &Place<'_>) -> Result<String, String> {
+fn writing(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, String> {
     let mut body = String::new();
     for field in &layout.fields {
         let when = When::within(Some(field.versions), layout.versions);
@@ -237,7 +237,7 @@ fn writing(layout: &Layout<'_>, place: &Place<'_>) -> Result<String, String> {
     Ok(body)
 }
 
-fn writing_tags(layout: &Layout<'_>, place: &Place<'_>) -> Result<String, String> {
+fn writing_tags(layout: &Layout<'_>, place: &FieldContext<'_>) -> Result<String, String> {
     let tagged = tagged(layout);
     if tagged.is_empty() {
         return Ok("w.no_tags();\n".to_string());

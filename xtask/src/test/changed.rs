@@ -8,7 +8,7 @@ use std::process::Command;
 
 use serde_json::Value;
 
-use super::rings::{BINARY, Crates, Ring, with_prerequisites};
+use super::rings::{BINARY, Crates, Suite, with_prerequisites};
 
 /// The workspace's dependency graph.
 pub struct Workspace {
@@ -120,7 +120,7 @@ impl Workspace {
             .collect()
     }
 
-    fn affects(&self, changes: &Changes, ring: &Ring) -> bool {
+    fn affects(&self, changes: &Changes, ring: &Suite) -> bool {
         let is_rebuilt =
             |named: &[&str], uses_services| !self.closure(named, uses_services).is_disjoint(&changes.built);
         // A control suite hashes its own input files, and is skipped later if none has changed.
@@ -138,7 +138,7 @@ impl Workspace {
 }
 
 /// Whether a file outside of the crates can affect a suite.
-fn reads(ring: &Ring, file: &str) -> bool {
+fn reads(ring: &Suite, file: &str) -> bool {
     if ring.name == "tidy" {
         return true;
     }

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use super::rings::{Client, Ring};
+use super::rings::{Client, Suite};
 
 /// The inputs of every control: the environment script, the clients' versions, and Kafka's launcher.
 const ALWAYS: &[&str] = &["lib/env.sh", "lib/requirements.txt", "lib/node", "reference"];
@@ -23,7 +23,7 @@ pub struct Control {
 
 impl Control {
     /// Hashes a suite's files; `None` if its result depends on more than files.
-    pub fn of(root: &Path, ring: &Ring) -> Result<Option<Self>, String> {
+    pub fn of(root: &Path, ring: &Suite) -> Result<Option<Self>, String> {
         let Some(files) = ring.files else { return Ok(None) };
         let mut hashes = BTreeMap::new();
         if ring.clients.is_empty() {
@@ -161,9 +161,9 @@ mod tests {
     use super::*;
     use crate::workspace_root;
 
-    const CONTROL: Ring = Ring { name: "ring", files: Some(&["clients/a", "/Cargo.lock"]), ..RING };
+    const CONTROL: Suite = Suite { name: "ring", files: Some(&["clients/a", "/Cargo.lock"]), ..RING };
 
-    fn control(root: &Path, ring: &Ring) -> Control {
+    fn control(root: &Path, ring: &Suite) -> Control {
         Control::of(root, ring).expect("files that are there").expect("a control")
     }
 
@@ -210,7 +210,7 @@ mod tests {
             write(path, &old);
         }
         let clients = &[Client("a", &[]), Client("b", &["c"])];
-        let ring = Ring { name: "clients", files: Some(&[]), clients, ..RING };
+        let ring = Suite { name: "clients", files: Some(&[]), clients, ..RING };
         write("clients/c/run", "");
         assert_eq!(control(&root, &ring).names(true), ["a", "b"]);
         control(&root, &ring).remember().expect("a place to write");

@@ -12,7 +12,7 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use self::areas::AREAS;
-use super::Places;
+use super::Directories;
 use super::controls::Fnv;
 use super::process::{Ended, Running, TIMED_OUT};
 use super::sums::{Sums, failures, skipped, sums};
@@ -78,7 +78,7 @@ impl Parts {
     }
 }
 
-pub fn run(places: &Places, name: &str, limit: Duration) -> Outcome {
+pub fn run(places: &Directories, name: &str, limit: Duration) -> Outcome {
     let area = AREAS.iter().find(|area| area.name == name);
     let area = area.ok_or_else(|| format!("there is no area {name}\n{}", listed()))?;
     let results = Results::open(places, area.name)?;
@@ -128,7 +128,7 @@ pub fn run(places: &Places, name: &str, limit: Duration) -> Outcome {
 }
 
 fn wait(
-    places: &Places,
+    places: &Directories,
     line: &str,
     log: &Path,
     limit: Duration,
@@ -152,7 +152,7 @@ struct Results {
 }
 
 impl Results {
-    fn open(places: &Places, area: &str) -> Result<Self, String> {
+    fn open(places: &Directories, area: &str) -> Result<Self, String> {
         let folder = places.cache.join("full").join(commit(&places.root)?);
         std::fs::create_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
         Ok(Self { file: folder.join(format!("{area}.txt")), folder })

@@ -48,7 +48,7 @@ pub enum Crates {
 
 /// A test suite.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ring {
+pub struct Suite {
     /// The suite's name in reports and on the command line.
     pub name: &'static str,
     pub load: Load,
@@ -72,15 +72,15 @@ pub struct Ring {
 pub struct Client(pub &'static str, pub &'static [&'static str]);
 
 /// The suite of the rotation that a commit runs. The same commit always selects the same suite.
-pub fn in_rotation(commit: &str) -> &'static Ring {
-    let rotation: Vec<&Ring> = RINGS.iter().filter(|ring| ring.when == When::InRotation).collect();
+pub fn in_rotation(commit: &str) -> &'static Suite {
+    let rotation: Vec<&Suite> = RINGS.iter().filter(|ring| ring.when == When::InRotation).collect();
     let number = commit.get(..4).and_then(|digits| usize::from_str_radix(digits, 16).ok());
     rotation[number.unwrap_or(0) % rotation.len()]
 }
 
 /// The wanted suites and all that they need, in the order of the table.
-pub fn with_prerequisites(is_wanted: impl Fn(&Ring) -> bool) -> Vec<&'static Ring> {
-    let mut selected: Vec<&Ring> = Vec::new();
+pub fn with_prerequisites(is_wanted: impl Fn(&Suite) -> bool) -> Vec<&'static Suite> {
+    let mut selected: Vec<&Suite> = Vec::new();
     for ring in RINGS.iter().rev() {
         if is_wanted(ring) || selected.iter().any(|later| later.after.contains(&ring.name)) {
             selected.push(ring);

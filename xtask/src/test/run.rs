@@ -4,12 +4,12 @@ use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use super::Places;
+use super::Directories;
 use super::changed::output;
 use super::controls::Control;
 use super::cpu::{CpuMeter, CpuTimes};
 use super::process::{Ended, Running, TIMED_OUT};
-use super::rings::{Load, RINGS, Ring, When, in_rotation, with_prerequisites};
+use super::rings::{Load, RINGS, Suite, When, in_rotation, with_prerequisites};
 use super::schedule::{Machine, next};
 use super::sums::{Sums, failed_setup, failures, skipped, sums};
 use crate::Outcome;
@@ -29,7 +29,7 @@ const LAST_SECOND_TRY: Duration = Duration::from_secs(3_600);
 
 /// The state of one test run.
 struct Run<'a> {
-    places: &'a Places,
+    places: &'a Directories,
     logs: PathBuf,
     environment: Vec<(&'static str, String)>,
     begun: Instant,
@@ -41,7 +41,7 @@ struct Run<'a> {
 
 /// A running suite.
 struct Active {
-    ring: &'static Ring,
+    ring: &'static Suite,
     process: Running,
     /// Why the set-up of the first try failed, if this is the second.
     first: Option<String>,
@@ -61,7 +61,7 @@ pub enum Selection<'a> {
     Named(&'a [String]),
 }
 
-pub fn run(places: &Places, quick: bool, selection: Selection<'_>) -> Outcome {
+pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outcome {
     let names = if let Selection::Named(names) = selection { names } else { &[] };
     if let Some(unknown) = names.iter().find(|name| RINGS.iter().all(|ring| ring.name != **name)) {
         return Err(format!("there is no ring {unknown}\n{}", super::rings::listed()));
@@ -102,10 +102,10 @@ pub fn run(places: &Places, quick: bool, selection: Selection<'_>) -> Outcome {
     if run.total.failed == 0 { Ok(closing) } else { Err(closing) }
 }
 
-fn select(places: &Places, quick: bool, selection: Selection<'_>) -> Vec<&'static Ring> {
+fn select(places: &Directories, quick: bool, selection: Selection<'_>) -> Vec<&'static Suite> {
     // Sources without a repository get the first suite of the rotation.
     let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
-    let is_due = |ring: &Ring| ring.when == When::Always || !quick;
+    let is_due = |ring: &Suite| ring.when == When::Always || !quick;
     with_prerequisites(|ring| match selection {
         Selection::All => is_due(ring) && (ring.when != When::InRotation || ring == in_rotation(&commit)),
         Selection::Among(names) => is_due(ring) && names.iter().any(|name| name == ring.name),
@@ -114,13 +114,13 @@ fn select(places: &Places, quick: bool, selection: Selection<'_>) -> Vec<&'stati
 }
 
 impl Run<'_> {
-    fn play(&mut self, mut waiting: Vec<&'static Ring>, may_spare: bool) -> Result<(), String> {
+    fn play(&mut self, mut waiting: Vec<&'static Suite>, may_spare: bool) -> Result<(), String> {
         let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get());
         let mut meter = CpuMeter::default();
         let mut last_progress = Instant::now();
         let mut active: Vec<Active> = Vec::new();
         while !waiting.is_empty() || !active.is_empty() {
-            let running: Vec<&Ring> = active.iter().map(|active| active.ring).collect();
+            let running: Vec<&Suite> = active.iter().map(|active| active.ring).collect();
             let machine = Machine { cores, utilization: meter.sample(Instant::now(), CpuTimes::read()?) };
             if let Some(at) = next(&waiting, &running, machine) {
                 if let Some(started) = self.begin(waiting.remove(at), may_spare)? {
@@ -164,7 +164,7 @@ impl Run<'_> {
     }
 
     /// Starts a suite unless it has passed with the same files. A suite named on the command line always runs.
-    fn begin(&mut self, ring: &'static Ring, may_spare: bool) -> Result<Option<Active>, String> {
+    fn begin(&mut self, ring: &'static Suite, may_spare: bool) -> Result<Option<Active>, String> {
         // After a failed build, the suite would test the programs of an earlier one.
         if let Some(failed) = ring.after.iter().find(|name| self.failed_rings.contains(name)) {
             self.tell(format!("{:<18} not run: {failed} failed", ring.name));
@@ -182,7 +182,7 @@ impl Run<'_> {
         Ok(Some(Active { ring, process: self.start(ring, &clients)?, first: None, control, clients }))
     }
 
-    fn start(&self, ring: &Ring, clients: &str) -> Result<Running, String> {
+    fn start(&self, ring: &Suite, clients: &str) -> Result<Running, String> {
         let log = self.logs.join(format!("{}.log", ring.name));
         let (line, limit) = match ring.load {
             Load::Background => (format!("{LOWER_PRIORITY}; {}", ring.run), BACKGROUND_TIMEOUT),
@@ -249,7 +249,7 @@ fn current_crate(log: &str) -> Option<&str> {
 }
 
 /// The report line of a finished suite.
-fn line(ring: &Ring, ended: Ended, sums: Sums, repeated: bool) -> String {
+fn line(ring: &Suite, ended: Ended, sums: Sums, repeated: bool) -> String {
     let (took, processor) = (ended.took.as_secs(), ended.processor.as_secs());
     let mut line = format!(
         "{:<18} {:>6} passed {:>4} failed {took:>5} s {processor:>5} CPU s",
@@ -279,7 +279,7 @@ mod tests {
     #[test]
     fn the_report_line_has_counts_times_and_marks() {
         let ended = Ended { code: 0, took: Duration::from_secs(400), processor: Duration::from_secs(30) };
-        let ring = Ring { name: "unit", ..super::super::rings::RING };
+        let ring = Suite { name: "unit", ..super::super::rings::RING };
         let told = line(&ring, ended, Sums { passed: 5, failed: 0 }, true);
         let words: Vec<&str> = told.split_whitespace().collect();
         assert_eq!(words.join(" "), "unit 5 passed 0 failed 400 s 30 CPU s SET UP TWICE");

@@ -2,7 +2,7 @@
 //!
 //! Most suites wait more than they compute, by an amount that depends on the machine. So capacity is measured and not declared.
 
-use super::rings::{Load, Ring};
+use super::rings::{Load, Suite};
 
 /// Another suite starts only below this CPU utilization, in percent. The rest is headroom for suites with timeouts.
 const MAX_UTILIZATION: u64 = 65;
@@ -18,7 +18,7 @@ pub struct Machine {
 }
 
 /// The index in `waiting` of a suite that may start beside the running ones.
-pub fn next(waiting: &[&Ring], running: &[&Ring], machine: Machine) -> Option<usize> {
+pub fn next(waiting: &[&Suite], running: &[&Suite], machine: Machine) -> Option<usize> {
     let count = |load| running.iter().filter(|ring| ring.load == load).count();
     if count(Load::Alone) > 0 {
         return None;
@@ -43,10 +43,10 @@ mod tests {
     use super::super::rings::RING;
     use super::*;
 
-    const BUILD: &Ring = &Ring { name: "build", load: Load::Background, after: &[], ..RING };
-    const LINT: &Ring = &Ring { name: "lint", ..*BUILD };
-    const CLIENTS: &Ring = &Ring { name: "clients", after: &["build"], ..RING };
-    const CROWD: &Ring = &Ring { name: "crowd", load: Load::Alone, ..RING };
+    const BUILD: &Suite = &Suite { name: "build", load: Load::Background, after: &[], ..RING };
+    const LINT: &Suite = &Suite { name: "lint", ..*BUILD };
+    const CLIENTS: &Suite = &Suite { name: "clients", after: &["build"], ..RING };
+    const CROWD: &Suite = &Suite { name: "crowd", load: Load::Alone, ..RING };
     const IDLE: Machine = Machine { cores: 2, utilization: Some(10) };
     const BUSY: Machine = Machine { cores: 2, utilization: Some(90) };
 
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn each_heavy_suite_needs_two_cores() {
-        let groups = &Ring { name: "groups", load: Load::Heavy, ..RING };
+        let groups = &Suite { name: "groups", load: Load::Heavy, ..RING };
         assert_eq!(next(&[groups], &[CLIENTS], BUSY), Some(0));
         assert_eq!(next(&[groups], &[groups], IDLE), None);
         assert_eq!(next(&[groups], &[groups], Machine { cores: 4, ..IDLE }), Some(0));

@@ -2,7 +2,7 @@
 
 use std::process::{Command, Stdio};
 
-use super::rings::{Ring, When};
+use super::rings::{Suite, When};
 
 struct Tool {
     name: &'static str,
@@ -45,7 +45,7 @@ const TOOLS: &[Tool] = &[
 const CAN_INSTALL_PACKAGES: &str = "[ $EUID = 0 ] && type apt-get";
 
 /// Fails if these suites need a tool that is missing and that they cannot install.
-pub fn check(rings: &[&Ring]) -> Result<(), String> {
+pub fn check(rings: &[&Suite]) -> Result<(), String> {
     let succeeds = |probe: &str| {
         let status =
             Command::new("bash").args(["-c", probe]).stdout(Stdio::null()).stderr(Stdio::null()).status();
@@ -60,7 +60,7 @@ pub fn check(rings: &[&Ring]) -> Result<(), String> {
     if missing.is_empty() { Ok(()) } else { Err(format!("tools are missing\n  {}", missing.join("\n  "))) }
 }
 
-fn missing(rings: &[&Ring], succeeds: impl Fn(&str) -> bool) -> Vec<String> {
+fn missing(rings: &[&Suite], succeeds: impl Fn(&str) -> bool) -> Vec<String> {
     TOOLS
         .iter()
         .filter(|tool| rings.iter().any(|ring| ring.name == tool.suite) && !succeeds(tool.probe))

@@ -5,7 +5,7 @@ use super::source::Source;
 
 /// The layer of a source file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Floor {
+enum Layer {
     /// `types`, `core` and the `machine/` directories of shell crates, which do no I/O.
     Pure,
     /// Shell crates other than `runtime`, and the simulation. They reach the system only through `runtime`.
@@ -20,20 +20,20 @@ enum Floor {
     Generator,
 }
 
-fn floor(path: &str) -> Floor {
+fn floor(path: &str) -> Layer {
     if path.starts_with("crates/types/") || path.starts_with("crates/core/") || path.contains("/src/machine/")
     {
-        Floor::Pure
+        Layer::Pure
     } else if path.starts_with("crates/shell/runtime/") {
-        Floor::Runtime
+        Layer::Runtime
     } else if path.starts_with("crates/shell/") || path.starts_with("crates/testing/sim/") {
-        Floor::Shell
+        Layer::Shell
     } else if crate::layers::runs_in_services(path) {
-        Floor::Services
+        Layer::Services
     } else if path.starts_with("crates/testing/lean/") {
-        Floor::Generator
+        Layer::Generator
     } else {
-        Floor::Apps
+        Layer::Apps
     }
 }
 
@@ -41,7 +41,7 @@ fn floor(path: &str) -> Floor {
 struct Ban {
     rule: &'static str,
     tokens: &'static [&'static str],
-    floors: &'static [Floor],
+    floors: &'static [Layer],
     instead: &'static str,
 }
 
@@ -49,49 +49,49 @@ const BANS: &[Ban] = &[
     Ban {
         rule: "clock",
         tokens: &["Instant::now", "SystemTime"],
-        floors: &[Floor::Pure, Floor::Shell],
+        floors: &[Layer::Pure, Layer::Shell],
         instead: "time comes in as a value, from runtime",
     },
     Ban {
         rule: "files",
         tokens: &["std::fs", "File::open", "File::create", "OpenOptions::new"],
-        floors: &[Floor::Pure, Floor::Shell],
+        floors: &[Layer::Pure, Layer::Shell],
         instead: "files go through log's Disk, which runtime supplies",
     },
     Ban {
         rule: "sockets",
         tokens: &["TcpStream", "TcpListener", "UdpSocket", "ToSocketAddrs", "socket2"],
-        floors: &[Floor::Pure, Floor::Shell],
+        floors: &[Layer::Pure, Layer::Shell],
         instead: "sockets come from runtime",
     },
     Ban {
         rule: "threads",
         tokens: &["std::thread", "thread::spawn", "thread::sleep"],
-        floors: &[Floor::Pure, Floor::Shell],
+        floors: &[Layer::Pure, Layer::Shell],
         instead: "threads belong to runtime",
     },
     Ban {
         rule: "random-order",
         tokens: &["HashMap", "HashSet", "RandomState"],
-        floors: &[Floor::Pure, Floor::Shell],
+        floors: &[Layer::Pure, Layer::Shell],
         instead: "a map with a fixed order, so that a seed repeats a run",
     },
     Ban {
         rule: "executor",
         tokens: &["tokio", "rustix", "libc", "io_uring"],
-        floors: &[Floor::Pure, Floor::Shell, Floor::Apps],
+        floors: &[Layer::Pure, Layer::Shell, Layer::Apps],
         instead: "only runtime and the services name the system and the executor",
     },
     Ban {
         rule: "async",
         tokens: &["async fn", "async move", "async", ".await"],
-        floors: &[Floor::Pure],
+        floors: &[Layer::Pure],
         instead: "requests that wait are data here",
     },
     Ban {
         rule: "logging",
         tokens: &["tracing", "println!", "eprintln!", "print!", "eprint!"],
-        floors: &[Floor::Pure],
+        floors: &[Layer::Pure],
         instead: "return what happened as a value",
     },
     Ban {
@@ -107,25 +107,25 @@ const BANS: &[Ban] = &[
             "UnsafeCell",
             "static mut",
         ],
-        floors: &[Floor::Pure],
+        floors: &[Layer::Pure],
         instead: "a machine has one owner and changes by &mut self",
     },
     Ban {
         rule: "environment",
         tokens: &["std::env", "std::process"],
-        floors: &[Floor::Pure, Floor::Shell],
+        floors: &[Layer::Pure, Layer::Shell],
         instead: "the binary reads the environment",
     },
     Ban {
         rule: "unsafe",
         tokens: &["unsafe"],
-        floors: &[Floor::Pure, Floor::Shell, Floor::Services, Floor::Apps, Floor::Generator],
+        floors: &[Layer::Pure, Layer::Shell, Layer::Services, Layer::Apps, Layer::Generator],
         instead: "only runtime may contain unsafe code",
     },
     Ban {
         rule: "unwrap",
         tokens: &[".unwrap()", "todo!", "unimplemented!", "dbg!"],
-        floors: &[Floor::Pure, Floor::Shell, Floor::Runtime, Floor::Services, Floor::Apps, Floor::Generator],
+        floors: &[Layer::Pure, Layer::Shell, Layer::Runtime, Layer::Services, Layer::Apps, Layer::Generator],
         instead: "an error, or expect(\"why this cannot be\")",
     },
 ];

@@ -9,9 +9,9 @@ const PREFIX: &str = "headwater-test-broker-";
 
 /// A directory that is removed on drop.
 #[derive(Debug)]
-pub(crate) struct Folder(String);
+pub(crate) struct TempDirectory(String);
 
-impl Folder {
+impl TempDirectory {
     pub(crate) fn new() -> io::Result<Self> {
         static COUNT: AtomicU32 = AtomicU32::new(0);
         let temporary = std::env::temp_dir();
@@ -28,7 +28,7 @@ impl Folder {
     }
 }
 
-impl Drop for Folder {
+impl Drop for TempDirectory {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.0);
     }
@@ -58,7 +58,7 @@ mod tests {
     fn the_directory_of_a_killed_process_is_removed() {
         let left = std::env::temp_dir().join(format!("{PREFIX}4294967295-0"));
         fs::create_dir_all(left.join("inside")).expect("made");
-        let folder = Folder::new().expect("made");
+        let folder = TempDirectory::new().expect("made");
         assert!(!left.exists() && Path::new(folder.path()).exists());
         let path = folder.path().to_owned();
         drop(folder);

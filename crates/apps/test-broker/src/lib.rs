@@ -31,7 +31,7 @@ use headwater_client::{Admin, config::properties};
 use headwater_runtime::sync::oneshot;
 use headwater_runtime::{RealConfig, RealGround, Runtime};
 
-use folder::Folder;
+use folder::TempDirectory;
 
 /// The reason why the broker failed to start.
 #[derive(Debug)]
@@ -86,7 +86,7 @@ impl Builder {
     /// # Errors
     /// An invalid setting, or an operating system error.
     pub fn start(self) -> Result<TestBroker, Error> {
-        let folder = Folder::new().map_err(Error::of)?;
+        let folder = TempDirectory::new().map_err(Error::of)?;
         let (ready, is_ready) = mpsc::sync_channel(1);
         let (stop, stopped) = oneshot::channel();
         let root = folder.path().to_owned();
@@ -164,7 +164,7 @@ pub struct TestBroker {
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
     /// Must be dropped last.
-    _folder: Folder,
+    _folder: TempDirectory,
 }
 
 impl TestBroker {

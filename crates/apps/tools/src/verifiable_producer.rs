@@ -124,7 +124,7 @@ fn properties(values: &Values, console: &mut Console) -> Result<BTreeMap<String,
 
 /// The event lines and acknowledgement count that send callbacks produce.
 #[derive(Default)]
-struct Told {
+struct SendResults {
     lines: Vec<String>,
     acknowledged: u64,
 }
@@ -136,7 +136,7 @@ fn event(name: &str, now_ms: i64, members: Vec<(&str, Json)>) -> String {
 }
 
 async fn produce(runtime: &Runtime, producer: &Producer, values: &Values, console: &mut Console) -> i32 {
-    let told = Rc::new(RefCell::new(Told::default()));
+    let told = Rc::new(RefCell::new(SendResults::default()));
     let throughput = values.integer("throughput").unwrap_or(-1);
     let started_ms = runtime.wall_clock_ms();
     console.line(event("startup_complete", started_ms, Vec::new()));
@@ -173,7 +173,7 @@ async fn send_all(
     runtime: &Runtime,
     producer: &Producer,
     values: &Values,
-    told: &Rc<RefCell<Told>>,
+    told: &Rc<RefCell<SendResults>>,
     sent: &mut i64,
     console: &mut Console,
 ) {
@@ -209,7 +209,7 @@ async fn send(
     producer: &Producer,
     record: Record,
     shown: (Option<String>, String),
-    told: &Rc<RefCell<Told>>,
+    told: &Rc<RefCell<SendResults>>,
 ) {
     let topic = record.topic.clone();
     let (clock, kept, named) = (runtime.clone(), told.clone(), (topic.clone(), shown.clone()));
@@ -249,7 +249,7 @@ fn failure(now_ms: i64, topic: String, (key, value): (Option<String>, String), e
     event("producer_send_error", now_ms, members)
 }
 
-fn tell(told: &Rc<RefCell<Told>>, console: &mut Console) {
+fn tell(told: &Rc<RefCell<SendResults>>, console: &mut Console) {
     let lines = std::mem::take(&mut told.borrow_mut().lines);
     if lines.is_empty() {
         return;

@@ -29,7 +29,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::broker_registration_change_record::BrokerRegistrationChangeRecord;
 
 use crate::decide::{Context, Decision};
-use crate::election::Movement;
+use crate::election::AvailabilityChange;
 use crate::error::ApiError;
 use crate::sessions::Soft;
 use crate::state::Controller;
@@ -95,7 +95,7 @@ impl Controller {
         } else if next == ControlState::Unfenced && !self.sessions.was_heard(broker.id) {
             // Fenced brokers stayed in these ISRs only until a member was known to be alive.
             let places = self.in_sync_with_inactive(broker.id);
-            self.leader_and_isr_updates(&places, Movement::Comes(broker.id), &mut records);
+            self.leader_and_isr_updates(&places, AvailabilityChange::Comes(broker.id), &mut records);
         }
         self.directories_offline(broker, &request.offline_log_dirs, &mut records);
         self.directories_cordoned(broker, request.cordoned_log_dirs.as_deref(), &mut records);
@@ -168,13 +168,13 @@ impl Controller {
                 let mut places = [self.led_by(NodeId::NONE), self.in_sync_with_inactive(broker.id)].concat();
                 places.sort_unstable();
                 places.dedup();
-                self.leader_and_isr_updates(&places, Movement::Comes(broker.id), records);
+                self.leader_and_isr_updates(&places, AvailabilityChange::Comes(broker.id), records);
             }
             ControlState::ControlledShutdown => {
                 if !broker.in_controlled_shutdown {
                     records.push(change(broker, |record| record.in_controlled_shutdown = 1));
                 }
-                let movement = Movement::Goes(broker.id);
+                let movement = AvailabilityChange::Goes(broker.id);
                 self.leader_and_isr_updates(&self.in_sync_on(broker.id), movement, records);
             }
         }
@@ -182,7 +182,7 @@ impl Controller {
 
     /// Takes a broker out of leaderships and ISRs, and fences it.
     fn fence(&self, broker: &BrokerRegistration, records: &mut Vec<MetadataRecord>) {
-        let movement = Movement::Goes(broker.id);
+        let movement = AvailabilityChange::Goes(broker.id);
         self.leader_and_isr_updates(&self.in_sync_on(broker.id), movement, records);
         if !broker.fenced {
             records.push(fencing(broker));
@@ -207,7 +207,7 @@ impl Controller {
             let directory = partition.and_then(|partition| partition.directory(broker.id));
             directory.is_some_and(|directory| gone.contains(&directory))
         });
-        self.leader_and_isr_updates(&places, Movement::Crashed(broker.id), records);
+        self.leader_and_isr_updates(&places, AvailabilityChange::Crashed(broker.id), records);
         let online: Vec<Uuid> =
             broker.directories.iter().copied().filter(|directory| !gone.contains(directory)).collect();
         // A record cannot say that no directory is left: an empty list means no change. Such a broker stops by itself.

@@ -25,7 +25,7 @@ use crate::error::ApiError;
 use crate::mutation_quota::{MutatingClient, PartitionQuota};
 use crate::placement;
 use crate::random::Random;
-use crate::spellings::Spellings;
+use crate::spellings::CaseFoldedNames;
 use crate::state::Controller;
 use crate::topic_name;
 
@@ -110,7 +110,7 @@ impl Controller {
         }
         let mut records = Vec::new();
         let (mut results, mut other_records) = (Vec::with_capacity(topics.len()), 0);
-        let mut spellings = Spellings::new(self.config.ignores_case, &self.state.image);
+        let mut spellings = CaseFoldedNames::new(self.config.ignores_case, &self.state.image);
         for topic in topics {
             let before = records.len();
             match spellings.check(&topic.name).and_then(|()| self.create(topic, random, quota, &mut records))

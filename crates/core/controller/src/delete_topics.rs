@@ -17,12 +17,12 @@ use crate::state::Controller;
 
 /// The names or ids of a request, split into unique and duplicate ones.
 #[derive(Default)]
-struct Given<T: Ord> {
+struct Deduplicated<T: Ord> {
     once: BTreeSet<T>,
     repeated: BTreeSet<T>,
 }
 
-impl<T: Ord + Clone> Given<T> {
+impl<T: Ord + Clone> Deduplicated<T> {
     fn add(&mut self, value: T) {
         if self.repeated.contains(&value) || !self.once.insert(value.clone()) {
             self.once.remove(&value);
@@ -104,8 +104,8 @@ impl Controller {
         request: &DeleteTopicsRequest,
         results: &mut Vec<DeletableTopicResult>,
     ) -> BTreeMap<Uuid, String> {
-        let mut names: Given<&str> = Given::default();
-        let mut ids: Given<Uuid> = Given::default();
+        let mut names: Deduplicated<&str> = Deduplicated::default();
+        let mut ids: Deduplicated<Uuid> = Deduplicated::default();
         request.topic_names.iter().for_each(|name| names.add(name));
         for topic in &request.topics {
             match (topic.name.as_deref(), topic.topic_id) {

@@ -18,7 +18,7 @@ pub(crate) const MAX_PERIODIC_ELECTIONS: usize = 1_000;
 
 /// A change in a broker's availability that its registration does not reflect yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Movement {
+pub(crate) enum AvailabilityChange {
     /// The broker can lead, although its registration is still fenced.
     Comes(NodeId),
     /// The broker leaves every ISR and loses its leaderships.
@@ -29,7 +29,7 @@ pub(crate) enum Movement {
     Crashed(NodeId),
 }
 
-impl Movement {
+impl AvailabilityChange {
     const fn broker(self) -> NodeId {
         let (Self::Comes(broker) | Self::Goes(broker) | Self::Unavailable(broker) | Self::Crashed(broker)) =
             self;
@@ -87,7 +87,7 @@ impl Controller {
     pub(crate) fn leader_and_isr_updates(
         &self,
         places: &[(Uuid, PartitionIndex)],
-        movement: Movement,
+        movement: AvailabilityChange,
         records: &mut Vec<MetadataRecord>,
     ) {
         records.extend(self.with_rules(places).filter_map(|(rules, index, partition)| {
@@ -100,7 +100,7 @@ impl Controller {
     pub(crate) fn clean_leader_and_isr_updates(
         &self,
         places: &[(Uuid, PartitionIndex)],
-        movement: Movement,
+        movement: AvailabilityChange,
         records: &mut Vec<MetadataRecord>,
     ) {
         records.extend(self.with_rules(places).filter_map(|(rules, index, partition)| {
@@ -113,11 +113,11 @@ impl Controller {
         rules: TopicRules,
         index: PartitionIndex,
         partition: &Partition,
-        movement: Movement,
+        movement: AvailabilityChange,
     ) -> Option<MetadataRecord> {
         let is_alive = |broker| self.is_alive_after(movement, broker);
         let acceptable = |broker| is_alive(broker) && self.has_directory_online(partition, broker);
-        let crashed = matches!(movement, Movement::Crashed(_)).then_some(movement.broker());
+        let crashed = matches!(movement, AvailabilityChange::Crashed(_)).then_some(movement.broker());
         PartitionChange::new(partition, rules, index, &acceptable)
             .election(rules.election)
             .empty_replicas(empty_replicas(partition, is_alive))
@@ -127,15 +127,20 @@ impl Controller {
             .map(MetadataRecord::from)
     }
 
-    fn is_alive_after(&self, movement: Movement, broker: NodeId) -> bool {
+    fn is_alive_after(&self, movement: AvailabilityChange, broker: NodeId) -> bool {
         if broker == movement.broker() {
-            movement == Movement::Comes(broker)
+            movement == AvailabilityChange::Comes(broker)
         } else {
             self.state.image.cluster.is_active(broker)
         }
     }
 
-    fn isr_after(&self, movement: Movement, rules: TopicRules, partition: &Partition) -> Vec<NodeId> {
+    fn isr_after(
+        &self,
+        movement: AvailabilityChange,
+        rules: TopicRules,
+        partition: &Partition,
+    ) -> Vec<NodeId> {
         let has_live_member = partition.isr.iter().any(|member| {
             let was_heard = *member == movement.broker() || self.sessions.was_heard(*member);
             was_heard
@@ -145,8 +150,12 @@ impl Controller {
         // If the ISR is at or below its minimum, a leaving broker remains electable, through the ELR or as the last member.
         let remains_electable = partition.isr.len() <= rules.min_isr.unwrap_or(1);
         let leaves = |member: NodeId| match movement {
-            Movement::Goes(broker) | Movement::Crashed(broker) if broker == member => true,
-            Movement::Unavailable(broker) if broker == member => has_live_member || remains_electable,
+            AvailabilityChange::Goes(broker) | AvailabilityChange::Crashed(broker) if broker == member => {
+                true
+            }
+            AvailabilityChange::Unavailable(broker) if broker == member => {
+                has_live_member || remains_electable
+            }
             _ => has_live_member && !self.is_alive_after(movement, member),
         };
         let isr: Vec<NodeId> = partition.isr.iter().copied().filter(|member| !leaves(*member)).collect();

@@ -9,7 +9,7 @@ use headwater_metadata::BrokerRegistration;
 
 use crate::broker_heartbeat::fencing;
 use crate::decide::{Context, Decision};
-use crate::election::Movement;
+use crate::election::AvailabilityChange;
 use crate::sessions::Soft;
 use crate::state::Controller;
 
@@ -34,7 +34,7 @@ impl Controller {
             if let Some(registration) = self.unfenced(broker, epoch) {
                 self.leader_and_isr_updates(
                     &self.in_sync_on(broker),
-                    Movement::Unavailable(broker),
+                    AvailabilityChange::Unavailable(broker),
                     &mut records,
                 );
                 records.push(fencing(registration));
@@ -43,7 +43,7 @@ impl Controller {
         } else if let Some(broker) = self.sessions.first_expired_presumption(now_ms, timeout_ms) {
             self.leader_and_isr_updates(
                 &self.led_by(NodeId::NONE),
-                Movement::Unavailable(broker),
+                AvailabilityChange::Unavailable(broker),
                 &mut records,
             );
             Soft::PresumptionEnded { broker }
@@ -65,7 +65,7 @@ impl Controller {
         if let Some(registration) = unfenced {
             self.clean_leader_and_isr_updates(
                 &self.in_sync_on(broker),
-                Movement::Unavailable(broker),
+                AvailabilityChange::Unavailable(broker),
                 &mut records,
             );
             records.push(fencing(registration));

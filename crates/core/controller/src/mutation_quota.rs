@@ -37,14 +37,20 @@ pub struct OfClient<O> {
 }
 
 /// A client's token bucket, and the quota that it was last updated with.
-type Left = (TokenBucket, f64);
+type BucketAndLimit = (TokenBucket, f64);
 
 /// Token buckets, by the user and client id that share a quota.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct MutationQuotas(BTreeMap<(String, String), Left>);
+pub(crate) struct MutationQuotas(BTreeMap<(String, String), BucketAndLimit>);
 
 impl MutationQuotas {
-    pub(crate) fn apply(&mut self, windows: Windows, shared_by: &(String, String), left: Left, now_ms: i64) {
+    pub(crate) fn apply(
+        &mut self,
+        windows: Windows,
+        shared_by: &(String, String),
+        left: BucketAndLimit,
+        now_ms: i64,
+    ) {
         if self.0.len() >= SWEEP_FROM {
             self.0.retain(|_, (bucket, limit)| !bucket.is_idle(windows, *limit, now_ms));
         }

@@ -20,7 +20,7 @@ use headwater_protocol::metadata::register_broker_record::{
 };
 
 use crate::decide::{Context, Decision};
-use crate::election::Movement;
+use crate::election::AvailabilityChange;
 use crate::error::ApiError;
 use crate::features;
 use crate::sessions::Soft;
@@ -160,13 +160,17 @@ impl Controller {
     fn end_incarnation(&self, broker: NodeId, is_intact: bool, records: &mut Vec<MetadataRecord>) {
         let in_sync = self.in_sync_on(broker);
         if self.planted == PlantedBug::EligibleAfterCrash {
-            return self.clean_leader_and_isr_updates(&in_sync, Movement::Goes(broker), records);
+            return self.clean_leader_and_isr_updates(&in_sync, AvailabilityChange::Goes(broker), records);
         }
         if is_intact {
-            return self.clean_leader_and_isr_updates(&in_sync, Movement::Unavailable(broker), records);
+            return self.clean_leader_and_isr_updates(
+                &in_sync,
+                AvailabilityChange::Unavailable(broker),
+                records,
+            );
         }
         for places in [in_sync, self.eligible_on(broker)] {
-            self.clean_leader_and_isr_updates(&places, Movement::Crashed(broker), records);
+            self.clean_leader_and_isr_updates(&places, AvailabilityChange::Crashed(broker), records);
         }
     }
 

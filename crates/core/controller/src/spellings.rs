@@ -9,9 +9,9 @@ use crate::error::ApiError;
 use crate::topic_name::{CLUSTER_METADATA, INTERNAL};
 
 /// The topic names in use, keyed by their lowercase form. `None` on a case-sensitive file system.
-pub(crate) struct Spellings<'a>(Option<BTreeMap<String, &'a str>>);
+pub(crate) struct CaseFoldedNames<'a>(Option<BTreeMap<String, &'a str>>);
 
-impl<'a> Spellings<'a> {
+impl<'a> CaseFoldedNames<'a> {
     pub(crate) fn new(ignores_case: bool, image: &'a Image) -> Self {
         let names = INTERNAL
             .into_iter()

@@ -27,7 +27,7 @@ pub struct Controller {
 }
 
 /// An index entry: broker, topic id and partition index.
-pub(crate) type Place = (NodeId, Uuid, PartitionIndex);
+pub(crate) type IndexEntry = (NodeId, Uuid, PartitionIndex);
 
 /// The replicated state. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -35,11 +35,11 @@ pub(crate) struct State {
     /// The metadata after all applied records.
     pub(crate) image: Image,
     /// Every member of every ISR.
-    pub(crate) in_sync: OrdSet<Place>,
+    pub(crate) in_sync: OrdSet<IndexEntry>,
     /// Every eligible leader replica.
-    pub(crate) eligible: OrdSet<Place>,
+    pub(crate) eligible: OrdSet<IndexEntry>,
     /// Every partition under its leader; under [`NodeId::NONE`] those without one.
-    pub(crate) led: OrdSet<Place>,
+    pub(crate) led: OrdSet<IndexEntry>,
     /// Every partition whose reassignment is not complete: topic, index.
     pub(crate) reassigning: OrdSet<(Uuid, PartitionIndex)>,
     /// Topics whose names can collide in metric names, keyed by the normalized name.
@@ -72,7 +72,7 @@ impl State {
         before: Option<&Partition>,
         after: Option<&Partition>,
     ) {
-        let update = |places: &mut OrdSet<Place>, members: fn(&Partition) -> &[NodeId]| {
+        let update = |places: &mut OrdSet<IndexEntry>, members: fn(&Partition) -> &[NodeId]| {
             let (before, after) =
                 (before.map(members).unwrap_or_default(), after.map(members).unwrap_or_default());
             for member in before.iter().filter(|member| !after.contains(member)) {
@@ -116,7 +116,7 @@ impl State {
     }
 }
 
-fn all_of(broker: NodeId) -> std::ops::RangeInclusive<Place> {
+fn all_of(broker: NodeId) -> std::ops::RangeInclusive<IndexEntry> {
     let first = (broker, Uuid(0), PartitionIndex(i32::MIN));
     let last = (broker, Uuid(u128::MAX), PartitionIndex(i32::MAX));
     first..=last

@@ -6,7 +6,7 @@ use headwater_protocol::messages::unregister_broker_response::UnregisterBrokerRe
 use headwater_protocol::metadata::unregister_broker_record::UnregisterBrokerRecord;
 
 use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
-use crate::election::Movement;
+use crate::election::AvailabilityChange;
 use crate::error::ApiError;
 use crate::sessions::Soft;
 use crate::state::Controller;
@@ -30,7 +30,7 @@ impl Controller {
             return refused(ApiError::new(ErrorCode::BrokerIdNotRegistered, message));
         };
         let mut records = Vec::new();
-        let movement = Movement::Goes(broker);
+        let movement = AvailabilityChange::Goes(broker);
         self.leader_and_isr_updates(&self.in_sync_on(broker), movement, &mut records);
         records.push(UnregisterBrokerRecord { broker_id: broker.0, broker_epoch: registration.epoch }.into());
         if records.len() > MAX_RECORDS_PER_USER_OP {

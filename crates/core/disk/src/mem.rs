@@ -14,9 +14,9 @@ use super::{DirEntry, Disk, DiskFile, OpenMode, Space};
 const ROOT: NodeId = 0;
 
 /// A seeded random number generator (splitmix64) for power loss simulation.
-pub(super) struct Dice(u64);
+pub(super) struct SplitMix64(u64);
 
-impl Dice {
+impl SplitMix64 {
     pub(super) fn below(&mut self, limit: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mut z = self.0;
@@ -140,7 +140,7 @@ impl MemDisk {
     /// sector keeps. Open handles become invalid; faults and limits are cleared.
     pub fn power_loss(&self, seed: u64) {
         let mut state = self.lock();
-        let mut dice = Dice(seed);
+        let mut dice = SplitMix64(seed);
         for node in state.nodes.values_mut() {
             match node {
                 Node::File(file) => file.lose_power(&mut dice),

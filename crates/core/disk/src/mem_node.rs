@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::mem::Dice;
+use super::mem::SplitMix64;
 
 /// The atomic write unit in bytes: writes tear at multiples of it.
 pub(super) const SECTOR: usize = 512;
@@ -73,7 +73,7 @@ impl FileNode {
 
     /// Simulates a power loss. Each sector, and the file's length, independently keeps a prefix of its pending operations. Sometimes
     /// all operations are kept or all are lost.
-    pub(super) fn lose_power(&mut self, dice: &mut Dice) {
+    pub(super) fn lose_power(&mut self, dice: &mut SplitMix64) {
         let ops = std::mem::take(&mut self.pending);
         let mode = if ops.is_empty() { LOSE_ALL } else { dice.below(4) };
         if mode == KEEP_ALL {
@@ -84,7 +84,7 @@ impl FileNode {
         self.bytes = self.durable.clone();
     }
 
-    fn tear(&mut self, ops: &[FileOp], dice: &mut Dice) {
+    fn tear(&mut self, ops: &[FileOp], dice: &mut SplitMix64) {
         let mut len = self.durable.len();
         let mut lens = vec![len];
         let mut longest = len;
@@ -186,7 +186,7 @@ impl DirNode {
         self.pending.clear();
     }
 
-    pub(super) fn lose_power(&mut self, dice: &mut Dice) {
+    pub(super) fn lose_power(&mut self, dice: &mut SplitMix64) {
         for op in std::mem::take(&mut self.pending) {
             if dice.below(2) == 0 {
                 apply(&mut self.durable, op);

@@ -23,13 +23,13 @@ use crate::names::{
 use crate::segment::scan::BatchScan;
 
 /// The contents of the partition directory after the cleanup.
-pub(crate) struct Swept {
+pub(crate) struct DirectoryContents {
     /// Base offsets of the segments, in ascending order.
     pub(crate) bases: Vec<Offset>,
     names: BTreeSet<String>,
 }
 
-impl Swept {
+impl DirectoryContents {
     pub(crate) fn has(&self, name: &str) -> bool {
         self.names.contains(name)
     }
@@ -46,7 +46,11 @@ impl Swept {
 }
 
 /// Cleans up a partition directory, and appends a description of each action to `log`.
-pub(crate) fn sweep(disk: &dyn Disk, dir: &str, log: &mut Vec<String>) -> Result<Swept, LogError> {
+pub(crate) fn sweep(
+    disk: &dyn Disk,
+    dir: &str,
+    log: &mut Vec<String>,
+) -> Result<DirectoryContents, LogError> {
     let entries = disk.list(dir).map_err(LogError::io(dir))?;
     let mut folder = Folder {
         disk,
@@ -64,7 +68,7 @@ pub(crate) fn sweep(disk: &dyn Disk, dir: &str, log: &mut Vec<String>) -> Result
     folder.finish_swaps(&swaps)?;
     folder.remove_orphans()?;
     let bases: BTreeSet<Offset> = folder.of(Stage::Final, FileKind::Log).into_keys().collect();
-    Ok(Swept { bases: bases.into_iter().collect(), names: folder.names })
+    Ok(DirectoryContents { bases: bases.into_iter().collect(), names: folder.names })
 }
 
 struct Folder<'a> {

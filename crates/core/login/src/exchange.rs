@@ -46,15 +46,15 @@ impl Credentials {
 
 /// The reason why the client rejects a server's message. It uses Kafka's wording and contains no secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Distrust(pub String);
+pub struct ServerAuthError(pub String);
 
-impl fmt::Display for Distrust {
+impl fmt::Display for ServerAuthError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
 }
 
-impl std::error::Error for Distrust {}
+impl std::error::Error for ServerAuthError {}
 
 /// The client side of one SASL authentication.
 pub struct Exchange(State);
@@ -110,7 +110,7 @@ impl Exchange {
     ///
     /// # Errors
     /// The server's message is invalid or fails verification.
-    pub fn step(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, Distrust> {
+    pub fn step(&mut self, message: &[u8]) -> Result<Option<Vec<u8>>, ServerAuthError> {
         match std::mem::replace(&mut self.0, State::Over) {
             State::Plain => Ok(None),
             // Acknowledge an error challenge; the server then repeats it as an error response.
@@ -121,7 +121,9 @@ impl Exchange {
                 Ok(Some(last))
             }
             State::ScramFinal(expected) => check_signature(&expected, message).map(|()| None),
-            State::Over => Err(Distrust("Unexpected challenge in Sasl client state COMPLETE".to_owned())),
+            State::Over => {
+                Err(ServerAuthError("Unexpected challenge in Sasl client state COMPLETE".to_owned()))
+            }
         }
     }
 }
@@ -132,24 +134,24 @@ fn prove(
     own_nonce: &str,
     bare: &str,
     message: &[u8],
-) -> Result<(Vec<u8>, Vec<u8>), Distrust> {
+) -> Result<(Vec<u8>, Vec<u8>), ServerAuthError> {
     let mechanism = credentials.mechanism;
-    let invalid = || Distrust("Invalid SCRAM server first message format".to_owned());
+    let invalid = || ServerAuthError("Invalid SCRAM server first message format".to_owned());
     let text = std::str::from_utf8(message).map_err(|_| invalid())?;
     let (nonce, salt, iterations) = server_first(text).ok_or_else(invalid)?;
     if !nonce.starts_with(own_nonce) {
-        return Err(Distrust("Invalid server nonce: does not start with client nonce".to_owned()));
+        return Err(ServerAuthError("Invalid server nonce: does not start with client nonce".to_owned()));
     }
     let named = mechanism.name();
     if iterations < MIN_ITERATIONS {
         let message = format!(
             "Requested iterations {iterations} is less than the minimum {MIN_ITERATIONS} for {named}"
         );
-        return Err(Distrust(message));
+        return Err(ServerAuthError(message));
     }
     if iterations > MAX_ITERATIONS {
         let message = format!("Requested iterations {iterations} is more than {MAX_ITERATIONS} for {named}");
-        return Err(Distrust(message));
+        return Err(ServerAuthError(message));
     }
     let salted = salted_password(mechanism, &credentials.password.0, &salt, iterations);
     let without_proof = format!("c=biws,r={nonce}");
@@ -171,14 +173,14 @@ fn server_first(text: &str) -> Option<(&str, Vec<u8>, i32)> {
 }
 
 /// `v=SIGNATURE` or `e=ERROR`
-fn check_signature(expected: &[u8], message: &[u8]) -> Result<(), Distrust> {
+fn check_signature(expected: &[u8], message: &[u8]) -> Result<(), ServerAuthError> {
     let text = String::from_utf8_lossy(message);
     let signature =
         text.split(',').next().and_then(|field| field.strip_prefix("v=")).and_then(base64::decode);
     if signature.is_some_and(|signature| bool::from(signature.ct_eq(expected))) {
         return Ok(());
     }
-    Err(Distrust("Invalid server signature in server final message".to_owned()))
+    Err(ServerAuthError("Invalid server signature in server final message".to_owned()))
 }
 
 #[cfg(test)]

@@ -14,4 +14,4 @@ mod exchange;
 pub mod jwt;
 pub mod scram;
 
-pub use exchange::{Credentials, Distrust, Exchange};
+pub use exchange::{Credentials, Exchange, ServerAuthError};

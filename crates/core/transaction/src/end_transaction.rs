@@ -99,7 +99,7 @@ impl Transaction {
             return Ok(End::Now);
         }
         if request.client_version >= EPOCH_PER_TRANSACTION {
-            return self.end_in_epoch(request);
+            return self.end_v2(request);
         }
         self.end(request, context.wall_ms)
     }
@@ -125,7 +125,7 @@ impl Transaction {
     }
 
     /// EndTxn in transaction protocol V2 (KIP-890).
-    fn end_in_epoch(&self, request: &EndTransaction) -> Result<End, ErrorCode> {
+    fn end_v2(&self, request: &EndTransaction) -> Result<End, ErrorCode> {
         use TransactionState::{CompleteAbort, CompleteCommit, Empty, Ongoing, PrepareAbort, PrepareCommit};
         if self.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions);

@@ -55,7 +55,7 @@ impl Shard {
         if known.state.is_prepared() {
             return Err(ErrorCode::ConcurrentTransactions.into());
         }
-        if request.expected.is_some_and(|expected| !known.may_be(expected)) {
+        if request.expected.is_some_and(|expected| !known.matches_producer_id(expected)) {
             return Err(ErrorCode::ProducerFenced.into());
         }
         if known.state == TransactionState::Ongoing {
@@ -88,7 +88,7 @@ impl Shard {
 impl Transaction {
     /// Whether the request's producer id is the current one, or the previous one of a producer that exhausted its epochs and missed the
     /// response with the new id.
-    fn may_be(&self, expected: ProducerIdAndEpoch) -> bool {
+    fn matches_producer_id(&self, expected: ProducerIdAndEpoch) -> bool {
         self.producer.epoch == ProducerEpoch::NONE
             || expected.id == self.producer.id
             || (expected.id == self.previous_producer_id && expected.is_exhausted())

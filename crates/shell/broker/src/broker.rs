@@ -16,8 +16,8 @@ use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::{PartitionTable, TopicPartitions};
 
 use crate::coordinator::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
-use crate::copies::Copies;
-use crate::inter_broker::{AddedPartitions, Couriers};
+use crate::copies::ReplicationTraffic;
+use crate::inter_broker::{AddedPartitions, BatchSenders};
 use crate::machine::fetch_session::FetchSessions;
 use crate::producer_ids::ProducerIds;
 use crate::schema_validation::SchemaValidation;
@@ -44,9 +44,9 @@ pub struct Broker {
     /// Share sessions, share partitions, and access to share coordinators.
     pub(crate) shares: Arc<SharePartitionManager>,
     /// Senders of AddPartitionsToTxn requests to coordinators on other brokers.
-    pub(crate) added_partitions: Couriers<AddedPartitions>,
+    pub(crate) added_partitions: BatchSenders<AddedPartitions>,
     /// Replication traffic to and from other brokers, and its throttles.
-    pub(crate) copies: Copies,
+    pub(crate) copies: ReplicationTraffic,
     /// For topics with `headwater.schema.validation`.
     pub(crate) schema_validation: SchemaValidation,
     /// Lets only one task at a time fetch a new block of producer ids.
@@ -82,12 +82,12 @@ impl Broker {
             transactions,
             cold_reads,
             producer_ids: ProducerIds::default(),
-            added_partitions: Couriers::new(
+            added_partitions: BatchSenders::new(
                 shared.runtime.clone(),
                 shared.config.file(),
                 shared.links.brokers.clone(),
             ),
-            copies: Copies::new(&shared.runtime, &shared.config),
+            copies: ReplicationTraffic::new(&shared.runtime, &shared.config),
             schema_validation: SchemaValidation::default(),
             refilling: Permits::new(1),
             fetch_sessions: Mutex::new(FetchSessions::new(shared.limits.fetch_sessions)),

@@ -11,7 +11,7 @@ use headwater_runtime::sync::lock;
 
 use crate::live_config::LiveConfig;
 
-pub(crate) struct Copies {
+pub(crate) struct ReplicationTraffic {
     /// Traffic sent to followers.
     pub(crate) sent: Direction,
     /// Traffic received from leaders.
@@ -32,7 +32,7 @@ pub(crate) struct Direction {
     rate: fn(&ReplicationQuotaValues) -> i64,
 }
 
-impl Copies {
+impl ReplicationTraffic {
     pub(crate) fn new(runtime: &Runtime, config: &Arc<LiveConfig>) -> Self {
         let direction = |rate| Direction {
             runtime: runtime.clone(),

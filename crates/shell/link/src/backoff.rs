@@ -9,7 +9,7 @@ pub struct Backoff {
 }
 
 /// The default of `metadata.recovery.rebootstrap.trigger.ms`.
-const PATIENCE_MS: u64 = 300_000;
+const REBOOTSTRAP_TRIGGER_MS: u64 = 300_000;
 
 /// The maximum jitter in either direction, as a percentage of the delay.
 const JITTER_PERCENT: u64 = 20;
@@ -18,7 +18,7 @@ impl Backoff {
     /// Starts at `first_ms` and doubles up to `most_ms`, which also caps the first delay.
     #[must_use]
     pub fn new(first_ms: u64, most_ms: u64) -> Backoff {
-        Backoff { first_ms: first_ms.min(most_ms), most_ms, patience_ms: PATIENCE_MS }
+        Backoff { first_ms: first_ms.min(most_ms), most_ms, patience_ms: REBOOTSTRAP_TRIGGER_MS }
     }
 
     /// Sets how long failures may last before a rebootstrap.

@@ -258,7 +258,7 @@ impl Inner {
     }
 
     /// Queues an ApiVersions or SASL request.
-    fn put_own(&self, outgoing: Outgoing) {
+    fn queue_setup_request(&self, outgoing: Outgoing) {
         put(&mut self.outbox.borrow_mut(), outgoing, &[]);
     }
 

@@ -168,12 +168,12 @@ impl ConnectionMachine {
         let (login, request) = Login::begin(credentials, random);
         self.login = Some(login);
         // Before version 1 the messages of a mechanism have no header.
-        let version = self.own_version(ApiKey::SaslHandshake, 1)?;
+        let version = self.sasl_version(ApiKey::SaslHandshake, 1)?;
         self.encode(LOGIN, version, &request, Some(deadline_ms))
     }
 
     /// Selects the version of a SASL request.
-    fn own_version(&self, key: ApiKey, lowest: i16) -> Result<i16> {
+    fn sasl_version(&self, key: ApiKey, lowest: i16) -> Result<i16> {
         match &self.versions {
             Some(versions) => versions.pick(key, lowest, i16::MAX),
             None => Ok(key.row().max_version),
@@ -341,7 +341,7 @@ impl ConnectionMachine {
         };
         match next {
             Step::Ask(message) => {
-                let version = self.own_version(ApiKey::SaslAuthenticate, 0)?;
+                let version = self.sasl_version(ApiKey::SaslAuthenticate, 0)?;
                 self.encode(LOGIN, version, &message, Some(request.deadline_ms)).map(Incoming::Ask)
             }
             Step::Complete(lifetime_ms) => {

@@ -19,7 +19,7 @@ pub struct Failure {
 }
 
 impl Failure {
-    pub(crate) fn lasting(source: &dyn fmt::Display, why: impl fmt::Display) -> Self {
+    pub(crate) fn permanent(source: &dyn fmt::Display, why: impl fmt::Display) -> Self {
         Self { why: format!("{source}: {why}"), is_lasting: true }
     }
 }
@@ -35,7 +35,7 @@ impl std::error::Error for Failure {}
 /// The text of a file.
 pub(crate) fn read(runtime: &Runtime, path: &str) -> Result<String, Failure> {
     let bytes = runtime.read_file(Path::new(path), MAX_BYTES as u64);
-    bytes.map(|bytes| text(&bytes)).map_err(|error| Failure::lasting(&path, error))
+    bytes.map(|bytes| text(&bytes)).map_err(|error| Failure::permanent(&path, error))
 }
 
 /// Decodes text, removing a byte order mark and surrounding whitespace.
@@ -55,7 +55,7 @@ pub(crate) async fn fetch(
             .await
             .map_err(|failure| Failure { why: format!("{endpoint}: {failure}"), ..failure })?,
     };
-    serde_json::from_str(&text).map_err(|error| Failure::lasting(endpoint, format!("no JSON: {error}")))
+    serde_json::from_str(&text).map_err(|error| Failure::permanent(endpoint, format!("no JSON: {error}")))
 }
 
 async fn ask(runtime: &Runtime, provider: &HttpEndpoint, form: Option<&Form>) -> Result<String, Failure> {

@@ -59,7 +59,7 @@ impl KeySet {
     /// If the document cannot be fetched or is not a JWKS.
     pub async fn fetch(runtime: &Runtime, endpoint: &Endpoint) -> Result<Self, Failure> {
         let document = fetch(runtime, endpoint, None).await?;
-        Self::of(&document).ok_or_else(|| Failure::lasting(endpoint, "no JWKS: it has no list \"keys\""))
+        Self::of(&document).ok_or_else(|| Failure::permanent(endpoint, "no JWKS: it has no list \"keys\""))
     }
 
     pub(crate) fn of(document: &Value) -> Option<Self> {

@@ -31,12 +31,12 @@ struct Tokens {
     login: BearerLogin,
     /// Allows only one token request at a time.
     turn: Permits,
-    known: Mutex<Known>,
+    known: Mutex<TokenCache>,
 }
 
 /// The result of the last token request. Times are wall-clock times, like a token's expiry.
 #[derive(Default)]
-struct Known {
+struct TokenCache {
     outcome: Option<Result<String, Failure>>,
     expires_ms: i64,
     ask_again_ms: i64,
@@ -70,7 +70,7 @@ impl Tokens {
             }
             TokenSource::File(path) => {
                 let token = Some(read(runtime, path)?).filter(|text| jwt::is_bearer_token(text));
-                token.ok_or_else(|| Failure::lasting(path, "the file must have a token and nothing else"))
+                token.ok_or_else(|| Failure::permanent(path, "the file must have a token and nothing else"))
             }
             TokenSource::Provider { endpoint, grant, scope } => {
                 let _turn = self.turn.acquire(1).await;
@@ -82,7 +82,7 @@ impl Tokens {
         }
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
+    fn known(&self) -> MutexGuard<'_, TokenCache> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -123,7 +123,7 @@ async fn ask(
     let mut tokens =
         ["access_token", "id_token"].into_iter().filter_map(|name| answer[name].as_str().map(str::trim));
     let token = tokens.find(|token| jwt::is_bearer_token(token));
-    let token = token.ok_or_else(|| Failure::lasting(endpoint, "the response has no access_token"))?;
+    let token = token.ok_or_else(|| Failure::permanent(endpoint, "the response has no access_token"))?;
     let life_ms = match Jwt::parse(token).and_then(|token| token.claims()?.time_ms("exp").ok()?) {
         Some(expires_ms) => u64::try_from(expires_ms.saturating_sub(runtime.wall_clock_ms())).unwrap_or(0),
         None => answer["expires_in"].as_u64().unwrap_or(0).saturating_mul(1_000),

@@ -2,7 +2,7 @@
 
 use crate::real::io_pool::RealIoPool;
 use crate::sim::clock::SimSleep;
-use crate::sim::io_pool::{SimIoPool, news_delay};
+use crate::sim::io_pool::{SimIoPool, completion_delay};
 use crate::sync::{Permits, oneshot};
 
 /// Work for an [`IoPool`].
@@ -68,7 +68,8 @@ impl IoPool {
         let Ok(value) = receiver.await else { return std::future::pending().await };
         if let PoolInner::Sim(pool) = &self.inner {
             // Delay the completion, so that the node can crash between the job's effect and its notification.
-            let mut news = SimSleep::new(pool.node().clone(), pool.node().now() + news_delay(pool.node()));
+            let mut news =
+                SimSleep::new(pool.node().clone(), pool.node().now() + completion_delay(pool.node()));
             std::future::poll_fn(|context| news.poll(context)).await;
         }
         value

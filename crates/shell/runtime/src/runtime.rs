@@ -26,11 +26,11 @@ pub type LocalBoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
 /// A handle to one node's runtime. Cheap to clone, usable on every core.
 #[derive(Clone)]
 pub struct Runtime {
-    pub(crate) ground: Ground,
+    pub(crate) ground: Backend,
 }
 
 #[derive(Clone)]
-pub(crate) enum Ground {
+pub(crate) enum Backend {
     Real(Arc<real::executor::Shared>),
     Sim(SimNode),
 }
@@ -74,32 +74,32 @@ impl Runtime {
     /// Monotonic time.
     pub fn now(&self) -> Tick {
         match &self.ground {
-            Ground::Real(shared) => shared.now(),
-            Ground::Sim(node) => node.now(),
+            Backend::Real(shared) => shared.now(),
+            Backend::Sim(node) => node.now(),
         }
     }
 
     /// Milliseconds since 1970 by the node's wall clock, which may jump.
     pub fn wall_clock_ms(&self) -> i64 {
         match &self.ground {
-            Ground::Real(_) => real::executor::wall_clock_ms(),
-            Ground::Sim(node) => node.wall_clock_ms(),
+            Backend::Real(_) => real::executor::wall_clock_ms(),
+            Backend::Sim(node) => node.wall_clock_ms(),
         }
     }
 
     /// 64 random bits. Not for secrets.
     pub fn random_u64(&self) -> u64 {
         match &self.ground {
-            Ground::Real(shared) => shared.random_u64(),
-            Ground::Sim(node) => node.random_u64(),
+            Backend::Real(shared) => shared.random_u64(),
+            Backend::Sim(node) => node.random_u64(),
         }
     }
 
     /// Fills `bytes` with randomness fit for secrets (real), or from the seed (simulated).
     pub fn random_bytes(&self, bytes: &mut [u8]) {
         match &self.ground {
-            Ground::Real(_) => real::executor::random_bytes(bytes),
-            Ground::Sim(node) => node.random_bytes(bytes),
+            Backend::Real(_) => real::executor::random_bytes(bytes),
+            Backend::Sim(node) => node.random_bytes(bytes),
         }
     }
 
@@ -111,11 +111,11 @@ impl Runtime {
     /// Waits until `deadline`; [`Tick::NEVER`] never comes.
     pub fn sleep_until(&self, deadline: Tick) -> Sleep {
         let inner = match &self.ground {
-            Ground::Real(shared) => match shared.sleep_until(deadline) {
+            Backend::Real(shared) => match shared.sleep_until(deadline) {
                 Some(sleep) => SleepInner::Real(sleep),
                 None => SleepInner::Never,
             },
-            Ground::Sim(node) => SleepInner::Sim(SimSleep::new(node.clone(), deadline)),
+            Backend::Sim(node) => SleepInner::Sim(SimSleep::new(node.clone(), deadline)),
         };
         Sleep { inner }
     }
@@ -143,8 +143,8 @@ impl Runtime {
     #[inline]
     pub fn planted(&self) -> PlantedBug {
         match &self.ground {
-            Ground::Real(_) => PlantedBug::Nothing,
-            Ground::Sim(node) => node.planted(),
+            Backend::Real(_) => PlantedBug::Nothing,
+            Backend::Sim(node) => node.planted(),
         }
     }
 
@@ -153,8 +153,8 @@ impl Runtime {
     /// Data cores, numbered from 0. The control core, where `main` runs, is one more.
     pub fn cores(&self) -> usize {
         match &self.ground {
-            Ground::Real(shared) => shared.data_cores(),
-            Ground::Sim(node) => node.cores(),
+            Backend::Real(shared) => shared.data_cores(),
+            Backend::Sim(node) => node.cores(),
         }
     }
 
@@ -166,16 +166,16 @@ impl Runtime {
     /// The core of the calling task.
     pub fn current_core(&self) -> usize {
         match &self.ground {
-            Ground::Real(shared) => shared.current_core(),
-            Ground::Sim(node) => sim::current_core(node),
+            Backend::Real(shared) => shared.current_core(),
+            Backend::Sim(node) => sim::current_core(node),
         }
     }
 
     /// The CPU time used by the calling thread. Simulated: arbitrary, so that code that depends on it takes varying paths.
     pub fn core_time(&self) -> Duration {
         match &self.ground {
-            Ground::Real(_) => real::usage::thread_time(),
-            Ground::Sim(node) => node.core_time(),
+            Backend::Real(_) => real::usage::thread_time(),
+            Backend::Sim(node) => node.core_time(),
         }
     }
 
@@ -198,10 +198,10 @@ impl Runtime {
     /// Not generic, so that tokio's task code is compiled once and not for each type of future.
     fn spawn_boxed(&self, name: &'static str, future: LocalBoxFuture<'static, ()>) {
         match &self.ground {
-            Ground::Real(_) => {
+            Backend::Real(_) => {
                 tokio::task::spawn_local(future);
             }
-            Ground::Sim(node) => sim::spawn(node, None, name, future),
+            Backend::Sim(node) => sim::spawn(node, None, name, future),
         }
     }
 
@@ -217,8 +217,8 @@ impl Runtime {
 
     fn spawn_boxed_on(&self, core: usize, name: &'static str, make: real::mailbox::SpawnFn) {
         match &self.ground {
-            Ground::Real(shared) => shared.spawn_on(core, make),
-            Ground::Sim(node) => {
+            Backend::Real(shared) => shared.spawn_on(core, make),
+            Backend::Sim(node) => {
                 let runtime = self.clone();
                 sim::spawn(node, Some(core), name, Box::pin(async move { make(runtime).await }));
             }
@@ -233,8 +233,8 @@ impl Runtime {
     /// `AddrInUse` if the port is taken, or another OS error, with the address.
     pub async fn listen(&self, address: SocketAddr, options: ListenOptions) -> io::Result<Listener> {
         match &self.ground {
-            Ground::Real(_) => real::net::listen(address, options).map(ListenerInner::Real),
-            Ground::Sim(node) => sim::socket::listen(node, address, options).map(ListenerInner::Sim),
+            Backend::Real(_) => real::net::listen(address, options).map(ListenerInner::Real),
+            Backend::Sim(node) => sim::socket::listen(node, address, options).map(ListenerInner::Sim),
         }
         .map(|inner| Listener { inner })
     }
@@ -245,8 +245,8 @@ impl Runtime {
     /// Any OS error, with the address.
     pub async fn connect(&self, address: SocketAddr) -> io::Result<Stream> {
         match &self.ground {
-            Ground::Real(_) => real::net::connect(address).await.map(StreamInner::Real),
-            Ground::Sim(node) => sim::socket::connect(node, address).await.map(StreamInner::Sim),
+            Backend::Real(_) => real::net::connect(address).await.map(StreamInner::Real),
+            Backend::Sim(node) => sim::socket::connect(node, address).await.map(StreamInner::Sim),
         }
         .map(|inner| Stream { inner })
     }
@@ -257,24 +257,24 @@ impl Runtime {
     /// The resolver's error, with the host name.
     pub async fn resolve(&self, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         match &self.ground {
-            Ground::Real(_) => real::net::resolve(host, port).await,
-            Ground::Sim(node) => node.resolve(host, port),
+            Backend::Real(_) => real::net::resolve(host, port).await,
+            Backend::Sim(node) => node.resolve(host, port),
         }
     }
 
     /// The name of this machine.
     pub fn host_name(&self) -> String {
         match &self.ground {
-            Ground::Real(_) => real::signal::host_name(),
-            Ground::Sim(node) => node.host_name(),
+            Backend::Real(_) => real::signal::host_name(),
+            Backend::Sim(node) => node.host_name(),
         }
     }
 
     /// The kernel's boot id, if available. While it is unchanged, no written data has been lost, synced or not.
     pub fn boot_id(&self) -> Option<String> {
         match &self.ground {
-            Ground::Real(_) => real::signal::boot_id(),
-            Ground::Sim(node) => Some(node.boot_id()),
+            Backend::Real(_) => real::signal::boot_id(),
+            Backend::Sim(node) => Some(node.boot_id()),
         }
     }
 
@@ -286,8 +286,8 @@ impl Runtime {
     /// `NotFound`, `NotADirectory`, or another OS error.
     pub fn disk(&self, root: &Path) -> io::Result<Arc<dyn Disk>> {
         match &self.ground {
-            Ground::Real(_) => Ok(Arc::new(real::disk::RealDisk::open(root)?)),
-            Ground::Sim(node) => Ok(Arc::new(node.disk(root)?)),
+            Backend::Real(_) => Ok(Arc::new(real::disk::RealDisk::open(root)?)),
+            Backend::Sim(node) => Ok(Arc::new(node.disk(root)?)),
         }
     }
 
@@ -297,8 +297,8 @@ impl Runtime {
     /// Any OS error, and `FileTooLarge` beyond `max_bytes`.
     pub fn read_file(&self, path: &Path, max_bytes: u64) -> io::Result<Vec<u8>> {
         let bytes = match &self.ground {
-            Ground::Real(_) => return real::disk::read_file(path, max_bytes),
-            Ground::Sim(node) => {
+            Backend::Real(_) => return real::disk::read_file(path, max_bytes),
+            Backend::Sim(node) => {
                 let (folder, name) = (path.parent().unwrap_or(path), path.file_name().unwrap_or_default());
                 let file = node.disk(folder)?.open(&name.to_string_lossy(), OpenMode::Existing)?;
                 let mut bytes = vec![0; usize::try_from(file.len()?.min(max_bytes + 1)).unwrap_or(0)];
@@ -313,8 +313,8 @@ impl Runtime {
     /// Makes a path absolute without accessing the disk.
     pub fn absolute(&self, path: &Path) -> PathBuf {
         match &self.ground {
-            Ground::Real(_) => std::path::absolute(path).unwrap_or_else(|_| path.to_owned()),
-            Ground::Sim(_) => Path::new("/").join(path),
+            Backend::Real(_) => std::path::absolute(path).unwrap_or_else(|_| path.to_owned()),
+            Backend::Sim(_) => Path::new("/").join(path),
         }
     }
 
@@ -324,24 +324,24 @@ impl Runtime {
     /// Any OS error.
     pub fn disk_space(&self, root: &Path) -> io::Result<DiskSpace> {
         match &self.ground {
-            Ground::Real(_) => real::disk::space(root),
-            Ground::Sim(_) => Ok(DiskSpace { total: 1 << 40, usable: 1 << 40 }),
+            Backend::Real(_) => real::disk::space(root),
+            Backend::Sim(_) => Ok(DiskSpace { total: 1 << 40, usable: 1 << 40 }),
         }
     }
 
     /// The number of open disk files in this process, and the limit at which opening fails. Simulated: zero, and unlimited.
     pub fn open_files(&self) -> (u64, u64) {
         match &self.ground {
-            Ground::Real(_) => real::disk::open_files(),
-            Ground::Sim(_) => (0, u64::MAX),
+            Backend::Real(_) => real::disk::open_files(),
+            Backend::Sim(_) => (0, u64::MAX),
         }
     }
 
     /// Completes once the open files exceed half of their limit. Simulated: never.
     pub async fn files_crowded(&self) {
         match &self.ground {
-            Ground::Real(_) => real::disk::files_crowded().await,
-            Ground::Sim(_) => std::future::pending().await,
+            Backend::Real(_) => real::disk::files_crowded().await,
+            Backend::Sim(_) => std::future::pending().await,
         }
     }
 
@@ -351,8 +351,8 @@ impl Runtime {
     /// Any OS error.
     pub fn create_root(&self, root: &Path) -> io::Result<()> {
         match &self.ground {
-            Ground::Real(_) => real::disk::create_root(root),
-            Ground::Sim(node) => node.create_root(root),
+            Backend::Real(_) => real::disk::create_root(root),
+            Backend::Sim(node) => node.create_root(root),
         }
     }
 
@@ -362,8 +362,8 @@ impl Runtime {
     /// `ResourceBusy` if the directory is already locked, or another OS error.
     pub fn lock_dir(&self, root: &Path) -> io::Result<DirLock> {
         let inner = match &self.ground {
-            Ground::Real(_) => LockInner::Real(real::disk::lock_dir(root)?),
-            Ground::Sim(node) => LockInner::Sim(node.lock_dir(root)?),
+            Backend::Real(_) => LockInner::Real(real::disk::lock_dir(root)?),
+            Backend::Sim(node) => LockInner::Sim(node.lock_dir(root)?),
         };
         Ok(DirLock { _inner: inner })
     }
@@ -397,8 +397,8 @@ impl Runtime {
 
     fn is_cold_by_chance(&self) -> bool {
         match &self.ground {
-            Ground::Real(_) => false,
-            Ground::Sim(node) => node.is_cold_by_chance(),
+            Backend::Real(_) => false,
+            Backend::Sim(node) => node.is_cold_by_chance(),
         }
     }
 
@@ -408,8 +408,8 @@ impl Runtime {
     /// If a thread cannot be created.
     pub fn io_pool(&self, name: &str, threads: usize, queue: usize) -> io::Result<IoPool> {
         let inner = match &self.ground {
-            Ground::Real(_) => PoolInner::Real(real::io_pool::RealIoPool::start(name, threads)?),
-            Ground::Sim(node) => PoolInner::Sim(SimIoPool::start(node, threads)),
+            Backend::Real(_) => PoolInner::Real(real::io_pool::RealIoPool::start(name, threads)?),
+            Backend::Sim(node) => PoolInner::Sim(SimIoPool::start(node, threads)),
         };
         Ok(IoPool { inner, places: Permits::new(queue.max(1) as u64) })
     }
@@ -423,8 +423,8 @@ impl Runtime {
     /// If a signal handler cannot be installed.
     pub async fn shutdown_signal(&self) -> io::Result<Signal> {
         match &self.ground {
-            Ground::Real(_) => real::signal::shutdown_signal().await,
-            Ground::Sim(node) => Ok(node.shutdown_signal().await),
+            Backend::Real(_) => real::signal::shutdown_signal().await,
+            Backend::Sim(node) => Ok(node.shutdown_signal().await),
         }
     }
 
@@ -444,8 +444,8 @@ impl Runtime {
     /// The process's resource usage; `None` in the simulation. Reads `/proc`, so avoid frequent calls.
     pub fn process_usage(&self) -> Option<ProcessUsage> {
         match &self.ground {
-            Ground::Real(shared) => Some(real::usage::process(shared.data_cores())),
-            Ground::Sim(_) => None,
+            Backend::Real(shared) => Some(real::usage::process(shared.data_cores())),
+            Backend::Sim(_) => None,
         }
     }
 
@@ -468,8 +468,8 @@ impl Runtime {
 impl std::fmt::Debug for Runtime {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match &self.ground {
-            Ground::Real(_) => f.write_str("Runtime(real)"),
-            Ground::Sim(node) => write!(f, "Runtime(simulated node {})", node.node),
+            Backend::Real(_) => f.write_str("Runtime(real)"),
+            Backend::Sim(node) => write!(f, "Runtime(simulated node {})", node.node),
         }
     }
 }

@@ -3,7 +3,7 @@
 use rustls::{AlertDescription, CertificateError, Error, InvalidMessage};
 
 /// Describes a handshake failure for the server's log.
-pub(crate) fn told_server(error: &Error) -> String {
+pub(crate) fn server_message(error: &Error) -> String {
     let advice = match error {
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => {
             "the client does not speak TLS: does it have security.protocol=SSL or SASL_SSL?"
@@ -41,7 +41,7 @@ fn reason(error: &CertificateError) -> String {
 }
 
 /// Describes a handshake failure for the client's user.
-pub(crate) fn told_client(error: &Error) -> String {
+pub(crate) fn client_message(error: &Error) -> String {
     let advice = match error {
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => {
             "this listener does not speak TLS: is security.protocol right?"
@@ -74,7 +74,7 @@ pub(crate) fn told_client(error: &Error) -> String {
 }
 
 /// Describes a handshake failure of a client that has no certificate.
-pub(crate) fn told_client_without_certificate(error: &Error) -> String {
+pub(crate) fn client_message_without_certificate(error: &Error) -> String {
     match error {
         // Java sends `bad_certificate` for a missing certificate.
         Error::AlertReceived(AlertDescription::CertificateRequired | AlertDescription::BadCertificate) => {
@@ -82,6 +82,6 @@ pub(crate) fn told_client_without_certificate(error: &Error) -> String {
                 "the server asks for a certificate: ssl.keystore.location has to name one, with its key ({error})"
             )
         }
-        _ => told_client(error),
+        _ => client_message(error),
     }
 }

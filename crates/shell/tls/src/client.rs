@@ -107,7 +107,8 @@ impl Connector {
     }
 
     fn with_clock(clock: Arc<dyn TimeProvider>, terms: &ClientTerms) -> Self {
-        let verifier = Servers { authorities: terms.authorities.clone(), checks_names: terms.checks_names };
+        let verifier =
+            ServerVerifier { authorities: terms.authorities.clone(), checks_names: terms.checks_names };
         let protocols = &terms.protocols;
         let config = ClientConfig::builder_with_details(Arc::clone(&protocols.provider), clock)
             .with_protocol_versions(&protocols.versions)
@@ -116,9 +117,9 @@ impl Connector {
             .with_custom_certificate_verifier(Arc::new(verifier));
         let (mut config, told): (_, fn(&Error) -> String) = match &terms.identity {
             Some(identity) => {
-                (config.with_client_cert_resolver(Arc::new(identity.clone())), cause::told_client)
+                (config.with_client_cert_resolver(Arc::new(identity.clone())), cause::client_message)
             }
-            None => (config.with_no_client_auth(), cause::told_client_without_certificate),
+            None => (config.with_no_client_auth(), cause::client_message_without_certificate),
         };
         // A resumed session would outlive the server's certificate.
         config.resumption = Resumption::disabled();
@@ -134,12 +135,12 @@ impl Encryption for Connector {
 
 /// Verifies server certificates.
 #[derive(Debug)]
-pub(crate) struct Servers {
+pub(crate) struct ServerVerifier {
     pub(crate) authorities: Authorities,
     pub(crate) checks_names: bool,
 }
 
-impl ServerCertVerifier for Servers {
+impl ServerCertVerifier for ServerVerifier {
     fn verify_server_cert(
         &self,
         shown: &CertificateDer<'_>,

@@ -18,8 +18,8 @@ pub fn try_handshake(connector: &Connector, host: &str, acceptor: &Acceptor) -> 
     let server = ServerConnection::new(acceptor.0.clone()).map_err(|error| failed(&error))?;
     let mut server = Connection::from(server);
     for _ in 0..MAX_FLIGHTS {
-        deliver(&mut client, &mut server).map_err(|error| Unusable(cause::told_server(&error)))?;
-        deliver(&mut server, &mut client).map_err(|error| Unusable(cause::told_client(&error)))?;
+        deliver(&mut client, &mut server).map_err(|error| Unusable(cause::server_message(&error)))?;
+        deliver(&mut server, &mut client).map_err(|error| Unusable(cause::client_message(&error)))?;
         if !client.is_handshaking() && !server.is_handshaking() {
             return Ok(());
         }

@@ -21,10 +21,10 @@ use crate::{ReadFile, Unusable, certificates, contents, in_lines, provider, stor
 
 /// Certificates with their keys. As in Java, the peer gets the first one whose signature scheme it supports.
 #[derive(Clone, Debug)]
-pub struct Identity(Arc<Shown>);
+pub struct Identity(Arc<CertifiedKeys>);
 
 #[derive(Debug)]
-struct Shown(Vec<Arc<CertifiedKey>>);
+struct CertifiedKeys(Vec<Arc<CertifiedKey>>);
 
 impl Identity {
     /// Loads the configured key store. `read` reads a file.
@@ -54,7 +54,7 @@ impl Identity {
     /// If the chain or the key is unusable, or they do not match.
     pub fn pem(chain: &[u8], key: &[u8], key_password: Option<&str>) -> Result<Self, Unusable> {
         let pair = pair(certificates(chain)?, private_key(key, key_password)?)?;
-        Ok(Self(Arc::new(Shown(vec![Arc::new(pair)]))))
+        Ok(Self(Arc::new(CertifiedKeys(vec![Arc::new(pair)]))))
     }
 
     /// Reads the private keys and certificate chains of a JKS or PKCS12 store. The key password defaults to the store password.
@@ -80,7 +80,7 @@ impl Identity {
                     .to_owned(),
             ));
         }
-        Ok(Self(Arc::new(Shown(pairs))))
+        Ok(Self(Arc::new(CertifiedKeys(pairs))))
     }
 }
 
@@ -138,7 +138,7 @@ impl Identity {
     }
 }
 
-impl Shown {
+impl CertifiedKeys {
     /// The first key that supports one of the peer's `schemes`, which are in order of preference.
     fn for_schemes(&self, schemes: &[SignatureScheme]) -> Option<&Arc<CertifiedKey>> {
         let signs =

@@ -137,7 +137,7 @@ impl Acceptor {
     /// None that a peer could cause.
     pub fn accept(&self, stream: Stream) -> io::Result<Box<dyn Encrypted>> {
         let connection = ServerConnection::new(Arc::clone(&self.0)).map_err(io::Error::other)?;
-        Ok(Box::new(TlsStream::new(stream, connection.into(), cause::told_server)))
+        Ok(Box::new(TlsStream::new(stream, connection.into(), cause::server_message)))
     }
 }
 

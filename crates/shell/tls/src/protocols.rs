@@ -15,7 +15,7 @@ pub struct Protocols {
 }
 
 /// Obsolete versions that Java recognizes but disables. They may be listed together with a supported one.
-const SILENT: [&str; 4] = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
+const DISABLED_VERSIONS: [&str; 4] = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
 
 impl Protocols {
     /// The versions and the cipher suites of these names; all where a list is empty.
@@ -28,8 +28,9 @@ impl Protocols {
             provider.cipher_suites = chosen(&provider.cipher_suites, suites)?;
         }
         let spoken = [("TLSv1.3", &rustls::version::TLS13), ("TLSv1.2", &rustls::version::TLS12)];
-        let is_known =
-            |name: &str| SILENT.contains(&name) || spoken.iter().any(|(spoken, _)| *spoken == name);
+        let is_known = |name: &str| {
+            DISABLED_VERSIONS.contains(&name) || spoken.iter().any(|(spoken, _)| *spoken == name)
+        };
         if let Some(unknown) = versions.iter().find(|name| !is_known(name)) {
             return Err(Unusable(format!(
                 "ssl.enabled.protocols names {unknown}, which is no version of TLS"

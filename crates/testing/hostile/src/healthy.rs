@@ -42,7 +42,7 @@ impl Longest {
 
 /// The client's statistics since they were last taken.
 #[derive(Clone, Debug, Default)]
-pub struct Seen {
+pub struct ClientStats {
     pub rounds: usize,
     pub errors: usize,
     /// Sorted round latencies, in milliseconds.
@@ -51,7 +51,7 @@ pub struct Seen {
     first_error: Option<String>,
 }
 
-impl Seen {
+impl ClientStats {
     fn quantile(&self, share: f64) -> f64 {
         let at = ((self.times.len() as f64 * share) as usize).min(self.times.len().saturating_sub(1));
         self.times.get(at).copied().unwrap_or(f64::INFINITY)
@@ -66,7 +66,7 @@ impl Seen {
     }
 }
 
-impl fmt::Display for Seen {
+impl fmt::Display for ClientStats {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (p50, p99, longest) = (self.quantile(0.5), self.p99_ms(), self.longest);
         write!(f, "{} rounds, p50 {p50:.2} ms, p99 {p99:.2} ms, ", self.rounds)?;
@@ -80,7 +80,7 @@ impl fmt::Display for Seen {
 
 /// A running client.
 pub struct Healthy {
-    seen: Arc<Mutex<Seen>>,
+    seen: Arc<Mutex<ClientStats>>,
     stopping: Arc<AtomicBool>,
     thread: JoinHandle<()>,
 }
@@ -88,7 +88,8 @@ pub struct Healthy {
 impl Healthy {
     pub fn start(mut stream: impl wire::Socket) -> Result<Healthy, String> {
         corpus::create_topic(&mut stream, "healthy")?;
-        let (seen, stopping) = (Arc::new(Mutex::new(Seen::default())), Arc::new(AtomicBool::new(false)));
+        let (seen, stopping) =
+            (Arc::new(Mutex::new(ClientStats::default())), Arc::new(AtomicBool::new(false)));
         let (into, until) = (Arc::clone(&seen), Arc::clone(&stopping));
         let thread = std::thread::spawn(move || {
             let mut number = 0;
@@ -122,7 +123,7 @@ impl Healthy {
     }
 
     /// Returns the statistics and resets them.
-    pub fn take(&self) -> Seen {
+    pub fn take(&self) -> ClientStats {
         let mut seen = std::mem::take(&mut *self.seen.lock().unwrap_or_else(PoisonError::into_inner));
         seen.times.sort_by(f64::total_cmp);
         seen

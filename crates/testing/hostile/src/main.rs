@@ -41,7 +41,7 @@ use std::time::{Duration, Instant};
 
 use corpus::Corpus;
 use disk::Probe;
-use healthy::{Healthy, Seen};
+use healthy::{ClientStats, Healthy};
 
 /// Threads that send malformed frames.
 const ATTACKERS: usize = 6;
@@ -177,7 +177,7 @@ fn run(options: &Options) -> Result<u64, String> {
     Ok(report.failed)
 }
 
-fn judge_healthy(options: &Options, report: &mut Report, quiet: &Seen, beside: &Seen) {
+fn judge_healthy(options: &Options, report: &mut Report, quiet: &ClientStats, beside: &ClientStats) {
     report.result(&format!("the healthy client saw {} errors", beside.errors), beside.errors == 0);
     report.result(&format!("it went on: {} rounds", beside.rounds), beside.rounds > 0 && quiet.rounds > 0);
     let p99 = beside.p99_ms();

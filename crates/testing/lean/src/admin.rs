@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use crate::arguments::Arguments;
 use crate::wire::{
-    Answer, CREATE_TOPICS, Connection, DELETE_TOPICS, INCREMENTAL_ALTER_CONFIGS, METADATA, Request,
+    CREATE_TOPICS, Connection, DELETE_TOPICS, INCREMENTAL_ALTER_CONFIGS, METADATA, Request, ResponseReader,
     fetch_request, fetched,
 };
 
@@ -25,7 +25,7 @@ pub fn create_topic(given: &Arguments) -> Result<String, String> {
     }
     request.i32(60_000).i8(0);
     let begun = Instant::now();
-    let mut answer = Answer(connection.ask(request)?);
+    let mut answer = ResponseReader(connection.ask(request)?);
     answer.i32()?;
     answer.i32()?;
     answer.string()?;
@@ -55,7 +55,7 @@ fn all_lead(connection: &mut Connection, topic: &str, partitions: usize) -> bool
 pub fn leaders(connection: &mut Connection, topic: &str) -> Result<usize, String> {
     let mut request = Request::new(METADATA, 1, 2);
     request.i32(1).string(topic);
-    let mut answer = Answer(connection.ask(request)?);
+    let mut answer = ResponseReader(connection.ask(request)?);
     for _ in 0..answer.i32()? {
         answer.i32()?;
         answer.string()?;
@@ -92,7 +92,7 @@ pub fn alter(given: &Arguments) -> Result<String, String> {
     }
     request.i8(0);
     let mut connection = Connection::open(&given.broker)?;
-    let mut answer = Answer(connection.ask(request)?);
+    let mut answer = ResponseReader(connection.ask(request)?);
     answer.i32()?;
     answer.i32()?;
     match answer.i16()? {
@@ -106,7 +106,7 @@ pub fn delete(given: &Arguments) -> Result<String, String> {
     let mut request = Request::new(DELETE_TOPICS, 1, 1);
     request.i32(1).string(&given.topic).i32(60_000);
     let mut connection = Connection::open(&given.broker)?;
-    let mut answer = Answer(connection.ask(request)?);
+    let mut answer = ResponseReader(connection.ask(request)?);
     answer.i32()?;
     answer.i32()?;
     answer.string()?;

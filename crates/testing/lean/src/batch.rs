@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use crate::wire::Answer;
+use crate::wire::ResponseReader;
 
 /// The parameters of a generated batch.
 #[derive(Clone, Copy)]
@@ -191,7 +191,7 @@ pub struct Record<'a> {
 pub fn records<'a>(bytes: &'a [u8], mut each: impl FnMut(&Record<'a>)) -> Result<Option<i64>, String> {
     let (mut next, mut at) = (None, 0);
     while bytes.len() - at >= 61 {
-        let mut fields = Answer(&bytes[at..]);
+        let mut fields = ResponseReader(&bytes[at..]);
         let (base, length) = (fields.i64()?, fields.i32()?);
         let length = usize::try_from(length).map_err(|_| "a negative length")? + 12;
         if bytes.len() - at < length || length < 61 {
@@ -208,7 +208,7 @@ pub fn records<'a>(bytes: &'a [u8], mut each: impl FnMut(&Record<'a>)) -> Result
             return Err(format!("the batch at offset {base} is compressed"));
         }
         if attributes & 0x20 == 0 {
-            let mut body = Answer(&batch[61..]);
+            let mut body = ResponseReader(&batch[61..]);
             for _ in 0..i32::from_be_bytes(batch[57..61].try_into().expect("four bytes")) {
                 body.varint()?;
                 body.i8()?;

@@ -35,23 +35,23 @@ impl Protocol {
 
 /// Each member's generation and number of assigned partitions.
 #[derive(Default)]
-struct Standing {
+struct MemberStates {
     generations: BTreeMap<usize, (i32, usize)>,
     failed: Option<String>,
 }
 
-pub struct Crowd {
+pub struct GroupMembers {
     broker: String,
     group: String,
     topic: String,
     interval: Duration,
     protocol: Protocol,
-    standing: Arc<(Mutex<Standing>, Condvar)>,
+    standing: Arc<(Mutex<MemberStates>, Condvar)>,
     members: BTreeMap<usize, (Arc<AtomicBool>, JoinHandle<()>)>,
     next: usize,
 }
 
-impl Crowd {
+impl GroupMembers {
     /// An empty group whose members will send a heartbeat every `interval`.
     pub fn new(broker: &str, group: &str, topic: &str, interval: Duration, protocol: Protocol) -> Self {
         Self {
@@ -82,7 +82,8 @@ impl Crowd {
                 Arc::clone(&ends),
             );
             let life = move || {
-                let of = Life { broker: &broker, group: &group, topic: &topic, interval, ends: &ending };
+                let of =
+                    MemberConfig { broker: &broker, group: &group, topic: &topic, interval, ends: &ending };
                 let done = match protocol {
                     Protocol::Classic => live(number, &of, &standing),
                     Protocol::Consumer { .. } => live_modern(number, &of, &standing),
@@ -154,7 +155,7 @@ impl Crowd {
 }
 
 /// The parameters of a member's thread.
-struct Life<'a> {
+struct MemberConfig<'a> {
     broker: &'a str,
     group: &'a str,
     topic: &'a str,
@@ -162,7 +163,7 @@ struct Life<'a> {
     ends: &'a AtomicBool,
 }
 
-type Shared = (Mutex<Standing>, Condvar);
+type Shared = (Mutex<MemberStates>, Condvar);
 
 fn tell(number: usize, now: (i32, usize), standing: &Shared) {
     let mut known = standing.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -171,7 +172,7 @@ fn tell(number: usize, now: (i32, usize), standing: &Shared) {
     }
 }
 
-fn live(number: usize, of: &Life<'_>, standing: &Shared) -> Result<(), String> {
+fn live(number: usize, of: &MemberConfig<'_>, standing: &Shared) -> Result<(), String> {
     let mut member = Member::open(of.broker, of.group, of.topic)?;
     loop {
         member.enter()?;
@@ -194,7 +195,7 @@ fn live(number: usize, of: &Life<'_>, standing: &Shared) -> Result<(), String> {
     }
 }
 
-fn live_modern(number: usize, of: &Life<'_>, standing: &Shared) -> Result<(), String> {
+fn live_modern(number: usize, of: &MemberConfig<'_>, standing: &Shared) -> Result<(), String> {
     let mut member = modern::Member::open(of.broker, of.group, of.topic)?;
     loop {
         member.enter()?;

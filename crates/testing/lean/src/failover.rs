@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crate::arguments::Arguments;
 use crate::batch::{self, Codec, Shape};
-use crate::wire::{Answer, Connection, PRODUCE, Request};
+use crate::wire::{Connection, PRODUCE, Request, ResponseReader};
 
 /// The interval between produce attempts for one partition and broker.
 const BETWEEN: Duration = Duration::from_millis(10);
@@ -122,7 +122,7 @@ impl Broker {
         for partition in waiting.iter() {
             request.i32(*partition).bytes(&self.batch);
         }
-        let mut answer = Answer(connection.ask(request)?);
+        let mut answer = ResponseReader(connection.ask(request)?);
         answer.i32()?;
         answer.string()?;
         for _ in 0..answer.i32()? {

@@ -22,14 +22,14 @@ use crate::wire::{Frames, PRODUCE};
 /// Identifies a kind of request by API key and length.
 type Kind = (i16, usize);
 
-struct Floor {
+struct BaselineServer {
     broker: String,
     file: File,
     end: AtomicU64,
 }
 
 /// A cached response and its position in the file.
-struct Learnt {
+struct CachedResponse {
     kind: Kind,
     answer: Vec<u8>,
     position: u64,
@@ -49,7 +49,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     let told = |error: io::Error| error.to_string();
     let path = given.text("file", "floor.data");
     let file = File::options().read(true).write(true).create(true).truncate(true).open(path).map_err(told)?;
-    let floor = Arc::new(Floor { broker: given.broker.clone(), file, end: AtomicU64::new(0) });
+    let floor = Arc::new(BaselineServer { broker: given.broker.clone(), file, end: AtomicU64::new(0) });
     let listener = TcpListener::bind("127.0.0.1:0").map_err(told)?;
     println!("port={}", listener.local_addr().map_err(told)?.port());
     let count = thread::available_parallelism().map_err(told)?.get();
@@ -81,7 +81,7 @@ impl Share {
     }
 }
 
-impl Floor {
+impl BaselineServer {
     fn serve(&self, share: &Share) -> io::Result<()> {
         let (mut known, mut events) = (Vec::new(), Vec::with_capacity(256));
         loop {
@@ -99,7 +99,12 @@ impl Floor {
     }
 
     /// Reads once and responds to every complete request.
-    fn answer(&self, stream: &mut TcpStream, frames: &mut Frames, known: &mut Vec<Learnt>) -> io::Result<()> {
+    fn answer(
+        &self,
+        stream: &mut TcpStream,
+        frames: &mut Frames,
+        known: &mut Vec<CachedResponse>,
+    ) -> io::Result<()> {
         frames.fill(|buffer| stream.read(buffer))?;
         while let Some(request) = frames.take()? {
             let kind = (i16::from_be_bytes([request[4], request[5]]), request.len());
@@ -110,7 +115,7 @@ impl Floor {
                     known.len() - 1
                 }
             };
-            let Learnt { answer, position, .. } = &mut known[place];
+            let CachedResponse { answer, position, .. } = &mut known[place];
             if kind.0 == PRODUCE {
                 self.append(request)?;
             } else {
@@ -123,7 +128,7 @@ impl Floor {
     }
 
     /// Forwards the request to the real broker and stores the response.
-    fn learn(&self, kind: Kind, request: &[u8]) -> io::Result<Learnt> {
+    fn learn(&self, kind: Kind, request: &[u8]) -> io::Result<CachedResponse> {
         let mut broker = TcpStream::connect(&self.broker)?;
         broker.write_all(request)?;
         let mut frames = Frames::new();
@@ -132,7 +137,7 @@ impl Floor {
         }
         let answer = frames.take()?.unwrap_or_default().to_vec();
         let position = self.append(&answer)?;
-        Ok(Learnt { kind, answer, position })
+        Ok(CachedResponse { kind, answer, position })
     }
 
     fn append(&self, bytes: &[u8]) -> io::Result<u64> {

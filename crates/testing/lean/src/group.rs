@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::wire::{Answer, Connection, Request};
+use crate::wire::{Connection, Request, ResponseReader};
 
 const OFFSET_COMMIT: i16 = 8;
 const OFFSET_FETCH: i16 = 9;
@@ -53,7 +53,7 @@ pub fn find(connection: &mut Connection, group: &str) -> Result<(), String> {
     loop {
         let mut request = Request::new(FIND_COORDINATOR, 2, 0);
         request.string(group).i8(0);
-        let mut answer = Answer(connection.ask(request)?);
+        let mut answer = ResponseReader(connection.ask(request)?);
         answer.i32()?;
         match answer.i16()? {
             0 => return Ok(()),
@@ -82,7 +82,7 @@ pub fn commit_frame(
 
 /// Checks an OffsetCommit response for errors.
 pub fn committed(answer: &[u8]) -> Result<(), String> {
-    let mut answer = Answer(answer);
+    let mut answer = ResponseReader(answer);
     answer.i32()?;
     for _ in 0..answer.i32()? {
         answer.string()?;
@@ -119,7 +119,7 @@ impl Member {
             let mut request = Request::new(JOIN_GROUP, 5, 0);
             request.string(&self.group).i32(self.session_timeout_ms).i32(60_000).string(&self.id).i16(-1);
             request.string("consumer").i32(1).string(PROTOCOL).bytes(&metadata);
-            let mut answer = Answer(self.connection.ask(request)?);
+            let mut answer = ResponseReader(self.connection.ask(request)?);
             answer.i32()?;
             let code = answer.i16()?;
             let generation = answer.i32()?;
@@ -155,7 +155,7 @@ impl Member {
         for member in &joined.members {
             request.string(member).bytes(&[7; 100]);
         }
-        let mut answer = Answer(self.connection.ask(request)?);
+        let mut answer = ResponseReader(self.connection.ask(request)?);
         answer.i32()?;
         answer.i16()
     }
@@ -178,7 +178,7 @@ impl Member {
     pub fn heartbeat(&mut self) -> Result<i16, String> {
         let mut request = Request::new(HEARTBEAT, 3, 0);
         request.string(&self.group).i32(self.generation).string(&self.id).i16(-1);
-        let mut answer = Answer(self.connection.ask(request)?);
+        let mut answer = ResponseReader(self.connection.ask(request)?);
         answer.i32()?;
         answer.i16()
     }
@@ -186,7 +186,7 @@ impl Member {
     pub fn leave(&mut self) -> Result<(), String> {
         let mut request = Request::new(LEAVE_GROUP, 3, 0);
         request.string(&self.group).i32(1).string(&self.id).i16(-1);
-        let mut answer = Answer(self.connection.ask(request)?);
+        let mut answer = ResponseReader(self.connection.ask(request)?);
         answer.i32()?;
         fine("LeaveGroup", answer.i16()?)
     }
@@ -196,7 +196,7 @@ impl Member {
 pub fn committed_offset(connection: &mut Connection, group: &str, topic: &str) -> Result<i64, String> {
     let mut request = Request::new(OFFSET_FETCH, 5, 0);
     request.string(group).i32(1).string(topic).i32(1).i32(0);
-    let mut answer = Answer(connection.ask(request)?);
+    let mut answer = ResponseReader(connection.ask(request)?);
     answer.i32()?;
     answer.i32()?;
     answer.string()?;
@@ -209,7 +209,7 @@ pub fn committed_offset(connection: &mut Connection, group: &str, topic: &str) -
 pub fn describe(connection: &mut Connection, group: &str) -> Result<(String, i32), String> {
     let mut request = Request::new(DESCRIBE_GROUPS, 3, 0);
     request.i32(1).string(group).i8(0);
-    let mut answer = Answer(connection.ask(request)?);
+    let mut answer = ResponseReader(connection.ask(request)?);
     answer.i32()?;
     answer.i32()?;
     fine("DescribeGroups", answer.i16()?)?;
@@ -222,7 +222,7 @@ pub fn describe(connection: &mut Connection, group: &str) -> Result<(String, i32
 
 /// How many groups there are.
 pub fn list(connection: &mut Connection) -> Result<i32, String> {
-    let mut answer = Answer(connection.ask(Request::new(LIST_GROUPS, 2, 0))?);
+    let mut answer = ResponseReader(connection.ask(Request::new(LIST_GROUPS, 2, 0))?);
     answer.i32()?;
     fine("ListGroups", answer.i16()?)?;
     answer.i32()

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use crate::admin;
 use crate::arguments::Arguments;
 use crate::batch::{self, Shape};
-use crate::crowd::{Crowd, Protocol};
+use crate::crowd::{GroupMembers, Protocol};
 use crate::group::{Member, commit_frame, committed, committed_offset, find};
 use crate::latency::{Latencies, closed_loop};
 use crate::modern;
@@ -77,7 +77,7 @@ fn configure_offsets(given: &Arguments) -> Result<(), String> {
 pub fn rebalance(given: &Arguments) -> Result<String, String> {
     let (members, rounds) = (given.count("members", 10)?, given.count("rounds", 5)?);
     let protocol = Protocol::given(given)?;
-    let mut crowd = Crowd::new(&given.broker, &fresh("rebalance"), &given.topic, HEARTBEAT, protocol);
+    let mut crowd = GroupMembers::new(&given.broker, &fresh("rebalance"), &given.topic, HEARTBEAT, protocol);
     let begun = Instant::now();
     crowd.come(members)?;
     let mut generation = crowd.together(0, PATIENCE)?;

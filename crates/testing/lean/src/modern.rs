@@ -6,7 +6,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crate::group::find;
-use crate::wire::{Answer, Connection, Request};
+use crate::wire::{Connection, Request, ResponseReader};
 
 const CONSUMER_GROUP_HEARTBEAT: i16 = 68;
 const CONSUMER_GROUP_DESCRIBE: i16 = 69;
@@ -97,7 +97,7 @@ impl Member {
             request.null();
         }
         request.tags();
-        let mut answer = Answer(self.connection.ask(request)?);
+        let mut answer = ResponseReader(self.connection.ask(request)?);
         answer.tags()?;
         answer.i32()?;
         let code = answer.i16()?;
@@ -132,7 +132,7 @@ impl Member {
     }
 }
 
-fn read_partitions(answer: &mut Answer<'_>) -> Result<Partitions, String> {
+fn read_partitions(answer: &mut ResponseReader<'_>) -> Result<Partitions, String> {
     let mut all = Vec::new();
     for _ in 0..answer.length()?.unwrap_or(0) {
         let topic = answer.take(16)?.try_into().map_err(|_| "sixteen bytes")?;
@@ -153,7 +153,7 @@ fn read_partitions(answer: &mut Answer<'_>) -> Result<Partitions, String> {
 pub fn describe(connection: &mut Connection, group: &str) -> Result<(String, i32), String> {
     let mut request = Request::compact(CONSUMER_GROUP_DESCRIBE, 0);
     request.length(1).word(group).i8(0).tags();
-    let mut answer = Answer(connection.ask(request)?);
+    let mut answer = ResponseReader(connection.ask(request)?);
     answer.tags()?;
     answer.i32()?;
     answer.length()?;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use crate::admin::leaders;
 use crate::arguments::Arguments;
 use crate::batch::{self, Codec, Shape};
-use crate::wire::{Answer, Connection, METADATA, Request, produce_request, produced};
+use crate::wire::{Connection, METADATA, Request, ResponseReader, produce_request, produced};
 
 const POLL: Duration = Duration::from_millis(1);
 
@@ -66,5 +66,5 @@ fn brokers(address: &str) -> Result<i32, String> {
     let mut connection = Connection::open(address)?;
     let mut request = Request::new(METADATA, 1, 1);
     request.i32(0);
-    Answer(connection.ask(request)?).i32()
+    ResponseReader(connection.ask(request)?).i32()
 }

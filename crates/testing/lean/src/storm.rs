@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crate::arguments::Arguments;
 use crate::batch::{self, Shape};
-use crate::crowd::{Crowd, Protocol};
+use crate::crowd::{GroupMembers, Protocol};
 use crate::group::{Member, commit_frame, committed, describe, list};
 use crate::groups::fresh;
 use crate::modern;
@@ -113,7 +113,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     healthy.enter("joins");
     let big = fresh("big");
     let protocol = Protocol::given(given)?;
-    let mut crowd = Crowd::new(&given.broker, &big, &given.topic, HEARTBEAT, protocol);
+    let mut crowd = GroupMembers::new(&given.broker, &big, &given.topic, HEARTBEAT, protocol);
     let begun = Instant::now();
     crowd.come(members)?;
     let mut generation = crowd.together(0, PATIENCE)?;

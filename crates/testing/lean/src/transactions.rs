@@ -13,7 +13,7 @@ use crate::batch::{self, Shape};
 use crate::groups::fresh;
 use crate::latency::closed_loop;
 use crate::usage::Usage;
-use crate::wire::{Answer, Connection, PRODUCE, Request};
+use crate::wire::{Connection, PRODUCE, Request, ResponseReader};
 
 const FIND_COORDINATOR: i16 = 10;
 const INIT_PRODUCER_ID: i16 = 22;
@@ -61,7 +61,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
 }
 
 /// Repeats a request while it fails with a retriable error.
-fn patiently(what: &str, mut ask: impl FnMut() -> Result<i16, String>) -> Result<(), String> {
+fn with_retries(what: &str, mut ask: impl FnMut() -> Result<i16, String>) -> Result<(), String> {
     let begun = Instant::now();
     loop {
         match ask()? {
@@ -79,10 +79,10 @@ impl Producer {
         let mut producer =
             Self { connection, to_coordinator: None, transactional_id, id: -1, epoch: -1, batch };
         let mut coordinator = String::new();
-        patiently("FindCoordinator", || {
+        with_retries("FindCoordinator", || {
             let mut request = Request::new(FIND_COORDINATOR, 2, 0);
             request.string(&producer.transactional_id).i8(1);
-            let mut answer = Answer(producer.connection.ask(request)?);
+            let mut answer = ResponseReader(producer.connection.ask(request)?);
             answer.i32()?;
             let code = answer.i16()?;
             answer.string()?;
@@ -93,11 +93,12 @@ impl Producer {
         if !producer.connection.is_to(&coordinator) {
             producer.to_coordinator = Connection::open_all(&coordinator, 1)?.pop();
         }
-        patiently("InitProducerId", || {
+        with_retries("InitProducerId", || {
             let mut request = Request::compact(INIT_PRODUCER_ID, 5);
             request.word(&producer.transactional_id).i32(TIMEOUT_MS).i64(-1).i16(-1).tags();
-            let mut answer =
-                Answer(producer.to_coordinator.as_mut().unwrap_or(&mut producer.connection).ask(request)?);
+            let mut answer = ResponseReader(
+                producer.to_coordinator.as_mut().unwrap_or(&mut producer.connection).ask(request)?,
+            );
             answer.tags()?;
             answer.i32()?;
             let code = answer.i16()?;
@@ -112,11 +113,11 @@ impl Producer {
         // Each transaction has its own epoch, so sequence numbers restart at 0.
         batch::put_in_transaction(&mut self.batch, self.id, self.epoch);
         let partition = i32::try_from(partition).map_err(|_| "--partitions")?;
-        patiently("Produce", || {
+        with_retries("Produce", || {
             let mut request = Request::compact(PRODUCE, 12);
             request.word(&self.transactional_id).i16(-1).i32(TIMEOUT_MS).length(1).word(topic).length(1);
             request.i32(partition).length(self.batch.len()).raw(&self.batch).tags().tags().tags();
-            let mut answer = Answer(self.connection.ask(request)?);
+            let mut answer = ResponseReader(self.connection.ask(request)?);
             answer.tags()?;
             answer.length()?;
             answer.word()?;
@@ -127,11 +128,11 @@ impl Producer {
     }
 
     fn commit(&mut self) -> Result<(), String> {
-        patiently("EndTxn", || {
+        with_retries("EndTxn", || {
             let mut request = Request::compact(END_TXN, 5);
             request.word(&self.transactional_id).i64(self.id).i16(self.epoch).i8(1).tags();
             let mut answer =
-                Answer(self.to_coordinator.as_mut().unwrap_or(&mut self.connection).ask(request)?);
+                ResponseReader(self.to_coordinator.as_mut().unwrap_or(&mut self.connection).ask(request)?);
             answer.tags()?;
             answer.i32()?;
             let code = answer.i16()?;

@@ -40,7 +40,7 @@ impl Allowed {
 }
 
 /// The verification state of one partition.
-struct Judge {
+struct PartitionVerifier {
     /// The number of keys, if the topic has compaction or retention and the producer is still running; otherwise 0.
     keys: usize,
     /// The largest number of each key.
@@ -55,7 +55,7 @@ struct Judge {
     wrong: Vec<String>,
 }
 
-impl Judge {
+impl PartitionVerifier {
     fn of(acknowledged: Vec<i64>, keys: usize) -> Self {
         Self {
             keys,
@@ -156,7 +156,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
         let bytes = std::fs::read(&path).map_err(|error| format!("{path}: {error}"))?;
         let offsets =
             bytes.chunks_exact(8).map(|bytes| i64::from_le_bytes(bytes.try_into().expect("eight bytes")));
-        judges.push(Judge::of(offsets.collect(), keys));
+        judges.push(PartitionVerifier::of(offsets.collect(), keys));
     }
     read(given, &mut judges)?;
     if keys > 0 {
@@ -183,7 +183,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
 }
 
 /// Reads every partition from the first offset to the high watermark.
-fn read(given: &Arguments, judges: &mut [Judge]) -> Result<(), String> {
+fn read(given: &Arguments, judges: &mut [PartitionVerifier]) -> Result<(), String> {
     let mut connection = Connection::open(&given.broker)?;
     for (partition, judge) in judges.iter_mut().enumerate() {
         let (mut next, mut progress) = (0, Instant::now());
@@ -226,7 +226,7 @@ mod tests {
 
     /// Counts the violations in `stored`, given that ten numbers were acknowledged at offsets 0 to 9.
     fn wrong(stored: &[(i64, i64)]) -> usize {
-        let mut judge = Judge::of((0..10).collect(), 0);
+        let mut judge = PartitionVerifier::of((0..10).collect(), 0);
         for (offset, number) in stored {
             let value = format!("{number} xx");
             judge.record(&Record { offset: *offset, value: value.as_bytes() });
@@ -253,7 +253,7 @@ mod tests {
 
     #[test]
     fn unacknowledged_records_may_be_missing_in_the_middle() {
-        let mut judge = Judge::of(vec![0, -1, 1], 0);
+        let mut judge = PartitionVerifier::of(vec![0, -1, 1], 0);
         for (offset, value) in [(0, "0 x"), (1, "2 x")] {
             judge.record(&Record { offset, value: value.as_bytes() });
         }
@@ -264,7 +264,7 @@ mod tests {
     fn retention_and_compaction_may_remove_only_the_allowed_records() {
         // Ten acknowledged numbers with three keys. Returns whether it is valid that only `left` remain.
         let fits = |left: &[i64], retained_from, whole_from| {
-            let mut judge = Judge::of((0..10).collect(), 3);
+            let mut judge = PartitionVerifier::of((0..10).collect(), 3);
             for number in left {
                 let value = format!("{number} xx");
                 judge.record(&Record { offset: *number, value: value.as_bytes() });

@@ -102,9 +102,9 @@ impl Request {
 }
 
 /// A response reader. Every method fails if the input is too short.
-pub struct Answer<'a>(pub &'a [u8]);
+pub struct ResponseReader<'a>(pub &'a [u8]);
 
-impl<'a> Answer<'a> {
+impl<'a> ResponseReader<'a> {
     pub fn take(&mut self, count: usize) -> Result<&'a [u8], String> {
         let (taken, rest) = self.0.split_at_checked(count).ok_or("the answer is too short")?;
         self.0 = rest;
@@ -338,7 +338,7 @@ pub fn produce_request(topic: &str, partition: usize, acks: i16, batch: &[u8]) -
 
 /// The base offset in a Produce response, or its error.
 pub fn produced(answer: &[u8]) -> Result<i64, String> {
-    let mut answer = Answer(answer);
+    let mut answer = ResponseReader(answer);
     answer.i32()?;
     answer.string()?;
     answer.i32()?;
@@ -357,7 +357,7 @@ pub fn earliest(connection: &mut Connection, topic: &str, partition: usize) -> R
     let mut request = Request::new(LIST_OFFSETS, 1, 0);
     request.i32(-1).i32(1).string(topic).i32(1);
     request.i32(i32::try_from(partition).expect("few partitions")).i64(-2);
-    let mut answer = Answer(connection.ask(request)?);
+    let mut answer = ResponseReader(connection.ask(request)?);
     answer.i32()?;
     answer.string()?;
     answer.i32()?;
@@ -423,7 +423,7 @@ pub struct Fetched<'a> {
 
 /// Reads a Fetch response, calling `each` for every partition.
 pub fn fetched<'a>(answer: &'a [u8], mut each: impl FnMut(Fetched<'a>)) -> Result<(), String> {
-    let mut answer = Answer(answer);
+    let mut answer = ResponseReader(answer);
     answer.i32()?;
     let error = answer.i16()?;
     if error != 0 {

@@ -58,7 +58,7 @@ pub(crate) async fn one_life(world: &mut World) {
     }
     begin(world, true);
     world.tell(format_args!("begins, lasts {lasts:?}, then {death:?}"));
-    let trouble = suffer(world, lasts).await;
+    let trouble = run_with_faults(world, lasts).await;
     if let (Phase::Failed(why), false) = (world.server.phase(), trouble) {
         let what = format!("life {}: the node gave up: {why}", world.history.borrow().life());
         world.history.borrow_mut().unexplained.push(what);
@@ -82,7 +82,7 @@ pub(crate) async fn one_life(world: &mut World) {
 }
 
 /// Injects faults for the duration `lasts`. Returns true if they included disk errors, which allow the node to exit.
-async fn suffer(world: &mut World, lasts: Duration) -> bool {
+async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
     let driver = world.sim.driver();
     let end = driver.now() + lasts;
     let mut trouble = false;

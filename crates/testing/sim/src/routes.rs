@@ -103,11 +103,11 @@ pub struct Leader {
 
 pub struct Routes {
     brokers: BTreeMap<i32, SocketAddr>,
-    told: RefCell<Told>,
+    told: RefCell<MetadataCache>,
 }
 
 #[derive(Default)]
-struct Told {
+struct MetadataCache {
     /// Brokers that are not fenced.
     at_work: Vec<SocketAddr>,
     /// Id and number of partitions, by name.
@@ -119,7 +119,7 @@ impl Routes {
     /// Creates a routing table that has only the brokers' addresses.
     #[must_use]
     pub fn new(brokers: BTreeMap<i32, SocketAddr>) -> Self {
-        let told = Told { at_work: brokers.values().copied().collect(), ..Told::default() };
+        let told = MetadataCache { at_work: brokers.values().copied().collect(), ..MetadataCache::default() };
         Self { brokers, told: RefCell::new(told) }
     }
 

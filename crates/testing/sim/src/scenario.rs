@@ -119,13 +119,13 @@ pub fn run(seed: u64, planted: Planted) -> Report {
         Planted::KeepsTooMuch => Swarm { kills: true, ..Swarm::none(1) },
         Planted::StartsSyncsLie => Swarm { power_losses: true, shrinks: true, ..Swarm::none(4) },
         Planted::MovesElsewhere => Swarm { kills: true, moves: true, ..Swarm::none(2) },
-        Planted::InProduct(bug) => amid(bug),
+        Planted::InProduct(bug) => faults_for_bug(bug),
         _ => Swarm { kills: false, power_losses: true, stops: false, ..swarm },
     })
 }
 
 /// The faults that expose a planted transaction bug.
-fn amid(bug: PlantedBug) -> Swarm {
+fn faults_for_bug(bug: PlantedBug) -> Swarm {
     let swarm = Swarm { transactions: true, ..Swarm::none(3) };
     match bug {
         // A decision that is persisted too late is lost only in a power loss.
@@ -371,13 +371,13 @@ fn start_workloads(
 }
 
 /// The workloads that delete records or move partitions.
-struct Reshapers {
+struct LogAdminWorkloads {
     deletes_records: bool,
     /// The log directories to move partitions to. Fewer than two disables moves.
     directories: Vec<String>,
 }
 
-fn reshapers(world: &mut World) -> Reshapers {
+fn reshapers(world: &mut World) -> LogAdminWorkloads {
     let directories = if world.swarm.moves { world.server.directories() } else { Vec::new() };
     let deletes_records = match world.planted {
         // DeleteRecords would mask the effect of retention.
@@ -385,7 +385,7 @@ fn reshapers(world: &mut World) -> Reshapers {
         Planted::StartsSyncsLie => true,
         _ => world.swarm.shrinks && !world.reshaping.chance(3),
     };
-    Reshapers { deletes_records, directories }
+    LogAdminWorkloads { deletes_records, directories }
 }
 
 /// A long-lived topic with producers and a consumer.
@@ -393,7 +393,7 @@ struct Steady {
     new: NewTopic,
     producers: Vec<producer::Plan>,
     consumer: consumer::Plan,
-    reshapers: Reshapers,
+    reshapers: LogAdminWorkloads,
     planted: Planted,
 }
 

@@ -130,7 +130,7 @@ pub(crate) struct Fields<'a> {
 
 /// Why a record cannot be parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Unread {
+pub(crate) enum RecordParseError {
     /// The input ends within the record.
     More,
     /// The record is invalid, whatever bytes follow.
@@ -175,17 +175,17 @@ impl<'a> Cursor<'a> {
 
 /// The record at the start of `bytes` and how many of them it takes.
 #[inline(always)]
-pub(crate) fn parse(bytes: &[u8]) -> Result<(Fields<'_>, usize), Unread> {
+pub(crate) fn parse(bytes: &[u8]) -> Result<(Fields<'_>, usize), RecordParseError> {
     let (length, start) = match get_i32(bytes) {
         Some(read) => read,
-        None if bytes.len() < 5 => return Err(Unread::More),
-        None => return Err(Unread::Malformed("Varint is too long")),
+        None if bytes.len() < 5 => return Err(RecordParseError::More),
+        None => return Err(RecordParseError::Malformed("Varint is too long")),
     };
     if length < 0 {
-        return Err(Unread::Malformed("Invalid record size: negative"));
+        return Err(RecordParseError::Malformed("Invalid record size: negative"));
     }
-    let body = bytes[start..].get(..length as usize).ok_or(Unread::More)?;
-    let fields = parse_body(body).map_err(Unread::Malformed)?;
+    let body = bytes[start..].get(..length as usize).ok_or(RecordParseError::More)?;
+    let fields = parse_body(body).map_err(RecordParseError::Malformed)?;
     Ok((fields, start + body.len()))
 }
 
@@ -225,7 +225,7 @@ fn skip_headers(cursor: &mut Cursor<'_>, count: i32) -> Result<(), &'static str>
 
 /// The fields of a record that validation needs.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Brief {
+pub(crate) struct RecordSummary {
     pub timestamp_delta: i64,
     pub has_key: bool,
     /// Where the record ends.
@@ -235,7 +235,7 @@ pub(crate) struct Brief {
 /// The fast path for a typical record at `start`: well-formed, with offset delta `index`, no headers, and varints of at most three
 /// bytes. On `None`, the caller falls back to [`parse`].
 #[inline(always)]
-pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<Brief> {
+pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<RecordSummary> {
     let (length, body) = short(bytes, start)?;
     // Computed from the length, not from the fields below, so that parsing the next record has no data dependency on them.
     let end = body + (length >> 1) as usize;
@@ -248,7 +248,7 @@ pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<Brief> {
     // Last comes the number of headers.
     let ordinary = bytes.get(at) == Some(&0) && at + 1 == end && offset == 2 * index && length & 1 == 0;
     let timestamp_delta = i64::from((timestamp >> 1) as i32 ^ -((timestamp & 1) as i32));
-    ordinary.then_some(Brief { timestamp_delta, has_key: key & 1 == 0, end })
+    ordinary.then_some(RecordSummary { timestamp_delta, has_key: key & 1 == 0, end })
 }
 
 /// Decodes a zig-zag length: an even value is twice the size, and an odd one means null.
@@ -312,8 +312,10 @@ impl<'a> Records<'a> {
 
     /// The next record of an old format; the header's base offset is what its messages count from.
     #[cold]
-    fn next_old(&mut self) -> Result<Record<'a>, Unread> {
-        let message = legacy::message(self.bytes).map_err(Unread::Malformed)?.ok_or(Unread::More)?;
+    fn next_old(&mut self) -> Result<Record<'a>, RecordParseError> {
+        let message = legacy::message(self.bytes)
+            .map_err(RecordParseError::Malformed)?
+            .ok_or(RecordParseError::More)?;
         self.bytes = &self.bytes[message.size..];
         Ok(Record {
             offset: Offset(self.header.base_offset.0.wrapping_add(message.offset)),
@@ -353,8 +355,8 @@ impl<'a> Iterator for Records<'a> {
                 Err(RecordsError::Remaining)
             }
             Ok(record) => return Some(Ok(record)),
-            Err(Unread::More) => Err(RecordsError::Premature),
-            Err(Unread::Malformed(what)) => Err(RecordsError::Malformed { index, what }),
+            Err(RecordParseError::More) => Err(RecordsError::Premature),
+            Err(RecordParseError::Malformed(what)) => Err(RecordsError::Malformed { index, what }),
         };
         self.index = self.header.record_count;
         Some(result)

@@ -1,6 +1,6 @@
 //! The suites of `./test`, in the order in which they may start. A new suite is a row.
 
-use super::{BINARY, Client, Crates, Load, Ring, When};
+use super::{BINARY, Client, Crates, Load, Suite, When};
 
 /// For suites that run test programs or call cargo, which would wait for the lock on the build directory.
 const WITH_TESTS: &[&str] = &["install", "build", "build-tests"];
@@ -8,7 +8,7 @@ const WITH_LEAN: Crates = Crates::Broker(&["crates/testing/lean"]);
 const WITH_HISTORY: Crates = Crates::Broker(&["crates/testing/history"]);
 
 /// The default: a suite that runs the binary with its services.
-pub const RING: Ring = Ring {
+pub const RING: Suite = Suite {
     name: "",
     load: Load::Shared,
     when: When::Always,
@@ -20,10 +20,10 @@ pub const RING: Ring = Ring {
 };
 
 /// A suite that uses no service.
-const BROKER: Ring = Ring { crates: Crates::Broker(&[]), ..RING };
+const BROKER: Suite = Suite { crates: Crates::Broker(&[]), ..RING };
 
 /// A connector and a real server that is slow to install or to start.
-const HEAVY_SERVER: Ring = Ring { when: When::InRotation, after: WITH_TESTS, ..RING };
+const HEAVY_SERVER: Suite = Suite { when: When::InRotation, after: WITH_TESTS, ..RING };
 
 /// Third-party clients, slowest first.
 const CLIENTS: &[Client] = &[
@@ -69,8 +69,8 @@ const MEMBERS: &[Client] = &[
 ];
 
 /// All suites.
-pub const RINGS: &[Ring] = &[
-    Ring {
+pub const RINGS: &[Suite] = &[
+    Suite {
         name: "install",
         after: &[],
         crates: Crates::Programs(&[]),
@@ -78,7 +78,7 @@ pub const RINGS: &[Ring] = &[
               conformance/services/console/install && web/run install",
         ..RING
     },
-    Ring {
+    Suite {
         name: "build",
         load: Load::Background,
         after: &[],
@@ -86,14 +86,14 @@ pub const RINGS: &[Ring] = &[
         run: "xtask/cargo-checked build --bins --examples",
         ..RING
     },
-    Ring {
+    Suite {
         name: "build-tests",
         load: Load::Background,
         after: &["build"],
         run: "xtask/cargo-checked build --tests",
         ..RING
     },
-    Ring {
+    Suite {
         name: "deny",
         when: When::Usually,
         after: &["install", "build"],
@@ -103,15 +103,15 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/lib/install deny && cargo fetch --quiet --locked && cargo deny --offline check bans licenses sources",
         ..RING
     },
-    Ring {
+    Suite {
         name: "tidy",
         after: &[],
         crates: Crates::All,
         run: "cargo xtask tidy && cargo xtask layers && cargo xtask pages --check",
         ..RING
     },
-    Ring { name: "ci-sync", after: &[], crates: Crates::Programs(&[]), run: ".ci/test-sync", ..RING },
-    Ring {
+    Suite { name: "ci-sync", after: &[], crates: Crates::Programs(&[]), run: ".ci/test-sync", ..RING },
+    Suite {
         name: "lint",
         load: Load::Background,
         after: &[],
@@ -119,7 +119,7 @@ pub const RINGS: &[Ring] = &[
         run: "cargo fmt --all --check && CARGO_INCREMENTAL=0 cargo clippy --workspace --all-targets -- -D warnings",
         ..RING
     },
-    Ring {
+    Suite {
         name: "lint-others",
         after: &["install"],
         crates: Crates::Programs(&[]),
@@ -127,7 +127,7 @@ pub const RINGS: &[Ring] = &[
         ..RING
     },
     // Five suites divide the Rust tests. Those that compare with Apache Kafka have `reference` in their path.
-    Ring {
+    Suite {
         name: "unit",
         load: Load::Heavy,
         after: WITH_TESTS,
@@ -135,14 +135,14 @@ pub const RINGS: &[Ring] = &[
         run: "xtask/cargo-checked nextest -j $(($(nproc) + 1)) -E 'not (binary(processes) | binary(simulation) | test(reference))'",
         ..RING
     },
-    Ring {
+    Suite {
         name: "processes",
         after: WITH_TESTS,
         crates: Crates::Tests(&[BINARY]),
         run: "xtask/cargo-checked nextest -E 'binary(processes) - test(reference) - test(gets_its_quota)'",
         ..RING
     },
-    Ring {
+    Suite {
         name: "quota-rate",
         load: Load::Alone,
         after: WITH_TESTS,
@@ -150,7 +150,7 @@ pub const RINGS: &[Ring] = &[
         run: "xtask/cargo-checked nextest -E 'binary(processes) & test(gets_its_quota)'",
         ..RING
     },
-    Ring {
+    Suite {
         name: "reference",
         load: Load::Heavy,
         after: WITH_TESTS,
@@ -158,7 +158,7 @@ pub const RINGS: &[Ring] = &[
         run: "xtask/cargo-checked nextest -E 'test(reference) - binary(simulation)'",
         ..RING
     },
-    Ring {
+    Suite {
         name: "simulation",
         load: Load::Background,
         after: WITH_TESTS,
@@ -166,7 +166,7 @@ pub const RINGS: &[Ring] = &[
         run: "xtask/cargo-checked nextest -E 'binary(simulation)'",
         ..RING
     },
-    Ring {
+    Suite {
         name: "doctests",
         after: WITH_TESTS,
         crates: Crates::All,
@@ -174,33 +174,33 @@ pub const RINGS: &[Ring] = &[
         ..RING
     },
     // The limit is a tenth above the present size, so that growth is noticed. A release build is smaller, and may have 85 MiB.
-    Ring { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 72", ..RING },
-    Ring {
+    Suite { name: "size", after: &["build"], run: "conformance/scenarios/packages/size 72", ..RING },
+    Suite {
         name: "mysql-server",
         crates: Crates::Tests(&["crates/connectors/connector-mysql"]),
         run: "conformance/services/mysql/run connector mysql && conformance/services/connectors/run mysql",
         ..HEAVY_SERVER
     },
-    Ring {
+    Suite {
         name: "mongodb-server",
         crates: Crates::Tests(&["crates/connectors/connector-mongodb"]),
         run: "conformance/services/connectors/run mongodb mongodb-suite",
         ..HEAVY_SERVER
     },
-    Ring {
+    Suite {
         name: "opensearch-server",
         load: Load::Heavy,
         crates: Crates::Programs(&["crates/connectors/connector-search"]),
         run: "conformance/services/connectors/run search",
         ..HEAVY_SERVER
     },
-    Ring {
+    Suite {
         name: "s3-server",
         crates: Crates::Programs(&["crates/connectors/connector-s3"]),
         run: "conformance/services/connectors/run s3",
         ..HEAVY_SERVER
     },
-    Ring {
+    Suite {
         name: "instructions",
         crates: Crates::Programs(&["crates/testing/sim"]),
         when: When::Usually,
@@ -208,124 +208,128 @@ pub const RINGS: &[Ring] = &[
         run: "bench/instructions/run",
         ..RING
     },
-    Ring {
+    Suite {
         name: "conformance",
         run: "conformance/run headwater kcat confluent-kafka java tools franz-go sarama kafka-go kafka-python aiokafka \
               kafkajs platformatic crossing",
         ..BROKER
     },
-    Ring {
+    Suite {
         name: "native",
         after: WITH_TESTS,
         run: "conformance/run headwater native transactions",
         ..BROKER
     },
-    Ring {
+    Suite {
         name: "first-hour",
         after: &["install", "build"],
         // The artifacts that new users start with: test helpers, the container image and packages.
         run: "conformance/scenarios/testing/run && conformance/scenarios/container/run && conformance/scenarios/packages/run",
         ..RING
     },
-    Ring { name: "stack", run: "conformance/scenarios/deployment/run stack", ..RING },
-    Ring { name: "examples", run: "conformance/scenarios/examples/run", ..RING },
-    Ring {
+    Suite { name: "stack", run: "conformance/scenarios/deployment/run stack", ..RING },
+    Suite { name: "examples", run: "conformance/scenarios/examples/run", ..RING },
+    Suite {
         name: "chart",
         after: &["install"],
         crates: Crates::Programs(&[]),
         run: "conformance/scenarios/deployment/run chart",
         ..RING
     },
-    Ring { name: "command-line", run: "conformance/oracles/command-line/run headwater", ..BROKER },
-    Ring {
+    Suite { name: "command-line", run: "conformance/oracles/command-line/run headwater", ..BROKER },
+    Suite {
         name: "command-line-files",
         load: Load::Alone,
         run: "conformance/oracles/command-line/run none",
         ..BROKER
     },
-    Ring { name: "logins", run: "conformance/oracles/logins/run headwater", ..BROKER },
-    Ring {
+    Suite { name: "logins", run: "conformance/oracles/logins/run headwater", ..BROKER },
+    Suite {
         name: "security",
         run: "conformance/scenarios/security/run headwater bearer delegation",
         ..BROKER
     },
-    Ring { name: "acls", run: "conformance/oracles/acls/run headwater", ..BROKER },
+    Suite { name: "acls", run: "conformance/oracles/acls/run headwater", ..BROKER },
     // Runs the manual's commands verbatim, with a separate home directory and network.
-    Ring { name: "docs", crates: Crates::All, run: "conformance/scenarios/docs/run", ..RING },
-    Ring { name: "flights", run: "conformance/scenarios/flights/run headwater", ..BROKER },
-    Ring { name: "registry", run: "conformance/services/registry/run headwater serializers kills", ..RING },
-    Ring {
+    Suite { name: "docs", crates: Crates::All, run: "conformance/scenarios/docs/run", ..RING },
+    Suite { name: "flights", run: "conformance/scenarios/flights/run headwater", ..BROKER },
+    Suite { name: "registry", run: "conformance/services/registry/run headwater serializers kills", ..RING },
+    Suite {
         name: "worker",
         run: "conformance/services/connect/run headwater rest client commands kills",
         ..RING
     },
-    Ring {
+    Suite {
         name: "schemas",
         after: WITH_TESTS,
         run: "conformance/services/registry/run headwater interop commands validation",
         ..RING
     },
-    Ring { name: "sql", run: "conformance/services/sql/run headwater shell client differential", ..RING },
-    Ring {
+    Suite { name: "sql", run: "conformance/services/sql/run headwater shell client differential", ..RING },
+    Suite {
         name: "web",
         after: &["install"],
         crates: Crates::Programs(&["crates/services/console"]),
         run: "web/run check",
         ..RING
     },
-    Ring {
+    Suite {
         name: "web-assets",
         after: &["web"],
         crates: Crates::Programs(&["crates/services/console"]),
         run: "web/run compare",
         ..RING
     },
-    Ring {
+    Suite {
         name: "console-messages",
         load: Load::Heavy,
         run: "conformance/services/console/run headwater messages",
         ..RING
     },
-    Ring {
+    Suite {
         name: "console-pages",
         load: Load::Heavy,
         run: "conformance/services/console/run headwater pages sql",
         ..RING
     },
-    Ring { name: "console-connectors", run: "conformance/services/console/run headwater connectors", ..RING },
-    Ring {
+    Suite {
+        name: "console-connectors",
+        run: "conformance/services/console/run headwater connectors",
+        ..RING
+    },
+    Suite {
         name: "console-clusters",
         run: "conformance/services/console/run headwater secured outage",
         ..RING
     },
-    Ring {
+    Suite {
         name: "streams",
         when: When::Usually,
         run: "conformance/scenarios/streams/run headwater exactly_once_v2",
         ..BROKER
     },
     // Compares random topologies with the test driver of Kafka Streams.
-    Ring {
+    Suite {
         name: "topology",
         after: WITH_TESTS,
         crates: Crates::Tests(&["crates/core/topology"]),
         run: "conformance/oracles/topology/run 200",
         ..RING
     },
-    Ring {
+    Suite {
         name: "streams-library",
         after: WITH_TESTS,
         run: "ROUNDS=3 conformance/services/streams/run headwater",
         ..RING
     },
-    Ring {
+    Suite {
         name: "streams-groups",
         when: When::Usually,
         run: "conformance/scenarios/streams/run headwater exactly_once_v2 streams",
         ..BROKER
     },
     // Kafka Streams and the Rust library continue each other's state.
-    Ring {
+    Suite {
         name: "streams-takeover",
         when: When::Usually,
         after: WITH_TESTS,
@@ -333,14 +337,14 @@ pub const RINGS: &[Ring] = &[
         run: "STREAMS_BENCH=${CARGO_TARGET_DIR:-target}/checked/streams-bench bench/streams/handover",
         ..RING
     },
-    Ring {
+    Suite {
         name: "connect",
         load: Load::Heavy,
         when: When::Usually,
         run: "conformance/scenarios/connect/run headwater",
         ..BROKER
     },
-    Ring {
+    Suite {
         name: "groups",
         load: Load::Heavy,
         when: When::Usually,
@@ -348,8 +352,8 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/scenarios/groups/run headwater java confluent-kafka franz-go",
         ..BROKER
     },
-    Ring { name: "queues", load: Load::Heavy, run: "conformance/scenarios/queues/run", ..RING },
-    Ring {
+    Suite { name: "queues", load: Load::Heavy, run: "conformance/scenarios/queues/run", ..RING },
+    Suite {
         name: "errors",
         after: WITH_TESTS,
         crates: Crates::Programs(&[
@@ -361,12 +365,12 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/scenarios/errors/run headwater",
         ..RING
     },
-    Ring {
+    Suite {
         name: "connectors",
         run: "conformance/services/connectors/run mariadb redis http salesforce mirror registry",
         ..RING
     },
-    Ring {
+    Suite {
         name: "jdbc",
         after: WITH_TESTS,
         crates: Crates::Tests(&[
@@ -378,76 +382,76 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/services/jdbc/run crates example failures outbox-postgresql copy",
         ..RING
     },
-    Ring {
+    Suite {
         name: "postgres",
         after: WITH_TESTS,
         crates: Crates::Tests(&["crates/connectors/connector-postgres"]),
         run: "conformance/services/postgres/run connector",
         ..RING
     },
-    Ring {
+    Suite {
         name: "binlog",
         crates: Crates::Tests(&[BINARY, "crates/connectors/connector-mysql"]),
         after: WITH_TESTS,
         run: "conformance/services/mysql/run connector mariadb && conformance/services/mysql/run events mariadb",
         ..RING
     },
-    Ring {
+    Suite {
         name: "round-trip",
         run: "conformance/services/round-trip/run postgresql && conformance/services/round-trip/run mariadb --seeds 2",
         ..RING
     },
-    Ring {
+    Suite {
         name: "debezium",
         run: "conformance/services/postgres/run events && conformance/services/postgres/run outages",
         ..RING
     },
-    Ring { name: "quorum", run: "conformance/oracles/quorum/run", ..BROKER },
-    Ring {
+    Suite { name: "quorum", run: "conformance/oracles/quorum/run", ..BROKER },
+    Suite {
         name: "mixed",
         crates: WITH_HISTORY,
         run: "conformance/scenarios/mixed/run headwater sample",
         ..RING
     },
-    Ring {
+    Suite {
         name: "failovers",
         load: Load::Heavy,
         crates: WITH_HISTORY,
         run: "conformance/scenarios/mixed/run headwater failovers",
         ..RING
     },
-    Ring {
+    Suite {
         name: "nemesis",
         crates: WITH_HISTORY,
         run: "FAULTS=5 conformance/scenarios/mixed/run headwater nemesis",
         ..RING
     },
-    Ring {
+    Suite {
         name: "hostile",
         load: Load::Alone,
         crates: Crates::Broker(&["crates/testing/hostile"]),
         run: "conformance/scenarios/hostile/run 5000",
         ..RING
     },
-    Ring {
+    Suite {
         name: "crowd",
         load: Load::Alone,
         crates: WITH_LEAN,
         run: "conformance/scenarios/crowd/run 500 50",
         ..RING
     },
-    Ring {
+    Suite {
         name: "kills",
         crates: WITH_LEAN,
         run: "conformance/scenarios/kills/run headwater $([ $quick ] && echo 5 || echo 30)",
         ..RING
     },
-    Ring {
+    Suite {
         name: "handover",
         run: "conformance/scenarios/handover/run standalone $([ $quick ] || echo static live)",
         ..BROKER
     },
-    Ring {
+    Suite {
         name: "control",
         load: Load::Heavy,
         when: When::Usually,
@@ -457,7 +461,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/run apache $clients",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-logins",
         when: When::Usually,
         after: &["install"],
@@ -465,7 +469,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/oracles/logins/run apache",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-acls",
         when: When::Usually,
         after: &["install"],
@@ -473,7 +477,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/oracles/acls/run apache",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-streams",
         when: When::Usually,
         after: &["install"],
@@ -481,7 +485,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/scenarios/streams/run apache exactly_once_v2",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-connect",
         when: When::Usually,
         after: &["install"],
@@ -489,7 +493,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/scenarios/connect/run apache",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-groups",
         load: Load::Heavy,
         when: When::Usually,
@@ -499,7 +503,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/scenarios/groups/run apache $clients",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-flights",
         when: When::Usually,
         after: &["install"],
@@ -507,7 +511,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/scenarios/flights/run apache",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-scripts",
         when: When::Usually,
         after: &["install"],
@@ -515,7 +519,7 @@ pub const RINGS: &[Ring] = &[
         run: "conformance/oracles/controller/run",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-mixed",
         load: Load::Heavy,
         when: When::Usually,
@@ -525,7 +529,7 @@ pub const RINGS: &[Ring] = &[
         run: "FAULTS=4 conformance/scenarios/mixed/run apache sample failovers",
         ..RING
     },
-    Ring {
+    Suite {
         name: "control-kills",
         when: When::Usually,
         // Needs the build: the load generator reads the records back at the end.

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use super::start::{self, StartArguments};
 use crate::failure::Failure;
-use crate::launch::{Sequel, banner};
+use crate::launch::{PostStartTask, banner};
 use crate::nodes::{self, Running};
 use crate::services::{self, DemoFacts};
 use crate::terminal;
@@ -47,7 +47,7 @@ pub fn run(arguments: &DemoArguments) -> Result<ExitCode, Failure> {
         overrides: OVERRIDES.map(str::to_owned).into(),
         ..StartArguments::default()
     };
-    let applications: &Sequel = &|_, node| {
+    let applications: &PostStartTask = &|_, node| {
         Box::pin(async move {
             // Commands need no address while this is the user's only cluster.
             let is_alone = nodes::choose_in_cluster(None, "list").is_ok();

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use crate::commands::start::{self, Preparations, StartArguments};
 use crate::data_directory::MOST_NODES;
 use crate::failure::Failure;
-use crate::launch::companion::Companion;
+use crate::launch::companion::ChildCommand;
 
 /// Arguments of `run`.
 #[derive(Debug, clap::Args)]
@@ -51,6 +51,6 @@ pub fn run(arguments: &RunArguments) -> Result<ExitCode, Failure> {
         ..StartArguments::default()
     };
     let variables = std::iter::once(VARIABLE.to_owned()).chain(arguments.variables.iter().cloned());
-    let companion = Companion { words: arguments.command.clone(), variables: variables.collect() };
+    let companion = ChildCommand { words: arguments.command.clone(), variables: variables.collect() };
     start::run_beside(&start, &companion)
 }

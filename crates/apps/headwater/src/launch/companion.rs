@@ -19,14 +19,14 @@ const SIGNALLED: i32 = 128;
 
 /// A command, with the environment variables that pass the node's address to it.
 #[derive(Debug, Default)]
-pub struct Companion {
+pub struct ChildCommand {
     /// The program and its arguments.
     pub words: Vec<OsString>,
     /// Variables that get the node's address.
     pub variables: Vec<String>,
 }
 
-impl Companion {
+impl ChildCommand {
     /// Runs the command and returns its exit code. Ctrl-C reaches it from the terminal; other termination signals are forwarded.
     /// `signal` must already be registered, or a signal that arrives while the command starts would be missed.
     pub async fn run(

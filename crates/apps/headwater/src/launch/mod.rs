@@ -28,7 +28,7 @@ use crate::nodes::{RunFile, Running};
 use crate::services::{Plan, Supervisor};
 use crate::storage::directories;
 use crate::terminal::logging;
-use companion::Companion;
+use companion::ChildCommand;
 use ephemeral::Ephemeral;
 use first_topics::FirstTopic;
 use port_file::PortFile;
@@ -58,7 +58,7 @@ pub struct Ready<'a> {
     /// Topics to create before the node reports that it is ready.
     pub topics: &'a [FirstTopic],
     /// A command whose exit stops the node.
-    pub companion: Option<&'a Companion>,
+    pub companion: Option<&'a ChildCommand>,
     /// The properties file for local clients, if they must authenticate.
     pub client_config: Option<PathBuf>,
     /// The services that run as a child process.
@@ -66,11 +66,11 @@ pub struct Ready<'a> {
     /// A line to print on standard output when the node is ready.
     pub says: Option<&'static str>,
     /// A task to run once the node is ready. The node stops if it fails.
-    pub then: Option<&'a Sequel>,
+    pub then: Option<&'a PostStartTask>,
 }
 
 /// A task that needs a ready node.
-pub type Sequel = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Result<(), Failure>>;
+pub type PostStartTask = dyn Fn(Runtime, Running) -> LocalBoxFuture<'static, Result<(), Failure>>;
 
 /// Runs the node until SIGINT, SIGTERM, SIGHUP or the end of its companion; a second signal does not wait for a clean stop.
 pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
@@ -108,8 +108,15 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
     logging::attach(&node.broker().loggers);
     complete(&mut this, &node);
     let mut services = None;
-    let outcome =
-        attend(&runtime, (&mut node, &mut services), (this, run_file.as_ref()), ready, signal, took_ms).await;
+    let outcome = serve_until_stopped(
+        &runtime,
+        (&mut node, &mut services),
+        (this, run_file.as_ref()),
+        ready,
+        signal,
+        took_ms,
+    )
+    .await;
     let stop = async {
         child::stop(services).await;
         node.stop().await
@@ -129,7 +136,7 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
 }
 
 /// Announces that the node is ready, and waits until it has to stop.
-async fn attend(
+async fn serve_until_stopped(
     runtime: &Runtime,
     (node, supervisor): (&mut Node, &mut Option<Supervisor>),
     (mut this, run_file): (Running, Option<&Arc<RunFile>>),

@@ -13,14 +13,14 @@ use crate::failure::Failure;
 #[derive(Debug)]
 pub struct PortFile {
     path: PathBuf,
-    mark: Mark,
+    mark: FileIdentity,
 }
 
 /// The inode and modification time (seconds, nanoseconds), which distinguish the file from another node's at the same path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Mark(i64, i64, i64);
+struct FileIdentity(i64, i64, i64);
 
-impl Mark {
+impl FileIdentity {
     fn of(path: &Path) -> io::Result<Self> {
         let found = fs::symlink_metadata(path)?;
         Ok(Self(found.ino().cast_signed(), found.mtime(), found.mtime_nsec()))
@@ -46,14 +46,14 @@ impl PortFile {
         let mut temporary = path.clone().into_os_string();
         temporary.push(format!(".{}.tmp", std::process::id()));
         fs::write(&temporary, format!("{port}\n")).map_err(failed)?;
-        let mark = Mark::of(Path::new(&temporary)).map_err(failed)?;
+        let mark = FileIdentity::of(Path::new(&temporary)).map_err(failed)?;
         fs::rename(&temporary, &path).map_err(failed)?;
         Ok(Self { path, mark })
     }
 
     /// Serializes the file's identity for the cleanup process, which removes the file if this process cannot.
     pub fn to_bytes(&self) -> Vec<u8> {
-        let Mark(inode, seconds, nanoseconds) = self.mark;
+        let FileIdentity(inode, seconds, nanoseconds) = self.mark;
         let mut bytes = format!("{inode} {seconds} {nanoseconds} ").into_bytes();
         bytes.extend(self.path.as_os_str().as_bytes());
         bytes
@@ -63,14 +63,14 @@ impl PortFile {
     pub fn of_bytes(bytes: &[u8]) -> Option<Self> {
         let mut parts = bytes.splitn(4, |byte| *byte == b' ');
         let mut number = || std::str::from_utf8(parts.next()?).ok()?.parse::<i64>().ok();
-        let mark = Mark(number()?, number()?, number()?);
+        let mark = FileIdentity(number()?, number()?, number()?);
         Some(Self { path: PathBuf::from(OsStr::from_bytes(parts.next()?)), mark })
     }
 }
 
 impl Drop for PortFile {
     fn drop(&mut self) {
-        if Mark::of(&self.path).is_ok_and(|mark| mark == self.mark) {
+        if FileIdentity::of(&self.path).is_ok_and(|mark| mark == self.mark) {
             let _ = fs::remove_file(&self.path);
         }
     }

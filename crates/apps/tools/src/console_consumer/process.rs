@@ -72,7 +72,7 @@ impl Work<'_> {
             };
             let mut shown = 0;
             let outcome = self.show(&batch, most, &mut shown, signal.as_mut(), console).await;
-            self.give_back(&batch, shown);
+            self.seek_to_unprinted(&batch, shown);
             if let Some(end) = outcome? {
                 return Ok(end);
             }
@@ -147,7 +147,7 @@ impl Work<'_> {
     }
 
     /// Seeks each partition back to its first record that was not printed.
-    fn give_back(&self, batch: &Batch, shown: usize) {
+    fn seek_to_unprinted(&self, batch: &Batch, shown: usize) {
         let mut first: BTreeMap<TopicPartition, i64> = BTreeMap::new();
         for record in batch.records().skip(shown) {
             let partition = PartitionIndex(record.partition);

@@ -93,7 +93,7 @@ pub(crate) fn without_zero_fraction(cell: &str) -> &str {
 }
 
 /// A parse error in a line: the exception without a location, the column, and the target field.
-struct Wrong {
+struct LineError {
     what: Thrown,
     column: usize,
     target: String,
@@ -110,11 +110,16 @@ impl Line<'_> {
         self.cells.get(at).map_or_else(String::new, |(cell, _)| cell.clone())
     }
 
-    fn number<T: std::str::FromStr + Default>(&self, at: usize, kind: &str, name: &str) -> Result<T, Wrong> {
+    fn number<T: std::str::FromStr + Default>(
+        &self,
+        at: usize,
+        kind: &str,
+        name: &str,
+    ) -> Result<T, LineError> {
         let Some((cell, column)) = self.cells.get(at).filter(|(cell, _)| !cell.is_empty()) else {
             return Ok(T::default());
         };
-        without_zero_fraction(cell).parse().map_err(|_| Wrong {
+        without_zero_fraction(cell).parse().map_err(|_| LineError {
             what: Thrown::new(
                 INVALID_FORMAT,
                 format!("Cannot deserialize value of type `{kind}` from String \"{cell}\": not a valid `{kind}` value"),
@@ -127,7 +132,7 @@ impl Line<'_> {
         })
     }
 
-    fn partition(&self, at: usize) -> Result<(TopicPartition, i64), Wrong> {
+    fn partition(&self, at: usize) -> Result<(TopicPartition, i64), LineError> {
         let partition = PartitionIndex(self.number(at + 1, "int", "partition")?);
         let offset = self.number(at + 2, "long", "offset")?;
         Ok((TopicPartition { topic: self.text(at), partition }, offset))

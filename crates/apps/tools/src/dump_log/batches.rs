@@ -7,7 +7,7 @@ use std::path::Path;
 use headwater_records::control::{ControlType, TransactionMarker};
 use headwater_records::{BatchView, Record, Scratch, TimestampType, legacy};
 
-use super::sheet::{Members, Sheet};
+use super::sheet::{Members, RowWriter};
 use super::{File, Findings, LogOptions, unreadable};
 use crate::console::{Console, Thrown};
 use crate::java::utf8_text;
@@ -121,7 +121,7 @@ pub(super) fn dump(
     file: &File,
     options: &LogOptions,
     found: &mut Findings,
-    sheet: &mut Sheet,
+    sheet: &mut RowWriter,
     console: &mut Console,
 ) -> Result<(), Thrown> {
     sheet.note(headline(file)?, console);
@@ -257,7 +257,7 @@ struct Context<'a> {
     file: &'a File,
     options: &'a LogOptions,
     found: &'a mut Findings,
-    sheet: &'a mut Sheet,
+    sheet: &'a mut RowWriter,
     console: &'a mut Console,
 }
 

@@ -3,7 +3,7 @@
 use std::fs;
 
 use super::batches::{Batches, view};
-use super::sheet::Sheet;
+use super::sheet::RowWriter;
 use super::{File, Findings, IndexOptions, unreadable};
 use crate::console::{Console, Thrown};
 use crate::json::Json;
@@ -33,7 +33,7 @@ pub(super) fn dump(
     file: &File,
     options: &IndexOptions,
     found: &mut Findings,
-    sheet: &mut Sheet,
+    sheet: &mut RowWriter,
     console: &mut Console,
 ) -> Result<(), Thrown> {
     let base = file.base_offset()?;

@@ -18,7 +18,7 @@ use crate::console::{Console, Stop, Thrown};
 use crate::format::Format;
 use crate::jopt::{OptionSet, Row, flag, parse, takes, takes_maybe};
 use decoder::Decoder;
-use sheet::Sheet;
+use sheet::RowWriter;
 
 const STRING_DECODER: &str = "org.apache.kafka.tools.api.StringDecoder";
 /// The exception class for a corrupt index.
@@ -65,7 +65,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         let file_name = path.rsplit('/').next().unwrap_or_default();
         let suffix = file_name.rfind('.').map(|at| &file_name[at..]);
         let file = File::new(&path);
-        let mut sheet = Sheet::new(format, &path);
+        let mut sheet = RowWriter::new(format, &path);
         let dumped = match suffix {
             Some(".log" | ".checkpoint") => {
                 batches::dump(&file, &LogOptions::of(&options)?, &mut found, &mut sheet, console)

@@ -4,7 +4,7 @@ use std::fs;
 
 use headwater_log::producer::snapshot::{SnapshotError, decode};
 
-use super::sheet::Sheet;
+use super::sheet::RowWriter;
 use super::{File, unreadable};
 use crate::console::{Console, Thrown};
 use crate::json::Json;
@@ -15,7 +15,7 @@ const PRODUCER_COLUMNS: [&str; 6] =
 const TRANSACTION_COLUMNS: [&str; 4] = ["producerId", "firstOffset", "lastOffset", "lastStableOffset"];
 
 /// Prints a producer state snapshot.
-pub(super) fn producers(file: &File, sheet: &mut Sheet, console: &mut Console) -> Result<(), Thrown> {
+pub(super) fn producers(file: &File, sheet: &mut RowWriter, console: &mut Console) -> Result<(), Thrown> {
     let bytes = fs::read(&file.path).map_err(|error| unreadable(&file.path, &error))?;
     let producers = match decode(&bytes) {
         Ok(producers) => producers,
@@ -85,7 +85,7 @@ fn refusal(error: &SnapshotError, bytes: &[u8]) -> String {
 }
 
 /// Shows the aborted transactions of a segment.
-pub(super) fn transactions(file: &File, sheet: &mut Sheet, console: &mut Console) -> Result<(), Thrown> {
+pub(super) fn transactions(file: &File, sheet: &mut RowWriter, console: &mut Console) -> Result<(), Thrown> {
     let bytes = match fs::read(&file.path) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(()),

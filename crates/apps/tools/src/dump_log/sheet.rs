@@ -12,7 +12,7 @@ const ROWS: usize = 500;
 pub(super) type Members = Vec<(&'static str, Json)>;
 
 /// The writer for the rows of one file.
-pub(super) struct Sheet {
+pub(super) struct RowWriter {
     format: Format,
     /// The path as given on the command line.
     file: String,
@@ -21,7 +21,7 @@ pub(super) struct Sheet {
     rows: usize,
 }
 
-impl Sheet {
+impl RowWriter {
     pub(super) fn new(format: Format, file: &str) -> Self {
         Self { format, file: file.to_owned(), kind: "", table: Table::new(&[]), rows: 0 }
     }
@@ -114,7 +114,7 @@ mod tests {
     fn written(format: Format) -> String {
         let kept = Kept::default();
         let mut console = Console::new(Box::new(kept.clone()), Box::new(io::sink()));
-        let mut sheet = Sheet::new(format, "x.log");
+        let mut sheet = RowWriter::new(format, "x.log");
         sheet.note("begins".to_owned(), &mut console);
         for offset in 0..2 {
             let valid = Json::Bool(offset == 0);

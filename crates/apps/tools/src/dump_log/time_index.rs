@@ -4,7 +4,7 @@ use std::fs;
 
 use super::batches::{Batches, for_each_record, view};
 use super::index;
-use super::sheet::Sheet;
+use super::sheet::RowWriter;
 use super::{File, Findings, IndexOptions, unreadable};
 use crate::console::{Console, Thrown};
 use crate::json::Json;
@@ -21,7 +21,7 @@ pub(super) fn dump(
     file: &File,
     options: &IndexOptions,
     found: &mut Findings,
-    sheet: &mut Sheet,
+    sheet: &mut RowWriter,
     console: &mut Console,
 ) -> Result<(), Thrown> {
     let base = file.base_offset()?;

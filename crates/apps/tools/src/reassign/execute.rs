@@ -9,7 +9,7 @@ use headwater_runtime::Runtime;
 
 use super::generate::{current, places_of};
 use super::plan::{Plan, Replica};
-use super::verify::{Moving, moving};
+use super::verify::{MoveState, moving};
 use super::{execution, failed, failures, joined, plural, terse, throttles};
 use crate::console::{Console, Stop};
 use crate::java::hash_order;
@@ -159,7 +159,7 @@ pub(super) async fn cancel(
         .await?
         .into_iter()
         .filter_map(|(replica, state)| match state {
-            Moving::Active { current, .. } => Some((replica, current)),
+            MoveState::Active { current, .. } => Some((replica, current)),
             _ => None,
         })
         .collect();

@@ -14,7 +14,7 @@ use crate::json::Json;
 use crate::json_file;
 
 /// Partitions and their replicas.
-pub(super) type Places = BTreeMap<TopicPartition, Vec<i32>>;
+pub(super) type Assignments = BTreeMap<TopicPartition, Vec<i32>>;
 
 fn unknown(message: String) -> Stop {
     let thrown = Thrown::new("org.apache.kafka.common.errors.UnknownTopicOrPartitionException", message);
@@ -22,9 +22,9 @@ fn unknown(message: String) -> Stop {
 }
 
 /// The replica assignments of all partitions of these topics.
-pub(super) async fn places(admin: &Admin, topics: BTreeSet<String>) -> Result<Places, Stop> {
+pub(super) async fn places(admin: &Admin, topics: BTreeSet<String>) -> Result<Assignments, Stop> {
     let names: Vec<String> = topics.into_iter().collect();
-    let mut places = Places::new();
+    let mut places = Assignments::new();
     for (name, description) in admin.describe_topics(&names).await.map_err(execution)? {
         let description = match description {
             Ok(description) => description,
@@ -42,7 +42,7 @@ pub(super) async fn places(admin: &Admin, topics: BTreeSet<String>) -> Result<Pl
 }
 
 /// The replica assignments of these partitions, which must all exist.
-pub(super) async fn places_of(admin: &Admin, partitions: &[TopicPartition]) -> Result<Places, Stop> {
+pub(super) async fn places_of(admin: &Admin, partitions: &[TopicPartition]) -> Result<Assignments, Stop> {
     let mut places = places(admin, partitions.iter().map(|it| it.topic.clone()).collect()).await?;
     places.retain(|partition, _| partitions.contains(partition));
     let missing = partitions.iter().filter(|it| !places.contains_key(it)).collect();
@@ -90,7 +90,7 @@ pub(super) async fn directories(
 }
 
 /// Formats assignments as a plan with the replicas' current log directories. Brokers that are down are not queried.
-pub(super) async fn current(admin: &Admin, places: &Places) -> Result<Json, Stop> {
+pub(super) async fn current(admin: &Admin, places: &Assignments) -> Result<Json, Stop> {
     let live = admin.describe_cluster(false).await.map_err(execution)?.brokers;
     let replicas: Vec<Replica> = places
         .iter()
@@ -163,14 +163,18 @@ pub(super) async fn generate(
 }
 
 /// Assigns each topic's partitions to the brokers round-robin, with replicas in different racks where possible.
-fn propose(places: &Places, brokers: &[DescribeClusterBroker], rack_aware: bool) -> Result<Places, Thrown> {
+fn propose(
+    places: &Assignments,
+    brokers: &[DescribeClusterBroker],
+    rack_aware: bool,
+) -> Result<Assignments, Thrown> {
     let refused =
         |message| Thrown::new("org.apache.kafka.common.errors.InvalidReplicationFactorException", message);
     if brokers.is_empty() {
         let message = "All brokers are currently fenced, or have all their log directories cordoned.";
         return Err(refused(message.to_owned()));
     }
-    let mut proposed = Places::new();
+    let mut proposed = Assignments::new();
     let mut factors: BTreeMap<&str, usize> = BTreeMap::new();
     for (partition, replicas) in places {
         let factor = *factors.entry(&partition.topic).or_insert(replicas.len());
@@ -208,7 +212,7 @@ mod tests {
             ..DescribeClusterBroker::default()
         };
         let brokers = [broker(1, "a"), broker(2, "a"), broker(3, "b")];
-        let places: Places = (0..3)
+        let places: Assignments = (0..3)
             .map(|index| {
                 (TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(index) }, vec![1, 2])
             })

@@ -7,7 +7,7 @@ use headwater_client::Admin;
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
 use headwater_protocol::messages::list_partition_reassignments_response::OngoingPartitionReassignment;
 
-use super::generate::Places;
+use super::generate::Assignments;
 use super::plan::Plan;
 use super::{execution, joined, plural};
 use crate::console::{Console, Stop};
@@ -74,7 +74,7 @@ pub(super) async fn between_brokers(
     admin: &Admin,
     ongoing: &[(TopicPartition, OngoingPartitionReassignment)],
     plan: &Plan,
-    now: &Places,
+    now: &Assignments,
     rate: i64,
     console: &mut Console,
 ) -> Result<(), Stop> {

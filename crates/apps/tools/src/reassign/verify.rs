@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_client::Admin;
 
-use super::generate::{Directories, Places, directories};
+use super::generate::{Assignments, Directories, directories};
 use super::plan::{Plan, Replica};
 use super::{execution, joined, throttles};
 use crate::console::{Console, Stop, Thrown};
 
 /// The state of a replica's move to its target log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Moving {
+pub(super) enum MoveState {
     /// The replica is in none of the broker's log directories.
     Missing,
     /// The move is in progress.
@@ -24,43 +24,43 @@ pub(super) enum Moving {
 }
 
 /// The move state of each replica for which the plan names a directory.
-pub(super) async fn moving(admin: &Admin, plan: &Plan) -> Result<BTreeMap<Replica, Moving>, Stop> {
+pub(super) async fn moving(admin: &Admin, plan: &Plan) -> Result<BTreeMap<Replica, MoveState>, Stop> {
     let replicas: Vec<Replica> = plan.directories.keys().cloned().collect();
     let mut found = directories(admin, &replicas).await?;
     let state = |(replica, target): (&Replica, &String)| {
         let Directories { current, future } = found.remove(replica).unwrap_or_default();
         let state = match (current, future) {
-            (None, _) => Moving::Missing,
-            (Some(current), Some(future)) => Moving::Active { current, future },
-            (Some(current), None) if current == *target => Moving::Done,
-            (Some(current), None) => Moving::Cancelled { current },
+            (None, _) => MoveState::Missing,
+            (Some(current), Some(future)) => MoveState::Active { current, future },
+            (Some(current), None) if current == *target => MoveState::Done,
+            (Some(current), None) => MoveState::Cancelled { current },
         };
         (replica.clone(), state)
     };
     Ok(plan.directories.iter().map(state).collect())
 }
 
-fn sentence((broker, partition): &Replica, state: &Moving, target: &str) -> String {
+fn sentence((broker, partition): &Replica, state: &MoveState, target: &str) -> String {
     let replica = format!("{partition}-{broker}");
     match state {
-        Moving::Missing => format!(
+        MoveState::Missing => format!(
             "Partition {partition} is not found in any live log dir on broker {broker}. There is likely an offline log directory on the \
              broker."
         ),
-        Moving::Active { future, .. } if future == target => {
+        MoveState::Active { future, .. } if future == target => {
             format!("Reassignment of replica {replica} is still in progress.")
         }
-        Moving::Active { future, .. } => {
+        MoveState::Active { future, .. } => {
             format!(
                 "Partition {partition} on broker {broker} is being moved to log dir {future} instead of {target}."
             )
         }
-        Moving::Cancelled { current } => {
+        MoveState::Cancelled { current } => {
             format!(
                 "Partition {partition} on broker {broker} is not being moved from log dir {current} to {target}."
             )
         }
-        Moving::Done => format!("Reassignment of replica {replica} completed successfully."),
+        MoveState::Done => format!("Reassignment of replica {replica} completed successfully."),
     }
 }
 
@@ -104,7 +104,7 @@ pub(super) async fn verify(
     let lines: Vec<String> =
         states.iter().map(|(replica, state)| sentence(replica, state, &plan.directories[replica])).collect();
     console.line(lines.join("\n"));
-    let moves = states.values().any(|state| matches!(state, Moving::Active { .. }));
+    let moves = states.values().any(|state| matches!(state, MoveState::Active { .. }));
     if ongoing.is_empty() && !moves && !preserve_throttles {
         throttles::clear(admin, plan, console).await?;
     }
@@ -112,7 +112,7 @@ pub(super) async fn verify(
 }
 
 /// Kafka tolerates nonexistent partitions, but throws if the index equals the topic's partition count.
-fn one_too_far(partition: &TopicPartition, now: &Places) -> Option<Thrown> {
+fn one_too_far(partition: &TopicPartition, now: &Assignments) -> Option<Thrown> {
     let count = now.keys().filter(|it| it.topic == partition.topic).count();
     let message = || format!("Index {count} out of bounds for length {count}");
     (count > 0 && usize::try_from(partition.partition.0) == Ok(count))
@@ -120,8 +120,8 @@ fn one_too_far(partition: &TopicPartition, now: &Places) -> Option<Thrown> {
 }
 
 /// The replica assignments of these topics. Unknown topics are skipped.
-async fn replicas(admin: &Admin, topics: BTreeSet<String>) -> Result<Places, Stop> {
-    let mut found = Places::new();
+async fn replicas(admin: &Admin, topics: BTreeSet<String>) -> Result<Assignments, Stop> {
+    let mut found = Assignments::new();
     let names: Vec<String> = topics.into_iter().collect();
     for (name, description) in admin.describe_topics(&names).await.map_err(execution)? {
         let description = match description {

@@ -8,7 +8,7 @@ use crate::console::{Console, Stop, Thrown};
 use crate::jopt::OptionSet;
 
 /// A topic as the options specify it.
-pub(super) struct Wanted {
+pub(super) struct TopicSpec {
     name: String,
     pub partitions: Option<i32>,
     replication_factor: Option<i32>,
@@ -16,7 +16,7 @@ pub(super) struct Wanted {
     configs: Vec<(String, Option<String>)>,
 }
 
-impl Wanted {
+impl TopicSpec {
     pub(super) fn of(options: &OptionSet<'_>) -> Result<Self, Stop> {
         Ok(Self {
             name: options.value("topic")?.unwrap_or_default(),
@@ -92,7 +92,7 @@ pub(super) async fn create(
     options: &OptionSet<'_>,
     console: &mut Console,
 ) -> Result<(), Stop> {
-    let wanted = Wanted::of(options)?;
+    let wanted = TopicSpec::of(options)?;
     if wanted.name.contains(['.', '_']) {
         console.line(
             "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. To avoid \

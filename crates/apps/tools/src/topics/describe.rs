@@ -51,7 +51,7 @@ pub(super) async fn describe(
     let brokers = admin.describe_cluster(false).await?.brokers;
     let live: Vec<i32> = brokers.iter().map(|broker| broker.broker_id).collect();
     let moves = moves(admin).await?;
-    let choice = Choice { options, live: &live, moves: &moves };
+    let choice = DescribeFilter { options, live: &live, moves: &moves };
     if format == Format::Json {
         let all = described.iter().filter_map(|it| choice.json(it)).collect();
         console.line(Json::Array(all).to_string());
@@ -134,13 +134,13 @@ async fn moves(admin: &Admin) -> Result<Vec<Move>, Stop> {
 }
 
 /// Selects the topics and partitions to print, according to the filter options.
-struct Choice<'a> {
+struct DescribeFilter<'a> {
     options: &'a OptionSet<'a>,
     live: &'a [i32],
     moves: &'a [Move],
 }
 
-impl Choice<'_> {
+impl DescribeFilter<'_> {
     fn moving(&self, topic: &str, partition: &PartitionDescription) -> Option<&Move> {
         self.moves.iter().find(|it| it.topic == topic && it.partition == partition.index)
     }

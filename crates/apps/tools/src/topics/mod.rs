@@ -94,7 +94,7 @@ async fn delete(admin: &Admin, options: &OptionSet<'_>) -> Result<(), Stop> {
 }
 
 async fn alter(admin: &Admin, options: &OptionSet<'_>) -> Result<(), Stop> {
-    let wanted = create::Wanted::of(options)?;
+    let wanted = create::TopicSpec::of(options)?;
     let names = topics(admin, options).await?;
     ensure_exists(!names.is_empty(), options)?;
     if names.is_empty() {

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use headwater_base::Uuid;
 
 use super::balancer::Balancer;
-use super::{GroupAssignment, GroupSpec, NOBODY, Owner, Owners, PartitionCounts, UnknownTopic};
+use super::{GroupAssignment, GroupSpec, Owner, Owners, PartitionCounts, UNASSIGNED, UnknownTopic};
 
 /// The maximum number of balancing rounds. Most groups need one; each further round roughly halves the imbalance.
 const MAX_ROUNDS: usize = 16;
@@ -53,7 +53,7 @@ impl Builder {
                 }
                 for &partition in partitions {
                     if let Some(owner) = self.owners.of(*topic, partition)
-                        && *owner == NOBODY
+                        && *owner == UNASSIGNED
                     {
                         *owner = index;
                         self.sizes[index as usize] += 1;
@@ -66,12 +66,12 @@ impl Builder {
     /// Gives each unassigned partition to the least loaded subscriber.
     fn hand_out(&mut self) {
         let mut topics: Vec<Uuid> = self.subscribers.keys().copied().collect();
-        topics.retain(|topic| self.owners.by_topic[topic].contains(&NOBODY));
+        topics.retain(|topic| self.owners.by_topic[topic].contains(&UNASSIGNED));
         self.sort(&mut topics);
         for topic in topics {
             self.balancer.begin(&self.subscribers[&topic], &self.sizes);
             let owners = self.owners.by_topic.get_mut(&topic).expect("every subscribed topic has owners");
-            for owner in owners.iter_mut().filter(|owner| **owner == NOBODY) {
+            for owner in owners.iter_mut().filter(|owner| **owner == UNASSIGNED) {
                 *owner = self.balancer.least_loaded(&self.sizes);
                 self.sizes[*owner as usize] += 1;
             }

@@ -5,7 +5,7 @@
 
 use headwater_base::Uuid;
 
-use super::{GroupAssignment, GroupSpec, NOBODY, Owner, Owners, PartitionCounts, UnknownTopic};
+use super::{GroupAssignment, GroupSpec, Owner, Owners, PartitionCounts, UNASSIGNED, UnknownTopic};
 
 pub(super) fn assign(
     group: &GroupSpec<'_>,
@@ -25,11 +25,11 @@ pub(super) fn assign(
         for (topic, partitions) in member.assigned.iter() {
             for &partition in partitions {
                 match owners.of(*topic, partition) {
-                    Some(owner) if *owner == NOBODY && quota > 0 => {
+                    Some(owner) if *owner == UNASSIGNED && quota > 0 => {
                         *owner = index;
                         quota -= 1;
                     }
-                    Some(owner) if *owner == NOBODY => revoked.push((*topic, partition)),
+                    Some(owner) if *owner == UNASSIGNED => revoked.push((*topic, partition)),
                     // An unsubscribed topic, or a partition that does not exist.
                     _ => (),
                 }
@@ -64,7 +64,10 @@ fn not_assigned(group: &GroupSpec<'_>, owners: &Owners) -> Vec<(Uuid, i32)> {
     let mut free = Vec::new();
     for (topic, marks) in marks.by_topic {
         free.extend(
-            (0..).zip(marks).filter(|(_, owner)| *owner == NOBODY).map(|(partition, _)| (topic, partition)),
+            (0..)
+                .zip(marks)
+                .filter(|(_, owner)| *owner == UNASSIGNED)
+                .map(|(partition, _)| (topic, partition)),
         );
     }
     free

@@ -126,7 +126,7 @@ fn uniform(group: &GroupSpec<'_>, counts: &dyn PartitionCounts) -> Result<GroupA
 type Owner = u32;
 
 /// Marks an unassigned partition.
-const NOBODY: Owner = Owner::MAX;
+const UNASSIGNED: Owner = Owner::MAX;
 
 /// The owner of each partition while a target assignment is computed.
 struct Owners {
@@ -142,7 +142,7 @@ impl Owners {
         for topic in topics {
             if !by_topic.contains_key(topic) {
                 let count = counts.partition_count(*topic).ok_or(UnknownTopic(*topic))?;
-                by_topic.insert(*topic, vec![NOBODY; usize::try_from(count).unwrap_or(0)]);
+                by_topic.insert(*topic, vec![UNASSIGNED; usize::try_from(count).unwrap_or(0)]);
             }
         }
         Ok(Self { by_topic })
@@ -158,7 +158,7 @@ impl Owners {
         let mut targets: Vec<TopicPartitions> = vec![BTreeMap::new(); group.members.len()];
         for (topic, owners) in self.by_topic {
             for (partition, owner) in (0..).zip(owners) {
-                if owner != NOBODY {
+                if owner != UNASSIGNED {
                     targets[owner as usize].entry(topic).or_default().push(partition);
                 }
             }

@@ -13,7 +13,7 @@ use super::{
 };
 
 /// The state of splitting one topic into ranges.
-struct Cut {
+struct RangeSplit {
     /// The next partition to assign, and the partition count.
     next: i32,
     count: i32,
@@ -33,7 +33,10 @@ pub(super) fn assign(
     let mut cuts = BTreeMap::new();
     for (topic, subscribers) in subscribers {
         let count = counts.partition_count(topic).ok_or(UnknownTopic(topic))?;
-        cuts.insert(topic, Cut { next: 0, count, quota: count / subscribers, extra: count % subscribers });
+        cuts.insert(
+            topic,
+            RangeSplit { next: 0, count, quota: count / subscribers, extra: count % subscribers },
+        );
     }
     let mut order: Vec<usize> = (0..group.members.len()).collect();
     order.sort_by(|&left, &right| by_place(&group.members[left], &group.members[right]));

@@ -222,9 +222,9 @@ impl Work<'_> {
         let reason = match self.group.state {
             ClassicState::Empty => return self.refuse(joining, &member.id, ErrorCode::UnknownMemberId),
             ClassicState::PreparingRebalance => "joins while the group rebalances",
-            ClassicState::CompletingRebalance if same => return self.tell_again(joining, &member.id),
+            ClassicState::CompletingRebalance if same => return self.resend_generation(joining, &member.id),
             ClassicState::Stable if same && !self.group.is_leader(&member.id) => {
-                return self.tell_again(joining, &member.id);
+                return self.resend_generation(joining, &member.id);
             }
             ClassicState::Stable if self.group.is_leader(&member.id) => "leads the group and joins again",
             ClassicState::CompletingRebalance | ClassicState::Stable => "joins with other metadata",
@@ -250,7 +250,7 @@ impl Work<'_> {
     }
 
     /// Resends the current generation to one member, without a rebalance.
-    fn tell_again(&mut self, joining: &Joining<'_>, member: &str) {
+    fn resend_generation(&mut self, joining: &Joining<'_>, member: &str) {
         let mut answer = self.joined(member);
         if self.group.state == ClassicState::Stable {
             answer.members.clear();

@@ -68,7 +68,7 @@ impl Work<'_> {
         if let Ok(id) = &result {
             let reason = identity.reason.as_deref().unwrap_or("not provided");
             self.event(EventKind::Left, format!("member {id} left; client reason: {reason}"));
-            self.take_out(id);
+            self.remove_member(id);
         }
         respond(identity, result.err().unwrap_or(ErrorCode::None))
     }

@@ -117,7 +117,7 @@ impl Member {
 
     /// A member must send heartbeats after its first JoinGroup response, unless it has a pending JoinGroup or SyncGroup request
     /// (`hasSatisfiedHeartbeat`).
-    pub(crate) fn owes_heartbeats(&self) -> bool {
+    pub(crate) fn requires_heartbeats(&self) -> bool {
         if self.is_new {
             // A new member is still waiting for its first JoinGroup response.
             return false;

@@ -96,7 +96,7 @@ impl Work<'_> {
         let deadline = TimerKey::Join(Arc::clone(&self.group.id));
         for id in late {
             self.evicted((Limit::Rebalance, limit_ms), &id, &deadline, "did not join again");
-            self.take_out(&id);
+            self.remove_member(&id);
         }
         if !self.elect_leader() && !self.group.members.is_empty() {
             // No member has rejoined, but static members still may.
@@ -158,7 +158,7 @@ impl Work<'_> {
         let deadline = TimerKey::Sync(Arc::clone(&self.group.id));
         for id in &silent {
             self.evicted((Limit::Sync, limit_ms), id, &deadline, "did not ask for its assignment");
-            self.take_out(id);
+            self.remove_member(id);
         }
         self.prepare_rebalance(&format!("{} members did not ask for their assignment", silent.len()));
     }
@@ -175,7 +175,7 @@ impl Work<'_> {
         }
         let Some(member) = self.group.members.get(id).cloned() else { return };
         let waits_for_first = member.is_new && member.joining.is_some();
-        if !member.owes_heartbeats() && !waits_for_first {
+        if !member.requires_heartbeats() && !waits_for_first {
             return;
         }
         let (what, limit_ms) = if waits_for_first {
@@ -184,7 +184,7 @@ impl Work<'_> {
             ("was not heard of", i64::from(member.session_timeout_ms))
         };
         let reason = self.evicted((Limit::Session, limit_ms), id, &deadline, what);
-        self.take_out(id);
+        self.remove_member(id);
         self.without(&reason);
     }
 

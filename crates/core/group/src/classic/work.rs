@@ -158,7 +158,7 @@ impl<'a> Work<'a> {
     }
 
     /// Removes a member. Its pending requests get UNKNOWN_MEMBER_ID, so that a live client rejoins.
-    pub(crate) fn take_out(&mut self, id: &Arc<str>) {
+    pub(crate) fn remove_member(&mut self, id: &Arc<str>) {
         self.member_timer(id, None);
         self.answer_join(id, join_refused(UNKNOWN_MEMBER, ErrorCode::UnknownMemberId));
         self.answer_sync(id, sync_refused(ErrorCode::UnknownMemberId));

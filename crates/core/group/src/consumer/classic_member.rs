@@ -95,7 +95,7 @@ impl Shard {
                 leaving.push(Arc::clone(member));
             }
         }
-        work.put_out(&leaving);
+        work.fence_members(&leaving);
         let answer = LeaveGroupResponse { members, ..LeaveGroupResponse::default() };
         work.out.replies.push(ticket.reply(answer));
         work.out

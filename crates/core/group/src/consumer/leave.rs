@@ -47,7 +47,7 @@ impl Shard {
         } else {
             let reason = format!("member {} (client {client}) left", member.id);
             work.event(EventKind::Left, group.epoch, reason);
-            work.put_out(&[Arc::clone(member)]);
+            work.fence_members(&[Arc::clone(member)]);
         }
         let answer = ConsumerGroupHeartbeatResponse {
             member_id: Some(request.member_id.clone()),
@@ -67,7 +67,7 @@ fn away(member: &ConsumerMember) -> ConsumerMember {
 
 impl Work<'_> {
     /// Removes members and bumps the group epoch.
-    pub(super) fn put_out(&mut self, members: &[Arc<ConsumerMember>]) {
+    pub(super) fn fence_members(&mut self, members: &[Arc<ConsumerMember>]) {
         let group = Arc::clone(&self.group);
         if members.is_empty() || self.downgrade_without(members) {
             return;

@@ -26,7 +26,7 @@ use super::member::{ConsumerMember, MemberState};
 use crate::assignor::TopicPartitions;
 
 /// The inputs of a member's reconciliation.
-pub(super) struct Goal<'a> {
+pub(super) struct Reconciliation<'a> {
     /// The group, to look up partition owners.
     pub(super) group: &'a ConsumerGroup,
     /// The target's epoch.
@@ -45,7 +45,7 @@ pub(super) struct Goal<'a> {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Fenced;
 
-impl Goal<'_> {
+impl Reconciliation<'_> {
     /// The member's next step; `None` if it stays as it is.
     pub(super) fn step(&self, member: &ConsumerMember) -> Result<Option<ConsumerMember>, Fenced> {
         Ok(match member.state {

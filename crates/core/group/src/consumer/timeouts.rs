@@ -42,7 +42,7 @@ pub(crate) fn time_is_up(
             since_load: deadline.is_some_and(|deadline| deadline.since_load),
         };
         work.out.events.push(Event::Group(GroupEvent::evicted(&group.id, group.epoch, eviction)));
-        work.put_out(&[Arc::clone(member)]);
+        work.fence_members(&[Arc::clone(member)]);
     }
     work.out
 }

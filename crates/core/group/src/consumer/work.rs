@@ -10,7 +10,7 @@ use headwater_protocol::messages::consumer_group_heartbeat_request::TopicPartiti
 use super::group::ConsumerGroup;
 use super::member::{ConsumerMember, MemberState};
 use super::metadata_hash::metadata_hash;
-use super::reconcile::{Fenced, Goal};
+use super::reconcile::{Fenced, Reconciliation};
 use super::records;
 use super::subscriptions::Subscriptions;
 use super::target;
@@ -186,7 +186,7 @@ impl<'a> Work<'a> {
             return Ok(member);
         }
         let group = Arc::clone(&self.group);
-        let goal = Goal {
+        let goal = Reconciliation {
             group: &group,
             epoch: target.epoch,
             target: Arc::clone(&target.partitions),
@@ -210,12 +210,12 @@ impl<'a> Work<'a> {
             let must_revoke = next.state == MemberState::UnrevokedPartitions;
             self.rebalance_timer(&next.id, must_revoke.then_some(next.rebalance_timeout_ms));
         }
-        self.tell_if_stable(&next, target.epoch);
+        self.report_if_stable(&next, target.epoch);
         Ok(next)
     }
 
     /// Emits an event when the last member has reached the group epoch.
-    fn tell_if_stable(&mut self, member: &ConsumerMember, target_epoch: i32) {
+    fn report_if_stable(&mut self, member: &ConsumerMember, target_epoch: i32) {
         let group = Arc::clone(&self.group);
         if !member.is_reconciled_to(target_epoch) || target_epoch < self.epoch {
             return;

@@ -39,7 +39,7 @@ impl Shard {
                         .iter()
                         .map(|partition| {
                             let known = self.offsets.get(group, &topic.name, *partition);
-                            let known = known.filter(|it| exists && !it.is_of_namesake(topic.topic_id));
+                            let known = known.filter(|it| exists && !it.has_other_topic_id(topic.topic_id));
                             let unstable = stable && self.offsets.is_pending(group, &topic.name, *partition);
                             fetched(*partition, known, unstable)
                         })

@@ -30,7 +30,7 @@ pub struct CommittedOffset {
 
 impl CommittedOffset {
     /// Whether the offset belongs to a different topic with the same name (`isMismatchedTopicId`). False if either id is unknown.
-    pub(crate) fn is_of_namesake(&self, topic_id: Uuid) -> bool {
+    pub(crate) fn has_other_topic_id(&self, topic_id: Uuid) -> bool {
         !self.topic_id.is_zero() && !topic_id.is_zero() && self.topic_id != topic_id
     }
 }
@@ -184,7 +184,7 @@ impl Offsets {
             let is_gone = move |partition: i32, committed: &CommittedOffset| match now {
                 None => true,
                 // A tombstone would also delete a pending transactional offset of the recreated topic.
-                Some(id) => committed.is_of_namesake(id) && !self.is_pending(group, topic, partition),
+                Some(id) => committed.has_other_topic_id(id) && !self.is_pending(group, topic, partition),
             };
             let gone =
                 partitions.iter().filter(move |(partition, committed)| is_gone(**partition, committed));

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use super::Fault;
+use super::SyntaxError;
 use super::translate::{Cursor, literal};
 
 const POSIX: [&str; 14] = [
@@ -31,7 +31,7 @@ pub(super) fn perl_class(char: char) -> Option<&'static str> {
 }
 
 /// Reads a character class after its opening bracket.
-pub(super) fn class(cursor: &mut Cursor, out: &mut String) -> Result<(), Fault> {
+pub(super) fn class(cursor: &mut Cursor, out: &mut String) -> Result<(), SyntaxError> {
     out.push('[');
     if cursor.take("^") {
         out.push('^');
@@ -39,7 +39,7 @@ pub(super) fn class(cursor: &mut Cursor, out: &mut String) -> Result<(), Fault> 
     let mut first = true;
     loop {
         if cursor.peek().is_none() {
-            return Err(Fault::MissingBracket);
+            return Err(SyntaxError::MissingBracket);
         }
         if !first && cursor.take("]") {
             out.push(']');
@@ -72,7 +72,7 @@ pub(super) fn class(cursor: &mut Cursor, out: &mut String) -> Result<(), Fault> 
 }
 
 /// Reads `[:alpha:]`; false if it is something else.
-fn posix_class(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
+fn posix_class(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
     if !cursor.take("[:") {
         return Ok(false);
     }
@@ -83,26 +83,26 @@ fn posix_class(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
         return Ok(true);
     };
     if !POSIX.contains(&name.strip_prefix('^').unwrap_or(&name)) {
-        return Err(Fault::Range);
+        return Err(SyntaxError::Range);
     }
     write!(out, "[:{name}:]").expect("a string takes all");
     Ok(true)
 }
 
 /// Translates the character `low`, or the range that starts with it.
-fn range(cursor: &mut Cursor, out: &mut String, low: char) -> Result<(), Fault> {
+fn range(cursor: &mut Cursor, out: &mut String, low: char) -> Result<(), SyntaxError> {
     literal(out, low);
     let dash = cursor.take("-");
     if dash && cursor.peek() == Some(']') {
         literal(out, '-');
     } else if dash {
         let high = match cursor.next() {
-            None => return Err(Fault::MissingBracket),
+            None => return Err(SyntaxError::MissingBracket),
             Some('\\') => escape(cursor)?,
             Some(high) => high,
         };
         if high < low {
-            return Err(Fault::Range);
+            return Err(SyntaxError::Range);
         }
         out.push('-');
         literal(out, high);
@@ -111,11 +111,11 @@ fn range(cursor: &mut Cursor, out: &mut String, low: char) -> Result<(), Fault> 
 }
 
 /// Reads `pL`, `p{Greek}` or `P{^Greek}`.
-pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(), Fault> {
+pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(), SyntaxError> {
     let mut negative = cursor.next() == Some('P');
     let name = match cursor.next() {
-        None => return Err(Fault::Range),
-        Some('{') => cursor.take_until("}").ok_or(Fault::Range)?,
+        None => return Err(SyntaxError::Range),
+        Some('{') => cursor.take_until("}").ok_or(SyntaxError::Range)?,
         Some(char) => char.to_string(),
     };
     let name = match name.strip_prefix('^') {
@@ -138,17 +138,17 @@ pub(super) fn unicode_class(cursor: &mut Cursor, out: &mut String) -> Result<(),
     {
         write!(out, r"[{not}\p{{Script={name}}}]").expect("a string takes all");
     } else {
-        return Err(Fault::Range);
+        return Err(SyntaxError::Range);
     }
     Ok(())
 }
 
 /// Decodes an escape sequence after its backslash.
-pub(super) fn escape(cursor: &mut Cursor) -> Result<char, Fault> {
-    let char = cursor.next().ok_or(Fault::TrailingBackslash)?;
+pub(super) fn escape(cursor: &mut Cursor) -> Result<char, SyntaxError> {
+    let char = cursor.next().ok_or(SyntaxError::TrailingBackslash)?;
     let octal = |cursor: &Cursor| cursor.peek().and_then(|char| char.to_digit(8));
     let code = match char {
-        '1'..='7' if octal(cursor).is_none() => return Err(Fault::Escape),
+        '1'..='7' if octal(cursor).is_none() => return Err(SyntaxError::Escape),
         '0'..='7' => {
             let mut code = char.to_digit(8).unwrap_or_default();
             for _ in 0..2 {
@@ -166,14 +166,15 @@ pub(super) fn escape(cursor: &mut Cursor) -> Result<char, Fault> {
         't' => 9,
         'v' => 11,
         other if !other.is_ascii_alphanumeric() => return Ok(other),
-        _ => return Err(Fault::Escape),
+        _ => return Err(SyntaxError::Escape),
     };
-    char::from_u32(code).ok_or(Fault::Escape)
+    char::from_u32(code).ok_or(SyntaxError::Escape)
 }
 
 /// Reads `41` or `{1F600}`.
-fn hexadecimal(cursor: &mut Cursor) -> Result<u32, Fault> {
-    let digit = |cursor: &mut Cursor| cursor.next().and_then(|char| char.to_digit(16)).ok_or(Fault::Escape);
+fn hexadecimal(cursor: &mut Cursor) -> Result<u32, SyntaxError> {
+    let digit =
+        |cursor: &mut Cursor| cursor.next().and_then(|char| char.to_digit(16)).ok_or(SyntaxError::Escape);
     if !cursor.take("{") {
         return Ok(digit(cursor)? * 16 + digit(cursor)?);
     }
@@ -181,7 +182,7 @@ fn hexadecimal(cursor: &mut Cursor) -> Result<u32, Fault> {
     while !cursor.take("}") {
         code = code * 16 + digit(cursor)?;
         if code > 0x10_FFFF {
-            return Err(Fault::Escape);
+            return Err(SyntaxError::Escape);
         }
     }
     Ok(code)

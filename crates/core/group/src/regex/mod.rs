@@ -22,7 +22,7 @@ const MAX_CACHE_BYTES: usize = 1 << 20;
 
 /// An error in an expression, displayed with RE2/J's message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Fault {
+pub(crate) enum SyntaxError {
     MissingBracket,
     MissingParen,
     UnexpectedParen,
@@ -38,22 +38,22 @@ pub(crate) enum Fault {
     TooLarge,
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for SyntaxError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Fault::MissingBracket => "missing closing ]",
-            Fault::MissingParen => "missing closing )",
-            Fault::UnexpectedParen => "regexp/syntax: internal error",
-            Fault::Range => "invalid character class range",
-            Fault::Escape => "invalid escape sequence",
-            Fault::TrailingBackslash => "trailing backslash at end of expression",
-            Fault::Repeat => "missing argument to repetition operator",
-            Fault::NestedRepeat => "invalid nested repetition operator",
-            Fault::RepeatCount => "invalid repeat count",
-            Fault::Perl => "invalid or unsupported Perl syntax",
-            Fault::NamedCapture => "invalid named capture",
-            Fault::DuplicateName => "duplicate capture group name",
-            Fault::TooLarge => "expression too large",
+            SyntaxError::MissingBracket => "missing closing ]",
+            SyntaxError::MissingParen => "missing closing )",
+            SyntaxError::UnexpectedParen => "regexp/syntax: internal error",
+            SyntaxError::Range => "invalid character class range",
+            SyntaxError::Escape => "invalid escape sequence",
+            SyntaxError::TrailingBackslash => "trailing backslash at end of expression",
+            SyntaxError::Repeat => "missing argument to repetition operator",
+            SyntaxError::NestedRepeat => "invalid nested repetition operator",
+            SyntaxError::RepeatCount => "invalid repeat count",
+            SyntaxError::Perl => "invalid or unsupported Perl syntax",
+            SyntaxError::NamedCapture => "invalid named capture",
+            SyntaxError::DuplicateName => "duplicate capture group name",
+            SyntaxError::TooLarge => "expression too large",
         })
     }
 }
@@ -80,7 +80,7 @@ impl Pattern {
     }
 }
 
-fn build(text: &str) -> Result<Regex, Fault> {
+fn build(text: &str) -> Result<Regex, SyntaxError> {
     let translated = translate::translate(text)?;
     RegexBuilder::new(&format!(r"\A(?:{translated})\z"))
         .size_limit(MAX_PROGRAM_BYTES)
@@ -88,9 +88,9 @@ fn build(text: &str) -> Result<Regex, Fault> {
         .nest_limit(MAX_NESTING + 10)
         .build()
         .map_err(|error| match error {
-            regex::Error::CompiledTooBig(_) => Fault::TooLarge,
+            regex::Error::CompiledTooBig(_) => SyntaxError::TooLarge,
             // Only two errors are left for `regex` to detect: an unknown script name, and a repetition after a flags-only group.
-            _ if translated.contains(r"\p{") || translated.contains(r"\P{") => Fault::Range,
-            _ => Fault::Repeat,
+            _ if translated.contains(r"\p{") || translated.contains(r"\P{") => SyntaxError::Range,
+            _ => SyntaxError::Repeat,
         })
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use super::class::{class, escape, perl_class, unicode_class};
-use super::{Fault, MAX_NESTING};
+use super::{MAX_NESTING, SyntaxError};
 
 /// The largest number in `{}`.
 const MAX_REPEAT: u32 = 1_000;
@@ -53,7 +53,7 @@ impl Cursor {
 
 /// The kind of the previous token.
 #[derive(Clone, Copy, PartialEq)]
-enum Before {
+enum PreviousToken {
     /// Nothing that could be repeated.
     Nothing,
     /// An item that can be repeated.
@@ -62,41 +62,41 @@ enum Before {
     Repeat,
 }
 
-pub(super) fn translate(text: &str) -> Result<String, Fault> {
+pub(super) fn translate(text: &str) -> Result<String, SyntaxError> {
     let mut cursor = Cursor { chars: text.chars().collect(), at: 0 };
     let mut out = String::new();
     let mut open = 0_u32;
     let mut names = BTreeSet::new();
-    let mut before = Before::Nothing;
+    let mut before = PreviousToken::Nothing;
     while let Some(char) = cursor.next() {
         before = match char {
             '(' => {
                 if group(&mut cursor, &mut out, &mut names)? {
                     open += 1;
                     if open > MAX_NESTING {
-                        return Err(Fault::TooLarge);
+                        return Err(SyntaxError::TooLarge);
                     }
-                    Before::Nothing
+                    PreviousToken::Nothing
                 } else {
                     before
                 }
             }
             ')' => {
-                open = open.checked_sub(1).ok_or(Fault::UnexpectedParen)?;
+                open = open.checked_sub(1).ok_or(SyntaxError::UnexpectedParen)?;
                 out.push(')');
-                Before::Item
+                PreviousToken::Item
             }
             '|' => {
                 out.push('|');
-                Before::Nothing
+                PreviousToken::Nothing
             }
             '[' => {
                 class(&mut cursor, &mut out)?;
-                Before::Item
+                PreviousToken::Item
             }
             '^' | '$' | '.' => {
                 out.push(char);
-                Before::Item
+                PreviousToken::Item
             }
             '*' | '+' | '?' => repeat(&mut cursor, &mut out, before, &char.to_string())?,
             '{' => match counts(&mut cursor)? {
@@ -104,20 +104,20 @@ pub(super) fn translate(text: &str) -> Result<String, Fault> {
                 None => {
                     literal(&mut out, '{');
                     // RE2/J treats a literal `{` as a repetition when a repetition follows it.
-                    Before::Repeat
+                    PreviousToken::Repeat
                 }
             },
             '\\' => match backslash(&mut cursor, &mut out)? {
-                true => Before::Item,
+                true => PreviousToken::Item,
                 false => before,
             },
             other => {
                 literal(&mut out, other);
-                Before::Item
+                PreviousToken::Item
             }
         };
     }
-    if open > 0 { Err(Fault::MissingParen) } else { Ok(out) }
+    if open > 0 { Err(SyntaxError::MissingParen) } else { Ok(out) }
 }
 
 /// Writes a literal character.
@@ -130,21 +130,26 @@ pub(super) fn literal(out: &mut String, char: char) {
 }
 
 /// Writes a repetition, including a non-greedy `?` after it.
-fn repeat(cursor: &mut Cursor, out: &mut String, before: Before, text: &str) -> Result<Before, Fault> {
+fn repeat(
+    cursor: &mut Cursor,
+    out: &mut String,
+    before: PreviousToken,
+    text: &str,
+) -> Result<PreviousToken, SyntaxError> {
     match before {
-        Before::Nothing => return Err(Fault::Repeat),
-        Before::Repeat => return Err(Fault::NestedRepeat),
-        Before::Item => (),
+        PreviousToken::Nothing => return Err(SyntaxError::Repeat),
+        PreviousToken::Repeat => return Err(SyntaxError::NestedRepeat),
+        PreviousToken::Item => (),
     }
     out.push_str(text);
     if cursor.take("?") {
         out.push('?');
     }
-    Ok(Before::Repeat)
+    Ok(PreviousToken::Repeat)
 }
 
 /// Reads `2}`, `2,}` or `2,3}`. Otherwise returns `None`, and the brace is a literal.
-fn counts(cursor: &mut Cursor) -> Result<Option<String>, Fault> {
+fn counts(cursor: &mut Cursor) -> Result<Option<String>, SyntaxError> {
     let start = cursor.at;
     let parsed = (|| {
         let least = number(cursor)?;
@@ -162,7 +167,7 @@ fn counts(cursor: &mut Cursor) -> Result<Option<String>, Fault> {
         return Ok(None);
     };
     if least > MAX_REPEAT || most.is_some_and(|most| most > MAX_REPEAT || most < least) {
-        return Err(Fault::RepeatCount);
+        return Err(SyntaxError::RepeatCount);
     }
     Ok(Some(match most {
         Some(most) => format!("{{{least},{most}}}"),
@@ -183,18 +188,18 @@ fn number(cursor: &mut Cursor) -> Option<u32> {
 }
 
 /// Reads what follows an opening parenthesis. False if it was a group of flags alone.
-fn group(cursor: &mut Cursor, out: &mut String, names: &mut BTreeSet<String>) -> Result<bool, Fault> {
+fn group(cursor: &mut Cursor, out: &mut String, names: &mut BTreeSet<String>) -> Result<bool, SyntaxError> {
     if !cursor.take("?") {
         out.push_str("(?:");
         return Ok(true);
     }
     if cursor.take("P<") || cursor.take("<") {
-        let name = cursor.take_until(">").ok_or(Fault::NamedCapture)?;
+        let name = cursor.take_until(">").ok_or(SyntaxError::NamedCapture)?;
         if name.is_empty() || !name.chars().all(|char| char.is_ascii_alphanumeric() || char == '_') {
-            return Err(Fault::NamedCapture);
+            return Err(SyntaxError::NamedCapture);
         }
         if !names.insert(name) {
-            return Err(Fault::DuplicateName);
+            return Err(SyntaxError::DuplicateName);
         }
         out.push_str("(?:");
         return Ok(true);
@@ -203,7 +208,7 @@ fn group(cursor: &mut Cursor, out: &mut String, names: &mut BTreeSet<String>) ->
 }
 
 /// Reads flags up to `:` or `)`. Writes each once, with its last sign.
-fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
+fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
     const FLAGS: [char; 4] = ['i', 'm', 's', 'U'];
     let mut set = [None; 4];
     let mut negative = false;
@@ -230,17 +235,17 @@ fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
                 return Ok(end == ':');
             }
             Some(char) => {
-                let flag = FLAGS.iter().position(|flag| *flag == char).ok_or(Fault::Perl)?;
+                let flag = FLAGS.iter().position(|flag| *flag == char).ok_or(SyntaxError::Perl)?;
                 set[flag] = Some(!negative);
                 any = true;
             }
-            None => return Err(Fault::Perl),
+            None => return Err(SyntaxError::Perl),
         }
     }
 }
 
 /// Reads what follows a backslash. False if it was nothing that could be repeated.
-fn backslash(cursor: &mut Cursor, out: &mut String) -> Result<bool, Fault> {
+fn backslash(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
     match cursor.peek() {
         Some('Q') => {
             cursor.next();

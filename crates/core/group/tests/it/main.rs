@@ -5,7 +5,7 @@ mod asked;
 mod assignors;
 mod chance;
 mod consumer;
-mod consumer_chance;
+mod consumer_randomized;
 mod expressions;
 mod scripts;
 mod size;

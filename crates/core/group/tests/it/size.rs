@@ -22,12 +22,12 @@ const MEMBERS: usize = 10_000;
 const LONG: Duration = Duration::from_secs(30);
 
 /// A test coordinator, and the duration of its slowest operation.
-struct Watched {
+struct TimedWorld {
     world: World,
     longest: Duration,
 }
 
-impl Watched {
+impl TimedWorld {
     fn new() -> Self {
         let mut world = World::new();
         world.large = true;
@@ -63,7 +63,7 @@ impl Watched {
 
 #[test]
 fn t9_a_hundred_thousand_groups() {
-    let mut watched = Watched::new();
+    let mut watched = TimedWorld::new();
     for number in 0..GROUPS {
         let partition = OffsetCommitRequestPartition {
             committed_offset: number as i64,
@@ -100,7 +100,7 @@ fn t9_a_hundred_thousand_groups() {
 
 #[test]
 fn t9_ten_thousand_members_of_a_consumer_group() {
-    let mut watched = Watched::new();
+    let mut watched = TimedWorld::new();
     watched.world.config.consumer.max_size = MEMBERS;
     // Far fewer partitions than members, because each join hashes the topic metadata.
     watched.world.set_topic("t", 100);
@@ -115,10 +115,10 @@ fn t9_ten_thousand_members_of_a_consumer_group() {
 
 #[test]
 fn t9_ten_thousand_members_of_a_classic_group() {
-    let mut watched = Watched::new();
+    let mut watched = TimedWorld::new();
     watched.world.config.max_size = MEMBERS;
     watched.world.config.initial_rebalance_delay_ms = 3_000;
-    let join = |watched: &mut Watched, client: &str| {
+    let join = |watched: &mut TimedWorld, client: &str| {
         let request = JoinGroupRequest {
             group_id: "large".to_owned(),
             session_timeout_ms: 45_000,

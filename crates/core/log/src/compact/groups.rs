@@ -16,7 +16,7 @@ struct Sizes {
 }
 
 fn sizes(segment: &Segment) -> Result<Sizes, LogError> {
-    let (offsets, times) = segment.for_a_moment(|| segment.index_bytes())?;
+    let (offsets, times) = segment.with_temporary_handles(|| segment.index_bytes())?;
     Ok(Sizes { log: segment.size()?, offsets, times })
 }
 

@@ -27,7 +27,7 @@ use crate::epochs::LeaderEpochs;
 use crate::error::LogError;
 use crate::log::Log;
 use crate::names::{FileKind, Stage};
-use crate::segment::{Ahead, Segment};
+use crate::segment::{Preallocation, Segment};
 
 /// Output is synced after this many bytes, so that no step blocks for long, nor a thread that waits for the step.
 const SYNC_BYTES: u64 = 16 << 20;
@@ -244,7 +244,7 @@ impl Compaction {
         let (transactions, workspace) = (&mut self.transactions, &mut self.workspace);
         let (statistics, out) = (&mut self.statistics, &mut copying.out);
         let mut stay_aborted = Vec::new();
-        let read = walk.go_on(self.limits.io_bytes as u64, &mut |batch| {
+        let read = walk.advance(self.limits.io_bytes as u64, &mut |batch| {
             let decided = if batch.is_control() {
                 let kind = control_kind(batch, workspace)?;
                 let (decided, aborted) = transactions.on_control(batch.header(), kind);
@@ -295,7 +295,7 @@ impl Compaction {
             .map(|batch| batch.map(|batch| *batch.header()))
             .collect::<Result<Vec<_>, _>>()
             .expect("just built, or copied from where they were read");
-        target.append(out, &headers, Ahead::NOTHING).map_err(|(error, _)| error)?;
+        target.append(out, &headers, Preallocation::NOTHING).map_err(|(error, _)| error)?;
         self.statistics.bytes_written += out.len() as u64;
         *unsynced += out.len() as u64;
         if *unsynced >= SYNC_BYTES {
@@ -311,7 +311,7 @@ impl Compaction {
         let Copying { group, target, .. } = copying;
         target.seal()?;
         if let Some(last) = group.last() {
-            target.age_as(last)?;
+            target.copy_modified_time(last)?;
         }
         for file in target.files()? {
             file.sync_data().map_err(LogError::io(&self.dir))?;

@@ -59,7 +59,7 @@ impl Walk {
 
     /// Passes whole batches to `see` until about `bytes` are read, `see` returns false, or the segment ends. Returns the number of
     /// bytes read, or `None` when the scan is finished.
-    pub(super) fn go_on(
+    pub(super) fn advance(
         &mut self,
         bytes: u64,
         see: &mut dyn FnMut(&BatchView<'_>) -> Result<bool, RecordsError>,
@@ -151,7 +151,7 @@ impl KeyPass {
         };
         let (transactions, first_dirty) = (&mut self.transactions, self.first_dirty);
         let mut full = false;
-        let read = walk.go_on(chunk as u64, &mut |batch| {
+        let read = walk.advance(chunk as u64, &mut |batch| {
             full = !take_in(batch, first_dirty, transactions, map, workspace)?;
             Ok(!full)
         })?;

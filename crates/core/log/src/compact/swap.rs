@@ -152,7 +152,7 @@ impl Log {
         let at = segments.iter().position(|segment| Arc::ptr_eq(segment, &old[0]))?;
         let end = segments.get(at + old.len())?.base();
         let there = segments[at..].iter().zip(old).all(|(here, there)| Arc::ptr_eq(here, there));
-        if !there || end > self.recovery_point() || self.is_claimed() || !self.is_sound() {
+        if !there || end > self.recovery_point() || self.is_claimed() || !self.is_writable() {
             return None;
         }
         self.set_claimed(true);

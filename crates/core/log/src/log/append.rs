@@ -15,7 +15,7 @@ use crate::error::LogError;
 use crate::names::Stage;
 use crate::producer::check::{Marker, Origin, ProducerError};
 use crate::producer::{AbortedTransaction, ProducerState, Update};
-use crate::segment::{Ahead, Segment};
+use crate::segment::{Preallocation, Segment};
 
 /// The parameters of an append, other than the batches.
 #[derive(Clone, Copy, Debug)]
@@ -296,7 +296,7 @@ impl Log {
         self.unsettled = true;
         let segment =
             self.segment_for_append(bytes.len(), first, last.last_offset(), max_timestamp, now_ms)?;
-        let ahead = Ahead {
+        let ahead = Preallocation {
             preallocate: self.config.preallocate_bytes.into(),
             zeros: if self.sync.is_in_small_steps() { self.config.headroom_bytes.into() } else { 0 },
             reserve: self.config.reserve_bytes.into(),
@@ -384,7 +384,7 @@ impl Log {
             if active.base() == base {
                 return Ok(active);
             }
-            self.order_names()?;
+            self.sync_directory_before_roll()?;
             active.seal()?;
             self.sync.sealed(active);
             self.write_snapshot()?;
@@ -394,7 +394,7 @@ impl Log {
 
     /// Syncs the directory if a whole segment was filled without a directory sync. Otherwise a power loss could drop this segment's
     /// directory entry but keep a later one, and the log would lose its beginning.
-    fn order_names(&mut self) -> Result<(), LogError> {
+    fn sync_directory_before_roll(&mut self) -> Result<(), LogError> {
         if !self.sync.has_unsynced_names() {
             return Ok(());
         }

@@ -224,7 +224,7 @@ impl Log {
         }
     }
 
-    pub(crate) fn is_sound(&self) -> bool {
+    pub(crate) fn is_writable(&self) -> bool {
         self.poisoned.is_none()
     }
 

@@ -17,8 +17,8 @@ use crate::error::LogError;
 use crate::manifest::Manifest;
 use crate::names::{LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA};
 use crate::producer::ProducerState;
-use crate::segment::recover::{Cut, Task};
-use crate::sweep::{Swept, sweep};
+use crate::segment::recover::{Cut, RecoveryParams};
+use crate::sweep::{DirectoryContents, sweep};
 
 /// Maximum size of a text file in a partition directory.
 const MAX_TEXT: u64 = 64 << 20;
@@ -236,7 +236,7 @@ impl Log {
             // An empty log written by Apache Kafka has no leader epochs, so do not report a rebuild.
             report.rebuilt.retain(|file| !file.ends_with(LEADER_EPOCH_CHECKPOINT));
         }
-        log.settle_start(context, &mut report)?;
+        log.restart_if_below_log_start(context, &mut report)?;
         // The last epochs may have no records, as in every idle log written by Apache Kafka.
         log.epochs_wait = log.epochs.truncate_from_end(log.log_end_offset);
         if log.epochs.truncate_from_start(log.log_start_offset) {
@@ -260,7 +260,7 @@ impl Log {
         self.sync.folder_is_durable();
     }
 
-    fn load_topic_id(&mut self, swept: &Swept, expected: Option<Uuid>) -> Result<(), LogError> {
+    fn load_topic_id(&mut self, swept: &DirectoryContents, expected: Option<Uuid>) -> Result<(), LogError> {
         self.topic_id = expected;
         if !swept.has(PARTITION_METADATA) {
             return Ok(());
@@ -321,7 +321,7 @@ impl Log {
     /// Loads the epochs; false when they have to be collected from all batches.
     fn load_epochs(
         &mut self,
-        swept: &Swept,
+        swept: &DirectoryContents,
         context: &OpenContext,
         report: &mut RecoveryReport,
     ) -> Result<bool, LogError> {
@@ -417,7 +417,7 @@ impl Log {
         let mut epochs = EpochRecovery::new(std::mem::take(&mut self.epochs));
         for (index, segment) in segments.iter().enumerate().skip(first) {
             let next_base = segments.get(index + 1).map(|next| next.base());
-            let task = Task {
+            let task = RecoveryParams {
                 recovery_point,
                 synced_to: synced_to.max(self.compacted_to),
                 power_lost: context.power_lost,
@@ -454,7 +454,11 @@ impl Log {
     }
 
     /// If the log start offset is above the log end offset, empties the log and restarts it at the log start offset.
-    fn settle_start(&mut self, context: &OpenContext, report: &mut RecoveryReport) -> Result<(), LogError> {
+    fn restart_if_below_log_start(
+        &mut self,
+        context: &OpenContext,
+        report: &mut RecoveryReport,
+    ) -> Result<(), LogError> {
         if self.log_end_offset >= self.log_start_offset {
             return Ok(());
         }
@@ -473,7 +477,7 @@ impl Log {
                 epochs.add_batch(header.leader_epoch, header.base_offset);
                 Ok(())
             };
-            segment.for_a_moment(|| segment.walk(Offset::ZERO, &mut see))?;
+            segment.with_temporary_handles(|| segment.walk(Offset::ZERO, &mut see))?;
         }
         self.epochs = epochs.finish();
         Ok(())

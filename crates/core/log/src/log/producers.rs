@@ -48,7 +48,7 @@ impl Log {
                     return Ok(ProducerState::from_snapshot(offset, entries, now_ms, expiration));
                 }
                 // Delete the corrupt snapshot, unless this is a read-only view: the live log may still be writing the file.
-                Err(_) if self.is_sound() => self.remove_if_there(&path)?,
+                Err(_) if self.is_writable() => self.remove_if_there(&path)?,
                 Err(_) => {}
             }
         }
@@ -90,7 +90,7 @@ impl Log {
                 aborted.append(&mut take_in(&mut state, header, &whole));
                 Ok(())
             };
-            segment.for_a_moment(|| segment.walk(from, &mut see))?;
+            segment.with_temporary_handles(|| segment.walk(from, &mut see))?;
             if let Some(missing) = segment.missing().filter(|missing| missing.end <= end) {
                 let snapshot = self.snapshot_at(missing.end)?;
                 aborted.append(&mut state.skip_missing(missing.start.max(from)..missing.end, snapshot));
@@ -135,14 +135,14 @@ impl Log {
         }
         self.producers = state;
         if !context.clean_shutdown {
-            self.settle_aborted(from, &aborted, context.power_lost)?;
+            self.reconcile_transaction_indexes(from, &aborted, context.power_lost)?;
         }
         self.remove_stray_snapshots()
     }
 
     /// Replaces the transaction index entries for markers from `from` on. If `power_lost`, an index that reads correctly may be correct
     /// only in the page cache.
-    fn settle_aborted(
+    fn reconcile_transaction_indexes(
         &self,
         from: Offset,
         replayed: &[AbortedTransaction],
@@ -242,7 +242,7 @@ impl Log {
             return None;
         }
         let oldest = entry.batches().first()?.first_offset();
-        let found = self.look_back(header, oldest).unwrap_or_default();
+        let found = self.find_earlier_batches(header, oldest).unwrap_or_default();
         let entry = self.producers.complete(header.producer_id, &found)?;
         let batch = entry.find_duplicate(header)?;
         Some(Appended {
@@ -253,7 +253,11 @@ impl Log {
     }
 
     /// The batches of the header's producer and epoch shortly before `oldest`, in order.
-    fn look_back(&self, wanted: &BatchHeader, oldest: Offset) -> Result<Vec<BatchMetadata>, LogError> {
+    fn find_earlier_batches(
+        &self,
+        wanted: &BatchHeader,
+        oldest: Offset,
+    ) -> Result<Vec<BatchMetadata>, LogError> {
         let mut found = Vec::new();
         let mut bytes_left = LOOK_BACK_BYTES;
         for segment in self.segments[..=self.segment_for(oldest)].iter().rev() {

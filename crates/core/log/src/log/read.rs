@@ -257,7 +257,7 @@ impl ReadPlan {
             let found = Found { slice: None, available: limit - first.position, goes_on };
             let Some(end) = end(segment, &first, limit, max_bytes, min_one, mode)? else { return Ok(found) };
             verify(first.header.base_offset, first.position, end)?;
-            let bound = if end == size { None } else { segment.offset_behind(end, mode)? };
+            let bound = if end == size { None } else { segment.offset_after(end, mode)? };
             let slice = LogSlice {
                 file: segment.file()?,
                 position: first.position,

@@ -18,7 +18,7 @@ use crate::error::{LogError, lacks_descriptor};
 use crate::manifest::Listing;
 use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, file_name};
 use crate::segment::Segment;
-use crate::segment::sync::for_good;
+use crate::segment::sync::into_permanent;
 
 /// How much a sync covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,7 +89,7 @@ impl SyncPlan {
         self.segments.iter().try_for_each(|segment| segment.sync(self.kind))?;
         for path in &self.files {
             match disk.open(path, OpenMode::Existing) {
-                Ok(file) => file.sync_data().map_err(for_good)?,
+                Ok(file) => file.sync_data().map_err(into_permanent)?,
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 Err(error) => return Err(error),
             }
@@ -98,7 +98,7 @@ impl SyncPlan {
             replace_whole(disk, path, bytes)?;
         }
         // A lack of descriptors can only come from opening the directory, not from the sync, so that error may be retried.
-        let failed = |error| if lacks_descriptor(&error) { error } else { for_good(error) };
+        let failed = |error| if lacks_descriptor(&error) { error } else { into_permanent(error) };
         self.dirs.iter().try_for_each(|dir| disk.sync_dir(dir).map_err(failed))?;
         self.listing.as_ref().map_or(Ok(()), Listing::store).map_err(LogError::into_io)
     }

@@ -19,7 +19,7 @@ use crate::error::{LogError, lacks_descriptor};
 use crate::lock::lock;
 use crate::names::MANIFEST;
 use crate::segment::Segment;
-use crate::segment::sync::for_good;
+use crate::segment::sync::into_permanent;
 
 pub(crate) use format::{Entries, Entry, Size};
 
@@ -145,7 +145,7 @@ impl Manifest {
         };
         replaced.map_err(LogError::io(&path))?;
         stored.entries = entries;
-        let failed = |error| if lacks_descriptor(&error) { error } else { for_good(error) };
+        let failed = |error| if lacks_descriptor(&error) { error } else { into_permanent(error) };
         self.disk.sync_dir(&self.dir).map_err(failed).map_err(LogError::io(&self.dir))
     }
 

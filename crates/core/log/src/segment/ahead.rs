@@ -17,7 +17,7 @@ use crate::names::FileKind;
 
 /// The preallocation settings of an append.
 #[derive(Clone, Copy)]
-pub(crate) struct Ahead {
+pub(crate) struct Preallocation {
     /// Step size in bytes for allocating blocks and extending the file; 0 disables it.
     pub(crate) preallocate: u64,
     /// Maximum step size in bytes for writing zeros ahead; 0 disables it.
@@ -28,9 +28,10 @@ pub(crate) struct Ahead {
     pub(crate) limit: u64,
 }
 
-impl Ahead {
+impl Preallocation {
     /// No preallocation.
-    pub(crate) const NOTHING: Ahead = Ahead { preallocate: 0, zeros: 0, reserve: 0, limit: 0 };
+    pub(crate) const NOTHING: Preallocation =
+        Preallocation { preallocate: 0, zeros: 0, reserve: 0, limit: 0 };
 }
 
 /// Minimum number of zero bytes that are written ahead.
@@ -51,7 +52,7 @@ impl Segment {
         state: &mut State,
         position: u64,
         end: u64,
-        ahead: Ahead,
+        ahead: Preallocation,
     ) -> Result<(), (LogError, bool)> {
         if let Some(blocks) = end.checked_div(ahead.preallocate) {
             let wanted = (blocks + 1) * ahead.preallocate;
@@ -76,7 +77,13 @@ impl Segment {
     }
 
     /// Reserves half the segment's current size, capped at a small share of the free space: a thousand logs may reserve at once.
-    fn reserve(&self, file: &Arc<dyn DiskFile>, state: &mut State, end: u64, ahead: Ahead) -> io::Result<()> {
+    fn reserve(
+        &self,
+        file: &Arc<dyn DiskFile>,
+        state: &mut State,
+        end: u64,
+        ahead: Preallocation,
+    ) -> io::Result<()> {
         let least = LEAST_RESERVED.min(ahead.reserve).max(1);
         let step = (end / 2).min(ahead.reserve);
         if end <= state.reserved || step < least || end >= ahead.limit {
@@ -100,7 +107,7 @@ impl State {
         file: &Arc<dyn DiskFile>,
         position: u64,
         end: u64,
-        ahead: Ahead,
+        ahead: Preallocation,
     ) -> io::Result<()> {
         let step = position.clamp(LEAST_HEADROOM.min(ahead.zeros), ahead.zeros);
         let wanted = (end + step).next_multiple_of(PAGE).min(ahead.limit);
@@ -112,7 +119,7 @@ impl State {
     }
 
     /// Releases the blocks reserved past the end of the file. A failure only wastes space until the segment is deleted.
-    pub(super) fn give_back(&mut self) {
+    pub(super) fn release_reserved(&mut self) {
         if let Some(file) = &self.log
             && self.reserved > self.allocated
         {
@@ -126,7 +133,7 @@ impl State {
         if self.allocated >= 2 * LEAST_RESERVED {
             self.reserved = u64::MAX;
         }
-        self.give_back();
+        self.release_reserved();
     }
 }
 

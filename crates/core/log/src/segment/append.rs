@@ -6,7 +6,7 @@ use std::sync::Arc;
 use headwater_base::Offset;
 use headwater_records::BatchHeader;
 
-use super::{Ahead, Located, RECENT_BATCHES, Segment, State, TimestampOffset};
+use super::{Located, Preallocation, RECENT_BATCHES, Segment, State, TimestampOffset};
 use crate::disk::{DiskFile, OpenMode, ReadMode};
 use crate::error::LogError;
 use crate::index::offset::OffsetEntry;
@@ -22,7 +22,7 @@ impl Segment {
         &self,
         bytes: &[u8],
         headers: &[BatchHeader],
-        ahead: Ahead,
+        ahead: Preallocation,
     ) -> Result<(), (LogError, bool)> {
         let mut state = self.lock();
         let sound = |error| (error, false);
@@ -148,7 +148,7 @@ impl Segment {
             file.truncate(size).map_err(self.failed(FileKind::Log))?;
             (state.allocated, state.reserved) = (size, 0);
         }
-        state.give_back();
+        state.release_reserved();
         if let Some(max) = state.max_timestamp {
             self.note_time(&mut state, max);
         }

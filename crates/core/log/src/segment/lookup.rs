@@ -3,7 +3,7 @@
 use headwater_base::Offset;
 use headwater_records::BatchHeader;
 
-use super::scan::{Break, HeaderScan, check_offsets};
+use super::scan::{HeaderScan, ScanError, check_offsets};
 use super::{Located, RECENT_BATCHES, Segment, State};
 use crate::disk::ReadMode;
 use crate::error::LogError;
@@ -11,7 +11,7 @@ use crate::index::offset::OffsetEntry;
 use crate::names::FileKind;
 
 /// The callback of a segment scan. It receives each batch header and a function that reads the whole batch.
-pub(crate) type See<'a> =
+pub(crate) type BatchVisitor<'a> =
     &'a mut dyn FnMut(&BatchHeader, &mut dyn FnMut() -> Result<Vec<u8>, LogError>) -> Result<(), LogError>;
 
 impl Segment {
@@ -91,7 +91,7 @@ impl Segment {
                     if located.header.last_offset() >= target {
                         state.seen.clear();
                         state.seen.push(located);
-                        state.seen.extend(scan.at_hand().take(RECENT_BATCHES - 1));
+                        state.seen.extend(scan.buffered().take(RECENT_BATCHES - 1));
                         return Ok(Some(Some(located)));
                     }
                 }
@@ -149,7 +149,7 @@ impl Segment {
     }
 
     /// An offset that is not smaller than any in the bytes before `position`, if the index knows one.
-    pub(crate) fn offset_behind(&self, position: u64, mode: ReadMode) -> Result<Option<Offset>, LogError> {
+    pub(crate) fn offset_after(&self, position: u64, mode: ReadMode) -> Result<Option<Offset>, LogError> {
         let mut state = self.lock();
         self.load_tail(&mut state, mode)?;
         let Some(offsets) = &mut state.offsets else { return Ok(None) };
@@ -179,7 +179,7 @@ impl Segment {
     }
 
     /// Calls `see` for each batch from offset `from` on, with a function that reads the batch's bytes.
-    pub(crate) fn walk(&self, from: Offset, see: See<'_>) -> Result<(), LogError> {
+    pub(crate) fn walk(&self, from: Offset, see: BatchVisitor<'_>) -> Result<(), LogError> {
         let start = if from <= self.base {
             0
         } else {
@@ -189,7 +189,7 @@ impl Segment {
     }
 
     /// As [`Segment::walk`], between positions at which batches begin.
-    pub(crate) fn walk_bytes(&self, start: u64, end: u64, see: See<'_>) -> Result<(), LogError> {
+    pub(crate) fn walk_bytes(&self, start: u64, end: u64, see: BatchVisitor<'_>) -> Result<(), LogError> {
         let (file, size) = {
             let mut state = self.lock();
             (self.log_file(&mut state)?, self.valid_size(&mut state)?)
@@ -208,7 +208,7 @@ impl Segment {
         Ok(())
     }
 
-    pub(super) fn broken(&self, position: u64, offset: Offset, broken: &Break) -> LogError {
+    pub(super) fn broken(&self, position: u64, offset: Offset, broken: &ScanError) -> LogError {
         self.damaged(position, offset, "a batch", broken.to_string())
     }
 

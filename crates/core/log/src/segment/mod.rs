@@ -33,7 +33,7 @@ use crate::index::time::TimeEntry;
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 use crate::producer::AbortedTransaction;
 
-pub(crate) use ahead::Ahead;
+pub(crate) use ahead::Preallocation;
 pub(crate) use scan::Located;
 
 /// A timestamp and the offset that has it.
@@ -205,7 +205,7 @@ impl Segment {
     /// at most one file, after closing another, so this works even when the process has run out of descriptors.
     pub(crate) fn close(&self) -> Result<(), LogError> {
         let mut state = self.lock();
-        state.give_back();
+        state.release_reserved();
         state.log = None;
         state.fresh_from = None;
         state.recent = VecDeque::new();
@@ -222,7 +222,10 @@ impl Segment {
     }
 
     /// Runs `work`, then closes the segment unless it was already open: the number of segments may exceed the open file limit.
-    pub(crate) fn for_a_moment<T>(&self, work: impl FnOnce() -> Result<T, LogError>) -> Result<T, LogError> {
+    pub(crate) fn with_temporary_handles<T>(
+        &self,
+        work: impl FnOnce() -> Result<T, LogError>,
+    ) -> Result<T, LogError> {
         let was_open = self.is_open();
         let done = work()?;
         if !was_open {

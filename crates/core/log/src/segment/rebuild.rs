@@ -5,7 +5,7 @@ use std::io;
 
 use headwater_base::Offset;
 
-use super::scan::{Break, HeaderScan, check_offsets};
+use super::scan::{HeaderScan, ScanError, check_offsets};
 use super::{Segment, State, TimestampOffset};
 use crate::disk::{OpenMode, ReadMode, read_whole_in};
 use crate::error::LogError;
@@ -134,7 +134,7 @@ impl Segment {
         let mut scan = HeaderScan::walk(self.log_file(state)?, 0, size).reading(mode).skipping(&state.damage);
         let mut expected = self.base;
         while let Some(found) = scan.next().map_err(self.failed(FileKind::Log))? {
-            let checked: Result<_, Break> =
+            let checked: Result<_, ScanError> =
                 found.and_then(|located| check_offsets(&located.header, expected).map(|()| located));
             let located = checked.map_err(|broken| self.broken(scan.position(), expected, &broken))?;
             expected = located.header.next_offset();

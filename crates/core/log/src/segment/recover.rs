@@ -20,7 +20,7 @@ use std::sync::Arc;
 use headwater_base::Offset;
 use headwater_records::BatchHeader;
 
-use super::scan::{BatchScan, Break, Located};
+use super::scan::{BatchScan, Located, ScanError};
 use super::torn::{CHUNK, has_hole, is_zero, next_valid};
 use super::{Segment, State, TimestampOffset};
 use crate::aside::{AsideKind, SetAside, keep_bytes};
@@ -51,7 +51,7 @@ pub struct Cut {
 }
 
 /// The parameters of a segment's recovery.
-pub(crate) struct Task {
+pub(crate) struct RecoveryParams {
     /// Everything below this offset was synced, including indexes.
     pub(crate) recovery_point: Offset,
     /// All records before this offset were synced, so a gap there is not a lost write.
@@ -66,7 +66,7 @@ pub(crate) struct Task {
     pub(crate) now_ms: i64,
 }
 
-impl Task {
+impl RecoveryParams {
     /// Whether all records of the segment were synced: none of them can be missing for lack of a sync.
     fn is_settled(&self) -> bool {
         self.next_base.is_some_and(|base| base <= self.recovery_point.max(self.synced_to))
@@ -100,11 +100,11 @@ impl Segment {
     /// Recovers the segment as described in the module docs. Calls `see` for every scanned batch.
     pub(crate) fn recover(
         &self,
-        task: &Task,
+        task: &RecoveryParams,
         see: &mut dyn FnMut(&BatchHeader),
     ) -> Result<Recovered, LogError> {
         let mut state = self.lock();
-        let (file, len) = self.begin_anew(&mut state)?;
+        let (file, len) = self.reset_state(&mut state)?;
         let (start, expected, rebuilt) = match self.trusted_start(&mut state, task.recovery_point, len)? {
             Some(located) => (located.position, located.header.base_offset, false),
             None => {
@@ -164,7 +164,7 @@ impl Segment {
     }
 
     /// Resets the segment's in-memory state. Returns the `.log` file and its length.
-    fn begin_anew(&self, state: &mut State) -> Result<(Arc<dyn DiskFile>, u64), LogError> {
+    fn reset_state(&self, state: &mut State) -> Result<(Arc<dyn DiskFile>, u64), LogError> {
         *state = State::default();
         let file = self.log_file(state)?;
         let len = file.len().map_err(self.failed(FileKind::Log))?;
@@ -238,12 +238,12 @@ impl Segment {
     fn check_jump(
         &self,
         jump: Option<(Located, Offset)>,
-        broken: Option<&Break>,
+        broken: Option<&ScanError>,
         overlaps: bool,
     ) -> Result<(), LogError> {
         let Some((located, expected)) = jump else { return Ok(()) };
         let found = located.header.base_offset;
-        let back = matches!(broken, Some(Break::Offsets { found, .. }) if *found > expected);
+        let back = matches!(broken, Some(ScanError::Offsets { found, .. }) if *found > expected);
         if back || overlaps || found - self.base > i64::from(i32::MAX) {
             let expected_text = format!("base offset {expected}");
             return Err(self.damaged(located.position, expected, &expected_text, format!("{found}")));
@@ -255,11 +255,11 @@ impl Segment {
     fn judge(
         &self,
         file: &Arc<dyn DiskFile>,
-        task: &Task,
+        task: &RecoveryParams,
         tail: Range<u64>,
         padding: bool,
         expected: Offset,
-        broken: &Break,
+        broken: &ScanError,
     ) -> Result<Cut, LogError> {
         let failed = || self.failed(FileKind::Log);
         let Range { start: position, end: len } = tail;
@@ -388,8 +388,8 @@ impl Segment {
     }
 }
 
-fn ends_inside_batch(broken: &Break) -> bool {
-    matches!(broken, Break::NoBatch(headwater_records::BatchError::Truncated { .. }))
+fn ends_inside_batch(broken: &ScanError) -> bool {
+    matches!(broken, ScanError::NoBatch(headwater_records::BatchError::Truncated { .. }))
 }
 
 /// Rewrites the byte range and sets the file's length again. After a failed sync, the page cache can hold data that is marked clean but

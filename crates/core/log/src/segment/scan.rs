@@ -12,18 +12,18 @@ use crate::disk::{DiskFile, ReadMode};
 
 /// Why a scan cannot continue at a position.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Break {
+pub(crate) enum ScanError {
     /// No batch begins here, or it does not end before the end of the region.
     NoBatch(BatchError),
     /// The batch's offsets do not follow those before it.
     Offsets { expected: Offset, found: Offset },
 }
 
-impl std::fmt::Display for Break {
+impl std::fmt::Display for ScanError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Break::NoBatch(error) => error.fmt(f),
-            Break::Offsets { expected, found } => {
+            ScanError::NoBatch(error) => error.fmt(f),
+            ScanError::Offsets { expected, found } => {
                 write!(f, "offset {found} where {expected} or later must come")
             }
         }
@@ -31,9 +31,9 @@ impl std::fmt::Display for Break {
 }
 
 /// Checks that a header continues a log whose next offset is `expected`.
-pub(crate) fn check_offsets(header: &BatchHeader, expected: Offset) -> Result<(), Break> {
+pub(crate) fn check_offsets(header: &BatchHeader, expected: Offset) -> Result<(), ScanError> {
     if header.base_offset < expected || header.last_offset_delta < 0 || header.base_offset.0 > i64::MAX / 2 {
-        return Err(Break::Offsets { expected, found: header.base_offset });
+        return Err(ScanError::Offsets { expected, found: header.base_offset });
     }
     Ok(())
 }
@@ -149,7 +149,7 @@ impl HeaderScan {
         Ok(matches!(self.look_ahead()?, Some(Err(_))))
     }
 
-    fn look_ahead(&mut self) -> io::Result<Option<Result<Located, Break>>> {
+    fn look_ahead(&mut self) -> io::Result<Option<Result<Located, ScanError>>> {
         let position = self.position;
         let next = self.next();
         self.position = position;
@@ -167,7 +167,7 @@ impl HeaderScan {
     }
 
     /// The next header. `Ok(None)` at the end of the region.
-    pub(crate) fn next(&mut self) -> io::Result<Option<Result<Located, Break>>> {
+    pub(crate) fn next(&mut self) -> io::Result<Option<Result<Located, ScanError>>> {
         for skip in &self.skips {
             if skip.contains(&self.position) {
                 self.position = skip.end;
@@ -180,11 +180,11 @@ impl HeaderScan {
         let bytes = self.window.get(self.position, HEADER_SIZE, self.end)?;
         let header = match BatchHeader::parse(bytes) {
             Ok(header) => header,
-            Err(error) => return Ok(Some(Err(Break::NoBatch(error)))),
+            Err(error) => return Ok(Some(Err(ScanError::NoBatch(error)))),
         };
         if header.size() as u64 > left {
             let torn = BatchError::Truncated { needed: header.size(), available: left as usize };
-            return Ok(Some(Err(Break::NoBatch(torn))));
+            return Ok(Some(Err(ScanError::NoBatch(torn))));
         }
         let located = Located { position: self.position, header };
         self.position = located.end();
@@ -193,7 +193,7 @@ impl HeaderScan {
     }
 
     /// The following batches whose headers are already in the read buffer.
-    pub(crate) fn at_hand(&mut self) -> impl Iterator<Item = Located> {
+    pub(crate) fn buffered(&mut self) -> impl Iterator<Item = Located> {
         std::iter::from_fn(|| {
             let is_read = self.window.holds(self.position, HEADER_SIZE);
             if is_read { self.next().ok()??.ok() } else { None }
@@ -228,7 +228,7 @@ impl BatchScan {
     }
 
     /// The next valid batch. The scan does not advance past an invalid one.
-    pub(crate) fn next(&mut self) -> io::Result<Option<Result<Located, Break>>> {
+    pub(crate) fn next(&mut self) -> io::Result<Option<Result<Located, ScanError>>> {
         let before = self.headers.position;
         let located = match self.headers.next()? {
             Some(Ok(located)) => located,
@@ -237,7 +237,7 @@ impl BatchScan {
         let valid = match check_offsets(&located.header, self.expected) {
             Ok(()) => {
                 let bytes = self.headers.batch(&located)?;
-                BatchView::parse(bytes).and_then(|batch| batch.verify_crc()).map_err(Break::NoBatch)
+                BatchView::parse(bytes).and_then(|batch| batch.verify_crc()).map_err(ScanError::NoBatch)
             }
             Err(broken) => Err(broken),
         };

@@ -10,7 +10,7 @@ use crate::log::SyncKind;
 use crate::names::FileKind;
 
 /// Drops the error's kind and code, so that a failed sync is never classified as transient.
-pub(crate) fn for_good(error: io::Error) -> io::Error {
+pub(crate) fn into_permanent(error: io::Error) -> io::Error {
     io::Error::other(error.to_string())
 }
 
@@ -31,7 +31,7 @@ impl Segment {
             Err(LogError::Replaced(_)) => return Ok(()),
             Err(error) => return Err(error.into_io()),
         };
-        files.iter().try_for_each(|file| file.sync_data().map_err(for_good))?;
+        files.iter().try_for_each(|file| file.sync_data().map_err(into_permanent))?;
         files.first().map_or(Ok(()), |file| self.check_name(&**file))
     }
 

@@ -31,7 +31,7 @@ impl Segment {
     }
 
     /// Copies the modification time of `other`, whose records this segment now holds.
-    pub(crate) fn age_as(&self, other: &Segment) -> Result<(), LogError> {
+    pub(crate) fn copy_modified_time(&self, other: &Segment) -> Result<(), LogError> {
         let modified_ms = other.file()?.modified_ms().map_err(other.failed(FileKind::Log))?;
         let Some(modified_ms) = modified_ms else { return Ok(()) };
         self.file()?.set_modified_ms(modified_ms).map_err(self.failed(FileKind::Log))

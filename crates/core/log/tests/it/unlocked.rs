@@ -23,14 +23,14 @@ struct Gate {
     /// Number of reads left before one blocks.
     left: AtomicU64,
     stopped: SyncSender<()>,
-    go_on: Mutex<Receiver<()>>,
+    advance: Mutex<Receiver<()>>,
 }
 
 impl Gate {
     fn pass(&self) {
         if self.left.fetch_sub(1, Ordering::Relaxed) == 1 {
             self.stopped.send(()).unwrap();
-            let waited = self.go_on.lock().unwrap().recv_timeout(PATIENCE);
+            let waited = self.advance.lock().unwrap().recv_timeout(PATIENCE);
             assert_ne!(waited, Err(RecvTimeoutError::Timeout), "who writes waits for who reads");
         }
     }
@@ -107,8 +107,8 @@ impl DiskFile for GatedFile {
 #[test]
 fn records_are_appended_while_a_search_by_time_walks_their_segment() {
     let (stopped, has_stopped) = sync_channel(1);
-    let (goes_on, go_on) = sync_channel(1);
-    let gate = Arc::new(Gate { left: AtomicU64::new(u64::MAX), stopped, go_on: Mutex::new(go_on) });
+    let (goes_on, advance) = sync_channel(1);
+    let gate = Arc::new(Gate { left: AtomicU64::new(u64::MAX), stopped, advance: Mutex::new(advance) });
     let disk = Arc::new(Gated { disk: MemDisk::new(), gate: Arc::clone(&gate) });
     let mut log = Log::create(disk, DIR, LogConfig::default(), None, NOW).unwrap();
     // The first record has the largest timestamp and is deleted, so the time index cannot rule out any of the others.

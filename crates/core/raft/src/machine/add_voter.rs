@@ -9,37 +9,41 @@ use headwater_protocol::messages::add_raft_voter_request::AddRaftVoterRequest;
 use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
 use headwater_protocol::messages::api_versions_response::{ApiVersionsResponse, SupportedFeatureKey};
 
-use super::voter_change::{Asker, Refusal, Stage, VoterChange, all_shown, shown};
+use super::voter_change::{Stage, VoterChange, VoterChangeError, VoterChangeRequest, all_shown, shown};
 use super::{Purpose, Raft, State, Ticket};
 use crate::log::RaftLog;
 use crate::messages::listeners;
 use crate::voters::{Endpoint, KRaftVersion, ReplicaKey, VoterNode};
 
-fn aborted(error: ErrorCode, voter: ReplicaKey, since: &str) -> Refusal {
-    Refusal(error, format!("Aborted add voter operation for {} since {since}", shown(voter)))
+fn aborted(error: ErrorCode, voter: ReplicaKey, since: &str) -> VoterChangeError {
+    VoterChangeError(error, format!("Aborted add voter operation for {} since {since}", shown(voter)))
 }
 
 impl<L: RaftLog> Raft<L> {
     pub(super) fn on_add_voter(&mut self, ticket: Ticket, request: &AddRaftVoterRequest) {
         let stage = self.check_new_voter(ticket, request);
-        self.await_stage(Asker::Add(ticket), stage);
+        self.await_stage(VoterChangeRequest::Add(ticket), stage);
     }
 
-    fn check_new_voter(&mut self, ticket: Ticket, request: &AddRaftVoterRequest) -> Result<Stage, Refusal> {
+    fn check_new_voter(
+        &mut self,
+        ticket: Ticket,
+        request: &AddRaftVoterRequest,
+    ) -> Result<Stage, VoterChangeError> {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         self.check_change_request("Add", request.cluster_id.as_deref(), key)?;
         let (endpoints, listener) = (listeners!(request.listeners => Endpoint), &self.config.listener);
         let address = Endpoint::address_on(&endpoints, listener).ok_or_else(|| {
             let why =
                 format!("Add voter request didn't include the endpoint for the default listener {listener}");
-            Refusal(ErrorCode::InvalidRequest, why)
+            VoterChangeError(ErrorCode::InvalidRequest, why)
         })?;
         self.check_no_change_pending()?;
         self.check_dynamic("adding")?;
         if self.voters().get(key.node_id).is_some() {
             let (key, voters) = (shown(key), all_shown(self.voters()));
             let why = format!("The voter id for {key} is already part of the set of voters {voters}.");
-            return Err(Refusal(ErrorCode::DuplicateVoter, why));
+            return Err(VoterChangeError(ErrorCode::DuplicateVoter, why));
         }
         let lately_ms = self.now.monotonic_ms - self.config.timeouts.fetch_ms;
         let replica = self.leader().and_then(|leader| leader.replicas.of(key));
@@ -57,7 +61,7 @@ impl<L: RaftLog> Raft<L> {
 
     pub(super) fn on_versions(&mut self, ticket: Ticket, response: Option<ApiVersionsResponse>) {
         let State::Leader(leader) = &mut self.state else { return };
-        let asker = Asker::Add(ticket);
+        let asker = VoterChangeRequest::Add(ticket);
         let change = leader.change.take_if(|change| change.asker == asker);
         let Some(VoterChange { stage: Stage::Checking { voter, waits_for_commit }, .. }) = change else {
             return;
@@ -72,7 +76,7 @@ impl<L: RaftLog> Raft<L> {
         &mut self,
         mut voter: VoterNode,
         response: Option<ApiVersionsResponse>,
-    ) -> Result<Stage, Refusal> {
+    ) -> Result<Stage, VoterChangeError> {
         let Some(response) = response.filter(|response| response.error_code == 0) else {
             return Err(aborted(
                 ErrorCode::RequestTimedOut,

@@ -7,7 +7,7 @@ use headwater_protocol::messages::fetch_snapshot_request::{
 };
 use headwater_protocol::messages::fetch_snapshot_response::FetchSnapshotResponse;
 
-use super::fetcher::{Miss, check_error};
+use super::fetcher::{FetchFailure, check_error};
 use super::roles::told;
 use super::{Action, NEVER, Raft};
 use crate::log::RaftLog;
@@ -21,9 +21,9 @@ pub(super) struct Download {
 }
 
 impl<L: RaftLog> Raft<L> {
-    pub(super) fn download(&mut self, id: SnapshotId) -> Result<(), Miss> {
+    pub(super) fn download(&mut self, id: SnapshotId) -> Result<(), FetchFailure> {
         if id.end_offset < self.high_watermark {
-            return Err(Miss::Fatal(format!(
+            return Err(FetchFailure::Fatal(format!(
                 "the quorum's leader offers snapshot {id}, and more is committed than it holds"
             )));
         }
@@ -47,9 +47,9 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    pub(super) fn on_piece(&mut self, mut response: FetchSnapshotResponse) -> Result<(), Miss> {
+    pub(super) fn on_piece(&mut self, mut response: FetchSnapshotResponse) -> Result<(), FetchFailure> {
         check_error(response.error_code)?;
-        let misfit = || Miss::Wrong("a piece of a snapshot does not fit".to_owned());
+        let misfit = || FetchFailure::Wrong("a piece of a snapshot does not fit".to_owned());
         let piece = response.topics.pop().and_then(|mut topic| topic.partitions.pop()).ok_or_else(misfit)?;
         let error = ErrorCode::from_code(piece.error_code);
         let is_gone = matches!(error, ErrorCode::SnapshotNotFound | ErrorCode::PositionOutOfRange);

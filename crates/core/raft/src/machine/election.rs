@@ -26,7 +26,7 @@ pub(super) struct Ballot {
 impl<L: RaftLog> Raft<L> {
     /// Whether this replica may be a candidate: it is a voter, or its removal is not known to be committed. If only this replica has
     /// the removal record, the others need its vote but cannot get it, because their logs are shorter.
-    pub(super) fn may_stand(&self) -> bool {
+    pub(super) fn may_be_candidate(&self) -> bool {
         let changed_at = self.history.changed_at();
         let is_leaving = || {
             changed_at > self.high_watermark
@@ -36,26 +36,26 @@ impl<L: RaftLog> Raft<L> {
     }
 
     pub(super) fn election_timeout_ms(&self) -> i64 {
-        self.once_to_twice(self.config.timeouts.election_ms)
+        self.with_jitter(self.config.timeouts.election_ms)
     }
 
-    fn once_to_twice(&self, ms: i64) -> i64 {
+    fn with_jitter(&self, ms: i64) -> i64 {
         let ms = ms.max(1);
         ms + (self.now.random % ms.unsigned_abs()).cast_signed()
     }
 
     /// Schedules an election when there is no live leader. Voters are staggered by id, and back off after each lost election.
-    pub(super) fn stand_soon(&mut self) {
+    pub(super) fn schedule_election(&mut self) {
         let timeouts = self.config.timeouts;
         let is_before = |id: &NodeId| *id < self.local_id() && Some(*id) != self.election.leader_id;
         let turn = self.voters().ids().filter(is_before).count() as i64;
         let backoff_ms = (timeouts.retry_backoff_ms / 2).max(1) << self.lost_elections.min(16);
-        self.stand_within(
-            turn * TURN_MS + self.once_to_twice(backoff_ms.min(timeouts.election_backoff_max_ms / 2)),
+        self.schedule_election_within(
+            turn * TURN_MS + self.with_jitter(backoff_ms.min(timeouts.election_backoff_max_ms / 2)),
         );
     }
 
-    pub(super) fn stand_within(&mut self, ms: i64) {
+    pub(super) fn schedule_election_within(&mut self, ms: i64) {
         self.timeout_at_ms = self.timeout_at_ms.min(self.now.monotonic_ms + ms);
     }
 
@@ -150,11 +150,11 @@ impl<L: RaftLog> Raft<L> {
             Some(leader) => {
                 self.follow(leader, Vec::new());
                 // A short timeout suffices, because a live leader responds to the first fetch immediately.
-                self.stand_within(self.election_timeout_ms() / 2);
+                self.schedule_election_within(self.election_timeout_ms() / 2);
             }
             None => {
                 self.enter(State::Unattached);
-                self.stand_soon();
+                self.schedule_election();
             }
         }
     }

@@ -70,7 +70,7 @@ impl<L: RaftLog> Raft<L> {
                 *stop_at_ms = self.now.monotonic_ms
             }
             // Leave Resigned soon: a removed leader is an observer, gets no BeginQuorumEpoch and must discover its successor.
-            None if self.requests.is_empty() => self.stand_within(TURN_MS),
+            None if self.requests.is_empty() => self.schedule_election_within(TURN_MS),
             _ => {}
         }
     }

@@ -114,7 +114,7 @@ impl<L: RaftLog> Raft<L> {
     /// Parks a fetch. It completes at the end of this step if there are records or a new high watermark, even one that it advanced.
     fn park(&mut self, ticket: Ticket, listener: &str, request: &FetchRequest, asked: &FetchPartition) {
         // Requests before version 18 do not carry the replica's high watermark.
-        let high_watermark = asked.high_watermark.min(self.told_high_watermark());
+        let high_watermark = asked.high_watermark.min(self.advertised_high_watermark());
         let State::Leader(leader) = &mut self.state else { return };
         let wait_ms =
             if leader.parked.len() < MOST_PARKED { request.max_wait_ms.min(LONGEST_WAIT_MS) } else { 0 };
@@ -130,7 +130,7 @@ impl<L: RaftLog> Raft<L> {
 
     pub(super) fn answer_parked_fetches(&mut self) {
         let (end, high_watermark, now_ms) =
-            (self.log.end().offset, self.told_high_watermark(), self.now.monotonic_ms);
+            (self.log.end().offset, self.advertised_high_watermark(), self.now.monotonic_ms);
         let State::Leader(leader) = &mut self.state else { return };
         let is_due = |fetch: &mut ParkedFetch| {
             end > fetch.offset || high_watermark > fetch.high_watermark || fetch.deadline_ms <= now_ms
@@ -154,14 +154,14 @@ impl<L: RaftLog> Raft<L> {
     }
 
     /// The high watermark for responses. A new leader sends −1, because its value may be lower than its followers'.
-    fn told_high_watermark(&self) -> i64 {
+    fn advertised_high_watermark(&self) -> i64 {
         if self.is_established_leader() { self.high_watermark.0 } else { -1 }
     }
 
     fn fetch_response(&self, listener: &str, partition: PartitionData) -> FetchResponse {
         let told = self.tell(listener);
         let partition = PartitionData {
-            high_watermark: if partition.error_code == 0 { self.told_high_watermark() } else { -1 },
+            high_watermark: if partition.error_code == 0 { self.advertised_high_watermark() } else { -1 },
             log_start_offset: self.log.start_offset().0,
             current_leader: LeaderIdAndEpoch { leader_id: told.leader_id, leader_epoch: told.epoch },
             records: Records::Bytes(Vec::new()),

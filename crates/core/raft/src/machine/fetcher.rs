@@ -17,7 +17,7 @@ use headwater_records::{batches, check_fetched};
 use headwater_replica::{LogEnd, truncation_offset};
 
 use super::download::Download;
-use super::roles::{Told, told};
+use super::roles::{LeaderInfo, told};
 use super::{Action, NEVER, NoResponse, Purpose, Raft, State};
 use crate::log::{LogFailure, RaftLog};
 use crate::messages::{Response, only};
@@ -51,7 +51,7 @@ impl Fetcher {
 }
 
 /// The reason why a fetch failed.
-pub(super) enum Miss {
+pub(super) enum FetchFailure {
     /// The response has changed the role.
     Outdated,
     /// The destination is not the leader, or is not running.
@@ -64,20 +64,20 @@ pub(super) enum Miss {
     Fatal(String),
 }
 
-impl From<LogFailure> for Miss {
+impl From<LogFailure> for FetchFailure {
     fn from(failure: LogFailure) -> Self {
-        if failure.is_passing { Miss::Wrong(failure.why) } else { Miss::Fatal(failure.why) }
+        if failure.is_passing { FetchFailure::Wrong(failure.why) } else { FetchFailure::Fatal(failure.why) }
     }
 }
 
-pub(super) fn check_error(error_code: i16) -> Result<(), Miss> {
+pub(super) fn check_error(error_code: i16) -> Result<(), FetchFailure> {
     match ErrorCode::from_code(error_code) {
         ErrorCode::None => Ok(()),
         ErrorCode::UnknownLeaderEpoch
         | ErrorCode::FencedLeaderEpoch
         | ErrorCode::NotLeaderOrFollower
-        | ErrorCode::BrokerNotAvailable => Err(Miss::NoLeader),
-        error => Err(Miss::Wrong(format!("a controller returned {}", error.name()))),
+        | ErrorCode::BrokerNotAvailable => Err(FetchFailure::NoLeader),
+        error => Err(FetchFailure::Wrong(format!("a controller returned {}", error.name()))),
     }
 }
 
@@ -180,8 +180,8 @@ impl<L: RaftLog> Raft<L> {
         let outcome = match response {
             Ok(Response::Fetch(response)) => self.on_fetched(&response),
             Ok(Response::FetchSnapshot(response)) => self.on_piece(response),
-            Err(NoResponse::Refused) => Err(Miss::NoLeader),
-            _ => Err(Miss::Lost),
+            Err(NoResponse::Refused) => Err(FetchFailure::NoLeader),
+            _ => Err(FetchFailure::Lost),
         };
         let Err(miss) = outcome else {
             self.fetcher.failures = 0;
@@ -189,14 +189,14 @@ impl<L: RaftLog> Raft<L> {
         };
         let asked_leader = self.leader_address().as_ref() == Some(asked);
         match (miss, &mut self.state) {
-            (Miss::Outdated, _) => return,
-            (Miss::NoLeader, State::Follower(follower)) if asked_leader => {
+            (FetchFailure::Outdated, _) => return,
+            (FetchFailure::NoLeader, State::Follower(follower)) if asked_leader => {
                 follower.is_leader_alive = false;
-                self.stand_soon();
+                self.schedule_election();
             }
-            (Miss::NoLeader | Miss::Lost, _) => {}
-            (Miss::Wrong(why), _) => self.actions.push_back(Action::Warn(why)),
-            (Miss::Fatal(why), _) => self.actions.push_back(Action::Fail(why)),
+            (FetchFailure::NoLeader | FetchFailure::Lost, _) => {}
+            (FetchFailure::Wrong(why), _) => self.actions.push_back(Action::Warn(why)),
+            (FetchFailure::Fatal(why), _) => self.actions.push_back(Action::Fail(why)),
         }
         let fetcher = &mut self.fetcher;
         fetcher.asks_others = asked_leader;
@@ -207,27 +207,31 @@ impl<L: RaftLog> Raft<L> {
     }
 
     /// `Ok` if a response comes from the leader that this replica follows.
-    pub(super) fn check_fetched_from(&mut self, told: &Told<'_>, error_code: i16) -> Result<(), Miss> {
+    pub(super) fn check_fetched_from(
+        &mut self,
+        told: &LeaderInfo<'_>,
+        error_code: i16,
+    ) -> Result<(), FetchFailure> {
         if self.learn(told) {
-            return Err(Miss::Outdated);
+            return Err(FetchFailure::Outdated);
         }
         check_error(error_code)?;
         match &mut self.state {
             State::Follower(follower) if told.epoch == self.election.epoch.0 => {
                 follower.is_leader_alive = true
             }
-            _ => return Err(Miss::NoLeader),
+            _ => return Err(FetchFailure::NoLeader),
         }
         self.timeout_at_ms = self.now.monotonic_ms + self.config.timeouts.fetch_ms;
         self.lost_elections = 0;
         Ok(())
     }
 
-    fn on_fetched(&mut self, response: &FetchResponse) -> Result<(), Miss> {
+    fn on_fetched(&mut self, response: &FetchResponse) -> Result<(), FetchFailure> {
         check_error(response.error_code)?;
         let partition = only(&response.responses).and_then(|topic| only(&topic.partitions));
         let partition =
-            partition.ok_or_else(|| Miss::Wrong("a Fetch response names no partition".to_owned()))?;
+            partition.ok_or_else(|| FetchFailure::Wrong("a Fetch response names no partition".to_owned()))?;
         self.check_fetched_from(&told!(response, partition.current_leader), partition.error_code)?;
         let (diverging, snapshot) = (&partition.diverging_epoch, &partition.snapshot_id);
         if diverging.epoch >= 0 {
@@ -259,8 +263,8 @@ impl<L: RaftLog> Raft<L> {
     }
 
     /// Batch by batch: a response may be larger than a segment.
-    fn append_fetched(&mut self, bytes: &[u8]) -> Result<(), Miss> {
-        let damaged = |why: String| Miss::Wrong(format!("what was fetched is damaged: {why}"));
+    fn append_fetched(&mut self, bytes: &[u8]) -> Result<(), FetchFailure> {
+        let damaged = |why: String| FetchFailure::Wrong(format!("what was fetched is damaged: {why}"));
         let fetched = check_fetched(bytes, self.log.end().offset, self.election.epoch)
             .map_err(|error| damaged(error.to_string()))?;
         let fetched = fetched.ok_or_else(|| damaged("it holds no whole batch".to_owned()))?;
@@ -270,7 +274,9 @@ impl<L: RaftLog> Raft<L> {
                 return Err(damaged(format!("a batch begins at offset {offset}, and the log ends at {end}")));
             }
             self.log.append_as_follower(batch.bytes(), self.now.wall_ms)?;
-            self.history.read(&batch).map_err(|error| Miss::Fatal(format!("offset {offset}: {error}")))?;
+            self.history
+                .read(&batch)
+                .map_err(|error| FetchFailure::Fatal(format!("offset {offset}: {error}")))?;
         }
         Ok(())
     }
@@ -283,10 +289,10 @@ impl<L: RaftLog> Raft<L> {
         truncation_offset(self.log.end_of_epoch(diverging.epoch), diverging)
     }
 
-    fn truncate(&mut self, diverging: LogEnd) -> Result<(), Miss> {
+    fn truncate(&mut self, diverging: LogEnd) -> Result<(), FetchFailure> {
         let offset = self.common_end(diverging);
         if offset < self.high_watermark {
-            return Err(Miss::Fatal(format!(
+            return Err(FetchFailure::Fatal(format!(
                 "the quorum's leader asks to cut the metadata log at offset {offset}, and records below {} are committed",
                 self.high_watermark
             )));

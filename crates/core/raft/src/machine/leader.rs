@@ -155,7 +155,7 @@ impl<L: RaftLog> Raft<L> {
         self.finish_voter_change();
         self.answer_parked_fetches();
         self.announce_if_due();
-        if self.is_established_leader() && !self.may_stand() {
+        if self.is_established_leader() && !self.may_be_candidate() {
             self.resign();
         }
     }

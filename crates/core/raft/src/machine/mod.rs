@@ -192,7 +192,7 @@ impl<L: RaftLog> Raft<L> {
         }
         self.lead();
         self.fetch_if_due();
-        self.mend_own_entry();
+        self.update_own_entry();
     }
 
     /// Whether records wait for a sync. An observer that may become a voter syncs too: its fetches count from that moment on.

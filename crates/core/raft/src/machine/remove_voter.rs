@@ -6,7 +6,7 @@
 use headwater_base::{ErrorCode, NodeId};
 use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 
-use super::voter_change::{Asker, Refusal, Stage, all_shown, shown};
+use super::voter_change::{Stage, VoterChangeError, VoterChangeRequest, all_shown, shown};
 use super::{Raft, Ticket};
 use crate::log::RaftLog;
 use crate::voters::{ReplicaKey, VoterSet};
@@ -14,10 +14,10 @@ use crate::voters::{ReplicaKey, VoterSet};
 impl<L: RaftLog> Raft<L> {
     pub(super) fn on_remove_voter(&mut self, ticket: Ticket, request: &RemoveRaftVoterRequest) {
         let stage = self.remove_voter(request);
-        self.await_stage(Asker::Remove(ticket), stage);
+        self.await_stage(VoterChangeRequest::Remove(ticket), stage);
     }
 
-    fn remove_voter(&mut self, request: &RemoveRaftVoterRequest) -> Result<Stage, Refusal> {
+    fn remove_voter(&mut self, request: &RemoveRaftVoterRequest) -> Result<Stage, VoterChangeError> {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         self.check_change_request("Remove", request.cluster_id.as_deref(), key)?;
         self.check_no_change_pending()?;
@@ -26,7 +26,7 @@ impl<L: RaftLog> Raft<L> {
         if !voters.contains(key) || voters.len() == 1 {
             let why =
                 format!("Cannot remove voter {} from the set of voters {}", shown(key), all_shown(voters));
-            return Err(Refusal(ErrorCode::VoterNotFound, why));
+            return Err(VoterChangeError(ErrorCode::VoterNotFound, why));
         }
         self.append_voters(VoterSet::new(
             voters.iter().filter(|voter| voter.key.node_id != key.node_id).cloned(),

@@ -58,7 +58,7 @@ pub(super) struct Follower {
 }
 
 /// The leader information in a response.
-pub(super) struct Told<'a> {
+pub(super) struct LeaderInfo<'a> {
     pub epoch: i32,
     pub leader_id: i32,
     pub address: Option<(&'a str, u16)>,
@@ -142,14 +142,14 @@ impl<L: RaftLog> Raft<L> {
     }
 
     /// Applies the leader information of a response. True if the role changed, which makes the rest of the response obsolete.
-    pub(super) fn learn(&mut self, told: &Told<'_>) -> bool {
-        if self.may_stand() && recovery::lies_between(self.election.epoch, LeaderEpoch(told.epoch)) {
+    pub(super) fn learn(&mut self, told: &LeaderInfo<'_>) -> bool {
+        if self.may_be_candidate() && recovery::lies_between(self.election.epoch, LeaderEpoch(told.epoch)) {
             self.is_superseded = true;
             return false;
         }
         let leader = Some(NodeId(told.leader_id)).filter(|id| id.0 >= 0 && *id != self.local_id());
         // An epoch without a leader may never get one, and an observer that entered it could no longer fetch.
-        let is_later = told.epoch > self.election.epoch.0 && (leader.is_some() || self.may_stand());
+        let is_later = told.epoch > self.election.epoch.0 && (leader.is_some() || self.may_be_candidate());
         if is_later {
             self.enter_epoch(LeaderEpoch(told.epoch));
         }
@@ -167,10 +167,10 @@ impl<L: RaftLog> Raft<L> {
     }
 
     /// The leader information for a response on `listener`. A leader without endpoints is omitted, because Kafka cannot follow it.
-    pub(super) fn tell(&self, listener: &str) -> Told<'_> {
+    pub(super) fn tell(&self, listener: &str) -> LeaderInfo<'_> {
         let leader = self.election.leader_id.filter(|_| !self.leader_endpoints.is_empty());
         let endpoint = self.leader_endpoints.iter().find(|endpoint| endpoint.name == listener);
-        Told {
+        LeaderInfo {
             epoch: self.election.epoch.0,
             leader_id: leader.unwrap_or(NodeId::NONE).0,
             address: endpoint.map(|endpoint| (endpoint.host.as_str(), endpoint.port)),
@@ -197,7 +197,7 @@ impl<L: RaftLog> Raft<L> {
     pub(super) fn role_ends_at_ms(&self) -> i64 {
         match &self.state {
             _ if self.stop_at_ms.is_some() => NEVER,
-            State::Unattached | State::Follower(_) if !self.may_stand() => NEVER,
+            State::Unattached | State::Follower(_) if !self.may_be_candidate() => NEVER,
             State::Leader(leader) => self.check_quorum_at_ms(leader),
             _ => self.timeout_at_ms,
         }
@@ -243,7 +243,7 @@ impl<L: RaftLog> Raft<L> {
 /// Extracts the leader information: `$said` has the id and epoch, and `$response` may have the address.
 macro_rules! told {
     ($response:expr, $said:expr) => {
-        $crate::machine::roles::Told {
+        $crate::machine::roles::LeaderInfo {
             epoch: $said.leader_epoch,
             leader_id: $said.leader_id,
             address: $response

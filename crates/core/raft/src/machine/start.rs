@@ -135,7 +135,7 @@ impl<L: RaftLog> Raft<L> {
             Some(_) => self.enter_next_epoch(),
             None => self.enter(State::Unattached),
         }
-        self.stand_soon();
+        self.schedule_election();
     }
 
     /// A leader resigns and stays up to vote, because Kafka's followers reject each other's pre-votes until they time out.

@@ -26,7 +26,7 @@ impl<L: RaftLog> Raft<L> {
     }
 
     /// Requests a change of this replica's voter entry if needed. It needs no timer, because it runs after every fetch response.
-    pub(super) fn mend_own_entry(&mut self) {
+    pub(super) fn update_own_entry(&mut self) {
         let State::Follower(follower) = &self.state else { return };
         if !self.config.is_controller
             || !self.is_caught_up()

@@ -60,7 +60,7 @@ impl<L: RaftLog> Raft<L> {
                 self.timeout_at_ms = self.timeout_at_ms.max(self.now.monotonic_ms + 2 * TURN_MS);
             }
             // The sender has no leader and this replica's log is more recent, so start an election soon.
-            State::Unattached | State::Follower(_) => self.stand_within(TURN_MS),
+            State::Unattached | State::Follower(_) => self.schedule_election_within(TURN_MS),
             _ => {}
         }
         is_up_to_date

@@ -15,7 +15,7 @@ use crate::voters::{KRaftVersion, ReplicaKey, VoterNode, VoterSet};
 
 /// The request that waits for a voter change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Asker {
+pub(super) enum VoterChangeRequest {
     Add(Ticket),
     Remove(Ticket),
 }
@@ -23,7 +23,7 @@ pub(super) enum Asker {
 /// A voter change in progress.
 #[derive(Debug)]
 pub(super) struct VoterChange {
-    pub asker: Asker,
+    pub asker: VoterChangeRequest,
     pub stage: Stage,
     pub deadline_ms: i64,
 }
@@ -37,11 +37,11 @@ pub(super) enum Stage {
 }
 
 /// The error of a rejected voter change. The messages are Kafka's, since its tools print them.
-pub(super) struct Refusal(pub ErrorCode, pub String);
+pub(super) struct VoterChangeError(pub ErrorCode, pub String);
 
-impl From<ErrorCode> for Refusal {
+impl From<ErrorCode> for VoterChangeError {
     fn from(error: ErrorCode) -> Self {
-        Refusal(error, error.message().to_owned())
+        VoterChangeError(error, error.message().to_owned())
     }
 }
 
@@ -62,14 +62,17 @@ impl<L: RaftLog> Raft<L> {
         what: &str,
         cluster_id: Option<&str>,
         voter: ReplicaKey,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), VoterChangeError> {
         self.check_cluster(cluster_id).map_err(|error| {
             let (given, own) = (cluster_id.unwrap_or_default(), &self.config.cluster_id);
-            Refusal(error, format!("The given id \"{given}\" doesn't match the cluster id \"{own}\""))
+            VoterChangeError(
+                error,
+                format!("The given id \"{given}\" doesn't match the cluster id \"{own}\""),
+            )
         })?;
-        self.check_leader(self.election.epoch.0).map_err(|error| Refusal(error, String::new()))?;
+        self.check_leader(self.election.epoch.0).map_err(|error| VoterChangeError(error, String::new()))?;
         if voter.node_id.0 < 0 || voter.directory_id.is_zero() {
-            return Err(Refusal(
+            return Err(VoterChangeError(
                 ErrorCode::InvalidRequest,
                 format!("{what} voter request didn't include a valid voter"),
             ));
@@ -78,7 +81,7 @@ impl<L: RaftLog> Raft<L> {
     }
 
     /// Whether a change may begin now.
-    pub(super) fn check_no_change_pending(&self) -> Result<(), Refusal> {
+    pub(super) fn check_no_change_pending(&self) -> Result<(), VoterChangeError> {
         let is_pending = self.leader().is_some_and(|leader| leader.change.is_some());
         if self.has(PlantedBug::TwoVoterChanges) && !is_pending && self.is_established_leader() {
             return Ok(());
@@ -92,28 +95,31 @@ impl<L: RaftLog> Raft<L> {
         } else {
             return Ok(());
         };
-        Err(Refusal(ErrorCode::RequestTimedOut, format!("Request timed out waiting for {waits_for}")))
+        Err(VoterChangeError(
+            ErrorCode::RequestTimedOut,
+            format!("Request timed out waiting for {waits_for}"),
+        ))
     }
 
     /// Rejects voter changes at `kraft.version` 0. `doing` is "adding" or "removing", for the message.
-    pub(super) fn check_dynamic(&self, doing: &str) -> Result<(), Refusal> {
+    pub(super) fn check_dynamic(&self, doing: &str) -> Result<(), VoterChangeError> {
         if self.membership().kraft_version == KRaftVersion::V0 {
             let why = format!("Cluster doesn't support {doing} voter because the kraft.version feature is 0");
-            return Err(Refusal(ErrorCode::UnsupportedVersion, why));
+            return Err(VoterChangeError(ErrorCode::UnsupportedVersion, why));
         }
         Ok(())
     }
 
-    pub(super) fn append_voters(&mut self, voters: VoterSet) -> Result<Stage, Refusal> {
+    pub(super) fn append_voters(&mut self, voters: VoterSet) -> Result<Stage, VoterChangeError> {
         let batch = control::voters_batch(self.now.wall_ms, None, &voters);
         let membership = Membership { kraft_version: self.membership().kraft_version, voters };
         self.append(batch, Some(membership))
-            .map_err(|failure| Refusal(ErrorCode::KafkaStorageError, failure.why))?;
+            .map_err(|failure| VoterChangeError(ErrorCode::KafkaStorageError, failure.why))?;
         Ok(Stage::Appended(self.log.end().offset))
     }
 
     /// Keeps the request pending until `stage` completes, or responds with the error.
-    pub(super) fn await_stage(&mut self, asker: Asker, stage: Result<Stage, Refusal>) {
+    pub(super) fn await_stage(&mut self, asker: VoterChangeRequest, stage: Result<Stage, VoterChangeError>) {
         let deadline_ms = self.now.monotonic_ms + self.config.timeouts.request_ms;
         match (stage, &mut self.state) {
             (Ok(stage), State::Leader(leader)) => {
@@ -141,16 +147,16 @@ impl<L: RaftLog> Raft<L> {
         self.answer_change(change.asker, Err(ErrorCode::NotLeaderOrFollower.into()));
     }
 
-    pub(super) fn answer_change(&mut self, asker: Asker, outcome: Result<(), Refusal>) {
+    pub(super) fn answer_change(&mut self, asker: VoterChangeRequest, outcome: Result<(), VoterChangeError>) {
         let (error_code, error_message) = match outcome {
             Ok(()) => (0, None),
-            Err(Refusal(error, message)) => (error.code(), Some(message)),
+            Err(VoterChangeError(error, message)) => (error.code(), Some(message)),
         };
         match asker {
-            Asker::Add(ticket) => {
+            VoterChangeRequest::Add(ticket) => {
                 self.answer(ticket, AddRaftVoterResponse { throttle_time_ms: 0, error_code, error_message })
             }
-            Asker::Remove(ticket) => self
+            VoterChangeRequest::Remove(ticket) => self
                 .answer(ticket, RemoveRaftVoterResponse { throttle_time_ms: 0, error_code, error_message }),
         }
     }

@@ -27,7 +27,7 @@ use crate::world::Node;
 
 /// The commits, leaders and votes observed so far.
 #[derive(Default)]
-pub(crate) struct Ledger {
+pub(crate) struct InvariantChecker {
     /// The first invariant that did not hold.
     pub broken: Option<&'static str>,
     /// Each batch with the epoch in which it was committed.
@@ -50,7 +50,7 @@ fn last_voters<'a>(entries: impl DoubleEndedIterator<Item = &'a Entry>) -> Optio
     })
 }
 
-impl Ledger {
+impl InvariantChecker {
     pub(crate) fn require(&mut self, holds: bool, name: &'static str) {
         if !holds {
             self.broken.get_or_insert(name);

@@ -5,7 +5,7 @@ use headwater_base::PlantedBug;
 use headwater_raft::{Event, KRaftVersion, RaftLog, Timeouts};
 
 use crate::random::Random;
-use crate::world::{Weather, World};
+use crate::world::{FaultProfile, World};
 
 /// A tenth of Kafka's timeouts, except the retry back-off: with less time between faults, a seed finds more.
 const TIMEOUTS: Timeouts = Timeouts {
@@ -24,7 +24,7 @@ fn play(seed: u64, planted: PlantedBug, is_traced: bool) -> World {
     let mut world = World::new(seed, version, voters, nodes, planted);
     world.trace = is_traced.then(Vec::new);
     let mut pick = |of: &[u64]| of[random.below(of.len() as u64) as usize];
-    world.weather = Weather {
+    world.weather = FaultProfile {
         network_ms: pick(&[0, 5, 40]),
         sync_ms: pick(&[0, 10, 80]),
         loses_one_message_in: pick(&[0, 0, 20]),
@@ -90,7 +90,7 @@ fn disturb(world: &mut World, replaces_disk: bool) {
 
 fn converge(world: &mut World) {
     world.cuts.clear();
-    world.weather = Weather::default();
+    world.weather = FaultProfile::default();
     let committed = world.ledger.committed.len();
     for _ in 0..100 {
         for id in 0..world.nodes.len() {

@@ -15,7 +15,7 @@ use headwater_raft::{
 };
 use headwater_records::{BatchBuilder, BatchOptions};
 
-use crate::invariants::Ledger;
+use crate::invariants::InvariantChecker;
 use crate::memory_log::MemoryLog;
 use crate::random::Random;
 
@@ -76,7 +76,7 @@ enum Arrival {
 
 /// Maximum latencies, and fault rates; a rate of 0 means never.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Weather {
+pub(crate) struct FaultProfile {
     pub network_ms: u64,
     pub sync_ms: u64,
     pub loses_one_message_in: u64,
@@ -90,8 +90,8 @@ pub(crate) struct World {
     pub static_voters: VoterSet,
     /// The blocked network links, as (sender, receiver).
     pub cuts: BTreeSet<(usize, usize)>,
-    pub weather: Weather,
-    pub ledger: Ledger,
+    pub weather: FaultProfile,
+    pub ledger: InvariantChecker,
     /// The event trace, if enabled.
     pub trace: Option<Vec<String>>,
     arrivals: BTreeMap<(i64, u64), (usize, Box<Arrival>)>,
@@ -138,8 +138,8 @@ impl World {
             nodes: (0..nodes).map(node).collect(),
             static_voters: if is_static { first } else { VoterSet::default() },
             cuts: BTreeSet::new(),
-            weather: Weather::default(),
-            ledger: Ledger::default(),
+            weather: FaultProfile::default(),
+            ledger: InvariantChecker::default(),
             trace: None,
             arrivals: BTreeMap::new(),
             listener: LISTENER.into(),

@@ -8,7 +8,7 @@ use headwater_base::acl::{
 };
 use headwater_metadata::acls::AclsImage;
 
-use super::{Client, StandardAuthorizer, is_about};
+use super::{Client, StandardAuthorizer, matches_client};
 
 /// The resource name that Kafka authorizes first, so that super users and `allow.everyone.if.no.acl.found` apply.
 const SOME_NAME: &str = "hardcode";
@@ -27,7 +27,7 @@ impl StandardAuthorizer {
             return true;
         }
         let concerns = |acl: &&AclBinding| {
-            is_about(acl, client) && [operation, AclOperation::All].contains(&acl.entry.operation)
+            matches_client(acl, client) && [operation, AclOperation::All].contains(&acl.entry.operation)
         };
         let names = |permission, pattern| {
             let acls = acls.of_type(AclResourceType::Topic).filter(concerns);

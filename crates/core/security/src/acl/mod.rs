@@ -106,7 +106,7 @@ impl StandardAuthorizer {
         let (mut has_acls, mut allowing) = (false, None);
         for acl in acls {
             has_acls = true;
-            if !is_about(acl, client) || !covers(acl, operation) {
+            if !matches_client(acl, client) || !covers(acl, operation) {
                 continue;
             }
             match acl.entry.permission_type {
@@ -143,7 +143,7 @@ fn literal<'a>(
 }
 
 /// Whether an ACL matches the client's principal and host.
-fn is_about(acl: &AclBinding, client: Client<'_>) -> bool {
+fn matches_client(acl: &AclBinding, client: Client<'_>) -> bool {
     let is_named = acl.entry.principal.split_once(':').is_some_and(|(kind, name)| {
         (kind == client.principal.kind && name == client.principal.name)
             || (kind == "User" && name == WILDCARD)

@@ -12,11 +12,11 @@ use headwater_protocol::messages::add_offsets_to_txn_response::AddOffsetsToTxnRe
 use headwater_transaction::{AddPartitions, ProducerIdAndEpoch};
 
 use super::add_partitions_to_txn::fenced_in;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::coordinator::OFFSETS_TOPIC;
 
-pub const ROW: Row = Row { key: ApiKey::AddOffsetsToTxn, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::AddOffsetsToTxn, decides: ApiHandler::Broker(handle) };
 
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 2;

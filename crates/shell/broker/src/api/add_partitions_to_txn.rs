@@ -21,11 +21,11 @@ use headwater_protocol::messages::add_partitions_to_txn_response::{
 use headwater_transaction::{AddPartitions, ProducerIdAndEpoch, VerifyPartitions};
 
 use super::topic_names::is_internal;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 
-pub const ROW: Row = Row { key: ApiKey::AddPartitionsToTxn, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::AddPartitionsToTxn, decides: ApiHandler::Broker(handle) };
 
 /// The first version that brokers send, for many transactions.
 const FROM_BROKERS: i16 = 4;

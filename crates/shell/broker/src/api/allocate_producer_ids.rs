@@ -6,9 +6,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
 use headwater_protocol::messages::allocate_producer_ids_response::AllocateProducerIdsResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AllocateProducerIds, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::AllocateProducerIds, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     request.of_node::<AllocateProducerIdsRequest>(body, |error| AllocateProducerIdsResponse {

@@ -13,9 +13,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::alter_client_quotas_request::AlterClientQuotasRequest;
 use headwater_runtime::Runtime;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AlterClientQuotas, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::AlterClientQuotas, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: AlterClientQuotasRequest = request.decode(body)?;

@@ -8,9 +8,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::alter_partition_request::{AlterPartitionRequest, BrokerState};
 use headwater_protocol::messages::alter_partition_response::AlterPartitionResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AlterPartition, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::AlterPartition, decides: ApiHandler::Controller(handle) };
 
 /// First version with the epochs of brokers.
 const EPOCHS_FROM: i16 = 3;

@@ -14,9 +14,10 @@ use headwater_protocol::messages::alter_partition_reassignments_response::{
     AlterPartitionReassignmentsResponse, ReassignablePartitionResponse, ReassignableTopicResponse,
 };
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AlterPartitionReassignments, decides: Decides::Controller(handle) };
+pub const ROW: Row =
+    Row { key: ApiKey::AlterPartitionReassignments, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: AlterPartitionReassignmentsRequest = request.decode(body)?;

@@ -17,11 +17,11 @@ use headwater_protocol::messages::alter_replica_log_dirs_response::{
 use headwater_storage::log_directory::LogDirectory;
 use headwater_storage::moves;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 
-pub const ROW: Row = Row { key: ApiKey::AlterReplicaLogDirs, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::AlterReplicaLogDirs, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: AlterReplicaLogDirsRequest = request.decode(body)?;

@@ -10,9 +10,9 @@ use headwater_protocol::messages::alter_user_scram_credentials_response::{
     AlterUserScramCredentialsResponse, AlterUserScramCredentialsResult,
 };
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AlterUserScramCredentials, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::AlterUserScramCredentials, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: AlterUserScramCredentialsRequest = request.decode(body)?;

@@ -26,14 +26,14 @@ pub struct Encoded {
 
 /// The request header fields that are needed to encode the response.
 #[derive(Clone, Copy, Debug)]
-pub struct Answerer {
+pub struct ResponseEncoder {
     pub key: ApiKey,
     /// The API version of the response.
     pub version: i16,
     pub correlation_id: i32,
 }
 
-impl Answerer {
+impl ResponseEncoder {
     /// Encodes the complete response frame.
     ///
     /// # Panics

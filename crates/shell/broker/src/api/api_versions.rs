@@ -14,9 +14,9 @@ use headwater_protocol::messages::api_versions_response::{
     ApiVersion, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
 
-use super::{Answerer, Close, ControllerRequest, Decides, ROWS, Reply, Row, Scope};
+use super::{ApiHandler, Close, ControllerRequest, ROWS, Reply, ResponseEncoder, Row, Scope};
 
-pub const ROW: Row = Row { key: ApiKey::ApiVersions, decides: Decides::Both(handle) };
+pub const ROW: Row = Row { key: ApiKey::ApiVersions, decides: ApiHandler::Both(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ApiVersionsRequest = request.decode(body)?;
@@ -30,7 +30,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     let (image, quorum) = (request.server.image(), &request.server.quorum);
     let mut answer = answer(request.peer.scope, request.version, &image, quorum.status().kraft_version);
     if let Some(controller) = quorum.controller().filter(|_| request.peer.scope == Scope::Broker) {
-        let forwarded = ROWS.iter().filter(|row| matches!(row.decides, Decides::Controller(_)));
+        let forwarded = ROWS.iter().filter(|row| matches!(row.decides, ApiHandler::Controller(_)));
         for key in forwarded.map(|row| row.key) {
             if let Some(offered) = controller.offered(key) {
                 limit(&mut answer.api_keys, key, offered);
@@ -52,13 +52,13 @@ fn limit(served: &mut Vec<ApiVersion>, key: ApiKey, (min, max): (i16, i16)) {
 }
 
 /// The response to an unsupported request version.
-pub(super) fn unsupported_version(answerer: Answerer) -> Reply {
+pub(super) fn unsupported_version(answerer: ResponseEncoder) -> Reply {
     let answer = ApiVersionsResponse {
         error_code: ErrorCode::UnsupportedVersion.code(),
         api_keys: vec![advertised(&ROW)],
         ..ApiVersionsResponse::default()
     };
-    Answerer { version: 0, ..answerer }.now(&answer)
+    ResponseEncoder { version: 0, ..answerer }.now(&answer)
 }
 
 fn advertised(row: &Row) -> ApiVersion {

@@ -6,9 +6,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::assign_replicas_to_dirs_request::AssignReplicasToDirsRequest;
 use headwater_protocol::messages::assign_replicas_to_dirs_response::AssignReplicasToDirsResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AssignReplicasToDirs, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::AssignReplicasToDirs, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     request.of_node::<AssignReplicasToDirsRequest>(body, |error| AssignReplicasToDirsResponse {

@@ -11,9 +11,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::broker_heartbeat_request::BrokerHeartbeatRequest;
 use headwater_protocol::messages::broker_heartbeat_response::BrokerHeartbeatResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::BrokerHeartbeat, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::BrokerHeartbeat, decides: ApiHandler::Controller(handle) };
 
 fn failed(error: ErrorCode) -> BrokerHeartbeatResponse {
     BrokerHeartbeatResponse { error_code: error.code(), ..BrokerHeartbeatResponse::default() }

@@ -11,9 +11,9 @@ use headwater_protocol::messages::broker_registration_request::BrokerRegistratio
 use headwater_protocol::messages::broker_registration_response::BrokerRegistrationResponse;
 use headwater_runtime::LineLimit;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::BrokerRegistration, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::BrokerRegistration, decides: ApiHandler::Controller(handle) };
 
 fn failed(error: ErrorCode) -> BrokerRegistrationResponse {
     BrokerRegistrationResponse { error_code: error.code(), ..BrokerRegistrationResponse::default() }

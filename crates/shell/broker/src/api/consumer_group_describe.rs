@@ -15,10 +15,10 @@ use headwater_protocol::messages::consumer_group_describe_response::{
 };
 
 use super::consumer_group_heartbeat::is_enabled;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::ConsumerGroupDescribe, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ConsumerGroupDescribe, decides: ApiHandler::Broker(handle) };
 
 /// The error message for a group with a topic that the client may not describe.
 const HIDDEN_TOPIC: &str = "The group has topics that the client is not authorized to describe.";

@@ -13,10 +13,10 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 
-pub const ROW: Row = Row { key: ApiKey::ConsumerGroupHeartbeat, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ConsumerGroupHeartbeat, decides: ApiHandler::Broker(handle) };
 
 /// The feature that must be finalized.
 const GROUP_VERSION: &str = "group.version";

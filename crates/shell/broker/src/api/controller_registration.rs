@@ -6,9 +6,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::controller_registration_request::ControllerRegistrationRequest;
 use headwater_protocol::messages::controller_registration_response::ControllerRegistrationResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ControllerRegistration, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::ControllerRegistration, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     request.of_node::<ControllerRegistrationRequest>(body, |error| ControllerRegistrationResponse {

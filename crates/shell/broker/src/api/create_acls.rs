@@ -12,9 +12,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::create_acls_request::{AclCreation, CreateAclsRequest};
 use headwater_protocol::messages::create_acls_response::{AclCreationResult, CreateAclsResponse};
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::CreateAcls, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::CreateAcls, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: CreateAclsRequest = request.decode(body)?;

@@ -9,9 +9,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::create_delegation_token_request::CreateDelegationTokenRequest;
 use headwater_protocol::messages::create_delegation_token_response::CreateDelegationTokenResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::CreateDelegationToken, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::CreateDelegationToken, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let wanted = operation(request, request.decode(body)?);

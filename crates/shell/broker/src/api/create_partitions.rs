@@ -14,9 +14,9 @@ use headwater_protocol::messages::create_partitions_response::{
 };
 
 use super::topic_names::{DUPLICATE_NAME, occurrences};
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::CreatePartitions, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::CreatePartitions, decides: ApiHandler::Controller(handle) };
 
 /// The first version whose clients may be refused for a quota.
 const QUOTA_REFUSES_FROM: i16 = 3;

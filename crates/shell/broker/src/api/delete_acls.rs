@@ -13,9 +13,9 @@ use headwater_protocol::messages::delete_acls_response::{
     DeleteAclsFilterResult, DeleteAclsMatchingAcl, DeleteAclsResponse,
 };
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DeleteAcls, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::DeleteAcls, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DeleteAclsRequest = request.decode(body)?;

@@ -10,11 +10,11 @@ use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use headwater_protocol::messages::delete_groups_response::{DeletableGroupResult, DeleteGroupsResponse};
 
 use super::share::group_state::delete_state;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 
-pub const ROW: Row = Row { key: ApiKey::DeleteGroups, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DeleteGroups, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let mut message: DeleteGroupsRequest = request.decode(body)?;

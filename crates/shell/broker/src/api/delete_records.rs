@@ -24,11 +24,11 @@ use headwater_runtime::Tick;
 use headwater_storage::partition::Partition;
 
 use super::topic_names::is_internal;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::replication::isr::eligible;
 
-pub const ROW: Row = Row { key: ApiKey::DeleteRecords, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DeleteRecords, decides: ApiHandler::Broker(handle) };
 
 /// The low watermark and error code of one partition.
 #[derive(Clone, Copy)]

@@ -13,9 +13,9 @@ use headwater_protocol::messages::delete_topics_response::{DeletableTopicResult,
 use std::collections::BTreeSet;
 
 use super::topic_names::{DUPLICATE_NAME, occurrences};
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DeleteTopics, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::DeleteTopics, decides: ApiHandler::Controller(handle) };
 
 /// The first version whose clients may be refused for a quota.
 const QUOTA_REFUSES_FROM: i16 = 5;

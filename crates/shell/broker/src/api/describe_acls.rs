@@ -15,9 +15,9 @@ use headwater_protocol::messages::describe_acls_response::{
     AclDescription, DescribeAclsResource, DescribeAclsResponse,
 };
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DescribeAcls, decides: Decides::Both(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeAcls, decides: ApiHandler::Both(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeAclsRequest = request.decode(body)?;

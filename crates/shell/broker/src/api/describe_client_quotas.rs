@@ -16,9 +16,9 @@ use headwater_protocol::messages::describe_client_quotas_response::{
     DescribeClientQuotasResponse, EntityData, EntryData, ValueData,
 };
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DescribeClientQuotas, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeClientQuotas, decides: ApiHandler::Broker(handle) };
 
 /// How a filter component matches one part of a quota entity.
 #[derive(Clone, Copy)]

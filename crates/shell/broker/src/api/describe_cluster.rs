@@ -14,9 +14,9 @@ use headwater_protocol::messages::describe_cluster_response::{
 };
 
 use super::authorization::UNASKED;
-use super::{Close, ControllerRequest, Decides, Reply, Row, Scope};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row, Scope};
 
-pub const ROW: Row = Row { key: ApiKey::DescribeCluster, decides: Decides::Both(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeCluster, decides: ApiHandler::Both(handle) };
 
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;

@@ -13,9 +13,9 @@ use headwater_protocol::messages::describe_delegation_token_response::{
     DescribeDelegationTokenResponse, DescribedDelegationToken, DescribedDelegationTokenRenewer,
 };
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DescribeDelegationToken, decides: Decides::Both(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeDelegationToken, decides: ApiHandler::Both(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let (error, tokens) = match tokens(request, request.decode(body)?) {

@@ -12,9 +12,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use headwater_protocol::messages::describe_groups_response::{DescribeGroupsResponse, DescribedGroup};
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DescribeGroups, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeGroups, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeGroupsRequest = request.decode(body)?;

@@ -21,11 +21,11 @@ use headwater_storage::log_directory::LogDirectory;
 use headwater_storage::moves::Move;
 use headwater_storage::partition::Partition;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 
-pub const ROW: Row = Row { key: ApiKey::DescribeLogDirs, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeLogDirs, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeLogDirsRequest = request.decode(body)?;
@@ -37,7 +37,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let broker = Arc::clone(request.broker);
     Ok(request.answerer.later(async move {
         let wanted = partitions(&broker, message.topics).into_iter();
-        let wanted: Arc<Vec<_>> = Arc::new(wanted.map(|partition| Lying::find(&broker, partition)).collect());
+        let wanted: Arc<Vec<_>> =
+            Arc::new(wanted.map(|partition| ReplicaLocation::find(&broker, partition)).collect());
         let described = broker.data.all().map(|directory| {
             let (of_job, wanted, broker_of_job) =
                 (Arc::clone(directory), Arc::clone(&wanted), Arc::clone(&broker));
@@ -51,13 +52,13 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
 
 /// A replica's current directory and its move, if any. Looked up once before any directory is described; otherwise a move that
 /// completes meanwhile would appear neither in progress nor complete.
-struct Lying {
+struct ReplicaLocation {
     partition: Arc<Partition>,
     holder: Arc<LogDirectory>,
     moving: Option<Arc<Move>>,
 }
 
-impl Lying {
+impl ReplicaLocation {
     fn find(broker: &Broker, partition: Arc<Partition>) -> Self {
         // The order matters: a move stays listed until the partition is in its target directory.
         let moving = broker.storage.moves.of(&partition);
@@ -92,7 +93,11 @@ fn offline(log_dir: String) -> DescribeLogDirsResult {
     DescribeLogDirsResult { error_code, log_dir, ..DescribeLogDirsResult::default() }
 }
 
-fn describe(broker: &Broker, directory: &Arc<LogDirectory>, wanted: &[Lying]) -> DescribeLogDirsResult {
+fn describe(
+    broker: &Broker,
+    directory: &Arc<LogDirectory>,
+    wanted: &[ReplicaLocation],
+) -> DescribeLogDirsResult {
     let path = absolute(broker, &directory.path);
     if directory.failure().is_some() {
         return offline(path);
@@ -107,7 +112,7 @@ fn describe(broker: &Broker, directory: &Arc<LogDirectory>, wanted: &[Lying]) ->
         }
     };
     let mut topics: Vec<DescribeLogDirsTopic> = Vec::new();
-    for Lying { partition, holder, moving } in wanted {
+    for ReplicaLocation { partition, holder, moving } in wanted {
         let here = Arc::ptr_eq(holder, directory).then(|| size(partition)).flatten();
         let current = here.map(|size| described(partition, size, 0, false));
         let future = moving.as_ref().filter(|moving| Arc::ptr_eq(&moving.target, directory));

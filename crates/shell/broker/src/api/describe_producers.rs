@@ -9,10 +9,10 @@ use headwater_protocol::messages::describe_producers_response::{
     DescribeProducersResponse, PartitionResponse, ProducerState, TopicResponse,
 };
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 
-pub const ROW: Row = Row { key: ApiKey::DescribeProducers, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeProducers, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeProducersRequest = request.decode(body)?;

@@ -16,10 +16,10 @@ use headwater_protocol::messages::describe_quorum_response::{
 };
 use headwater_raft::{METADATA_TOPIC, VoterNode};
 
-use super::{Close, ControllerRequest, Decides, Reply, Row, Scope};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row, Scope};
 use crate::quorum::QuorumDescription;
 
-pub const ROW: Row = Row { key: ApiKey::DescribeQuorum, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeQuorum, decides: ApiHandler::Controller(handle) };
 
 const PARTITION: i32 = 0;
 /// The first version whose response has directory ids and listeners.

@@ -18,10 +18,10 @@ use headwater_protocol::messages::describe_topic_partitions_response::{
 
 use super::metadata::{ids, leader_error, offline};
 use super::topic_names::is_internal;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::DescribeTopicPartitions, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeTopicPartitions, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeTopicPartitionsRequest = request.decode(body)?;

@@ -12,12 +12,12 @@ use headwater_protocol::messages::describe_transactions_response::{
 };
 use headwater_transaction::DescribeTransaction;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::DescribeTransactions, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeTransactions, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeTransactionsRequest = request.decode(body)?;

@@ -11,9 +11,9 @@ use headwater_protocol::messages::describe_user_scram_credentials_response::{
     CredentialInfo, DescribeUserScramCredentialsResponse, DescribeUserScramCredentialsResult,
 };
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DescribeUserScramCredentials, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeUserScramCredentials, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeUserScramCredentialsRequest = request.decode(body)?;

@@ -10,9 +10,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::elect_leaders_request::ElectLeadersRequest;
 use headwater_protocol::messages::elect_leaders_response::ElectLeadersResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ElectLeaders, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::ElectLeaders, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ElectLeadersRequest = request.decode(body)?;

@@ -17,9 +17,9 @@ use headwater_protocol::messages::end_txn_response::EndTxnResponse;
 use headwater_transaction::{EndTransaction, ProducerIdAndEpoch};
 
 use super::add_partitions_to_txn::fenced_in;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::EndTxn, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::EndTxn, decides: ApiHandler::Broker(handle) };
 
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 2;

@@ -14,11 +14,11 @@ use headwater_protocol::messages::envelope_request::EnvelopeRequest;
 use headwater_protocol::messages::envelope_response::EnvelopeResponse;
 use headwater_protocol::{Message, Reader};
 
-use super::{Close, ControllerRequest, Decides, ROWS, Reply, RequestHeader, Row, Scope, Server, dispatch};
+use super::{ApiHandler, Close, ControllerRequest, ROWS, Reply, RequestHeader, Row, Scope, Server, dispatch};
 use crate::authorizer::java_host;
 use crate::request::{Peer, Piece, Response};
 
-pub const ROW: Row = Row { key: ApiKey::Envelope, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::Envelope, decides: ApiHandler::Controller(handle) };
 
 fn refused(error: ErrorCode) -> EnvelopeResponse {
     EnvelopeResponse { error_code: error.code(), ..EnvelopeResponse::default() }
@@ -66,7 +66,7 @@ fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(Ap
 /// Whether brokers accept this API and forward it to the controller.
 fn is_forwardable(key: ApiKey) -> bool {
     let mut rows = ROWS.iter().filter(|row| row.key == key);
-    rows.any(|row| matches!(row.decides, Decides::Controller(_)) && row.serves(Scope::Broker))
+    rows.any(|row| matches!(row.decides, ApiHandler::Controller(_)) && row.serves(Scope::Broker))
 }
 
 fn principal(bytes: &[u8]) -> Result<DefaultPrincipalData, ErrorCode> {

@@ -8,9 +8,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::expire_delegation_token_request::ExpireDelegationTokenRequest;
 use headwater_protocol::messages::expire_delegation_token_response::ExpireDelegationTokenResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ExpireDelegationToken, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::ExpireDelegationToken, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let ExpireDelegationTokenRequest { hmac, expiry_time_period_ms: period_ms } = request.decode(body)?;

@@ -26,7 +26,7 @@ use headwater_protocol::messages::produce_response::{
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 use headwater_protocol::{DecodeError, Message, Reader};
 
-use super::{Answerer, Close, Reply, RequestHeader, Scope, Server};
+use super::{Close, Reply, RequestHeader, ResponseEncoder, Scope, Server};
 use crate::faults::What;
 use crate::request::Peer;
 
@@ -76,7 +76,7 @@ fn late(reply: Reply, by: Duration) -> Reply {
 }
 
 /// Builds the error response to a request, decoding the body if necessary.
-type Refuse = fn(&Answerer, i16, &[u8]) -> Result<Reply, DecodeError>;
+type Refuse = fn(&ResponseEncoder, i16, &[u8]) -> Result<Reply, DecodeError>;
 
 /// For responses with a single error code.
 macro_rules! plain {
@@ -103,11 +103,11 @@ fn refusal(key: ApiKey) -> Option<Refuse> {
     })
 }
 
-fn read<M: Message>(answerer: &Answerer, body: &[u8]) -> Result<M, DecodeError> {
+fn read<M: Message>(answerer: &ResponseEncoder, body: &[u8]) -> Result<M, DecodeError> {
     M::decode_message(&mut Reader::new(body), answerer.version)
 }
 
-fn produce(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
+fn produce(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
     let request: ProduceRequest = read(answerer, body)?;
     if request.acks == 0 {
         return Ok(Reply::Silent);
@@ -127,7 +127,7 @@ fn produce(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Reply, D
 }
 
 /// From version 7 on the error is top-level, and the client starts a new fetch session.
-fn fetch(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
+fn fetch(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
     const FIRST_WITH_SESSIONS: i16 = 7;
     if answerer.version >= FIRST_WITH_SESSIONS {
         return Ok(answerer.now(&FetchResponse { error_code, ..FetchResponse::default() }));
@@ -148,7 +148,7 @@ fn fetch(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Reply, Dec
 }
 
 /// From version 4 on a request asks for many keys.
-fn find_coordinator(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
+fn find_coordinator(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
     const FIRST_WITH_KEYS: i16 = 4;
     let (node_id, port) = (-1, -1);
     if answerer.version < FIRST_WITH_KEYS {
@@ -164,7 +164,7 @@ fn find_coordinator(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result
     Ok(answerer.now(&FindCoordinatorResponse { coordinators, ..FindCoordinatorResponse::default() }))
 }
 
-fn offset_commit(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
+fn offset_commit(answerer: &ResponseEncoder, error_code: i16, body: &[u8]) -> Result<Reply, DecodeError> {
     let request: OffsetCommitRequest = read(answerer, body)?;
     let partition = |partition_index| OffsetCommitResponsePartition { partition_index, error_code };
     let topics = request.topics.into_iter().map(|topic| OffsetCommitResponseTopic {
@@ -175,7 +175,7 @@ fn offset_commit(answerer: &Answerer, error_code: i16, body: &[u8]) -> Result<Re
     Ok(answerer.now(&OffsetCommitResponse { topics: topics.collect(), ..OffsetCommitResponse::default() }))
 }
 
-fn init_producer_id(answerer: &Answerer, error_code: i16, _: &[u8]) -> Result<Reply, DecodeError> {
+fn init_producer_id(answerer: &ResponseEncoder, error_code: i16, _: &[u8]) -> Result<Reply, DecodeError> {
     let (producer_id, producer_epoch) = (-1, -1);
     let response = InitProducerIdResponse {
         error_code,

@@ -18,13 +18,13 @@ use headwater_protocol::messages::find_coordinator_request::FindCoordinatorReque
 use headwater_protocol::messages::find_coordinator_response::{Coordinator, FindCoordinatorResponse};
 use headwater_share::SharePartitionKey;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 use crate::coordinator::{InternalTopic, OFFSETS_TOPIC, SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::FindCoordinator, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::FindCoordinator, decides: ApiHandler::Broker(handle) };
 
 /// How long a request waits for a coordinator whose topic is being created.
 const PATIENCE: Duration = Duration::from_secs(2);

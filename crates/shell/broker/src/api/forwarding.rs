@@ -13,7 +13,7 @@ use headwater_protocol::messages::envelope_request::EnvelopeRequest;
 use headwater_protocol::messages::incremental_alter_configs_request::IncrementalAlterConfigsRequest;
 use headwater_protocol::{ApiKey, EncodeError, Message, Reader, Writer};
 
-use super::{Answerer, Reply};
+use super::{Reply, ResponseEncoder};
 use crate::request::Peer;
 use crate::request::Response;
 use crate::shared_server::SharedServer;
@@ -28,7 +28,7 @@ const EFFECT_WAIT: Duration = Duration::from_secs(1);
 pub(super) fn forward(
     server: &Arc<SharedServer>,
     peer: &Peer,
-    answerer: Answerer,
+    answerer: ResponseEncoder,
     client_id: Option<&str>,
     body: &[u8],
     unreached: Reply,
@@ -65,7 +65,7 @@ pub(super) fn forward(
 }
 
 /// Whether the request changes log levels, which are local to a node. Kafka's tools put no other changes in such a request.
-fn changes_loggers(answerer: Answerer, body: &[u8]) -> bool {
+fn changes_loggers(answerer: ResponseEncoder, body: &[u8]) -> bool {
     let is_logger = |kind: i8| ResourceType(kind) == ResourceType::BROKER_LOGGER;
     let mut reader = Reader::new(body);
     match answerer.key {
@@ -80,7 +80,7 @@ fn changes_loggers(answerer: Answerer, body: &[u8]) -> bool {
 
 fn envelope(
     peer: &Peer,
-    answerer: Answerer,
+    answerer: ResponseEncoder,
     client_id: Option<&str>,
     body: &[u8],
 ) -> Result<EnvelopeRequest, EncodeError> {
@@ -104,14 +104,17 @@ fn envelope(
 }
 
 /// Adds the length prefix to a response that already has its header.
-fn framed(answerer: Answerer, data: &[u8]) -> Response {
+fn framed(answerer: ResponseEncoder, data: &[u8]) -> Response {
     let len = u32::try_from(data.len()).unwrap_or(u32::MAX);
     let response = Response::bytes([len.to_be_bytes().as_slice(), data].concat());
     Response { throttle_time_at: throttle_time_at(answerer, response.len() as usize), ..response }
 }
 
 /// The position of `throttle_time_ms` in a controller response of `len` bytes. It is usually the first field.
-pub(super) fn throttle_time_at(Answerer { key, version, .. }: Answerer, len: usize) -> Option<usize> {
+pub(super) fn throttle_time_at(
+    ResponseEncoder { key, version, .. }: ResponseEncoder,
+    len: usize,
+) -> Option<usize> {
     // The length, the correlation id, and in flexible versions an empty set of tagged fields.
     let tags = usize::from(key.response_header_version(version) > 0);
     match key {
@@ -142,7 +145,7 @@ mod tests {
         let mut body = Writer::new();
         message.encode_message(&mut body, 6).expect("encoded");
         let body = body.into_bytes();
-        let answerer = Answerer { key: ApiKey::DeleteTopics, version: 6, correlation_id: 4711 };
+        let answerer = ResponseEncoder { key: ApiKey::DeleteTopics, version: 6, correlation_id: 4711 };
         let envelope = envelope(&peer, answerer, Some("me"), &body).expect("an envelope");
         assert_eq!(envelope.client_host_address, [10, 1, 2, 3]);
         // Version 0, then compact strings: `DefaultKafkaPrincipalBuilder.serialize`.

@@ -8,9 +8,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::heartbeat_response::HeartbeatResponse;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::Heartbeat, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::Heartbeat, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: HeartbeatRequest = request.decode(body)?;

@@ -18,9 +18,9 @@ use headwater_protocol::messages::incremental_alter_configs_response::{
 
 use super::config_changes::{Asked, Key, Outcome, Style, left, outcomes, prepare};
 use super::controller::ControllerChannel;
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::IncrementalAlterConfigs, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::IncrementalAlterConfigs, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: IncrementalAlterConfigsRequest = request.decode(body)?;

@@ -15,9 +15,9 @@ use headwater_protocol::messages::init_producer_id_response::InitProducerIdRespo
 use headwater_transaction::{InitProducerId, ProducerIdAndEpoch};
 
 use super::add_partitions_to_txn::fenced_in;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::InitProducerId, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::InitProducerId, decides: ApiHandler::Broker(handle) };
 
 /// The first version whose clients know PRODUCER_FENCED.
 const FENCED_FROM: i16 = 4;

@@ -15,9 +15,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::JoinGroup, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::JoinGroup, decides: ApiHandler::Broker(handle) };
 
 /// The first version whose response may have a null protocol name.
 const NULL_PROTOCOL_FROM: i16 = 7;

@@ -7,9 +7,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_protocol::messages::leave_group_response::LeaveGroupResponse;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::LeaveGroup, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::LeaveGroup, decides: ApiHandler::Broker(handle) };
 
 /// The first version with a list of members.
 const MANY_FROM: i16 = 3;

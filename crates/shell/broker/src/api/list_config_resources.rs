@@ -11,9 +11,9 @@ use headwater_protocol::messages::list_config_resources_response::{
     ConfigResource, ListConfigResourcesResponse,
 };
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ListConfigResources, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ListConfigResources, decides: ApiHandler::Broker(handle) };
 
 /// The supported resource types, in response order.
 const TYPES: [ResourceType; 5] = [

@@ -9,9 +9,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::list_groups_response::ListGroupsResponse;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ListGroups, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ListGroups, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ListGroupsRequest = request.decode(body)?;

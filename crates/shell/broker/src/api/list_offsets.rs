@@ -22,9 +22,9 @@ use headwater_runtime::Runtime;
 use headwater_storage::partition::table::PartitionTable;
 use headwater_storage::partition::{FetchBound, Partition, Timed};
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ListOffsets, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ListOffsets, decides: ApiHandler::Broker(handle) };
 
 /// How long the latest offset waits for a sync.
 pub const SYNC_WAIT: Duration = Duration::from_secs(1);

@@ -12,9 +12,9 @@ use headwater_protocol::messages::list_partition_reassignments_response::{
     ListPartitionReassignmentsResponse, OngoingPartitionReassignment, OngoingTopicReassignment,
 };
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ListPartitionReassignments, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::ListPartitionReassignments, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ListPartitionReassignmentsRequest = request.decode(body)?;

@@ -14,9 +14,9 @@ use headwater_protocol::messages::list_transactions_response::{
 };
 use headwater_transaction::{ListTransactions, ListedTransaction, TransactionState};
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ListTransactions, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ListTransactions, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ListTransactionsRequest = request.decode(body)?;

@@ -19,19 +19,19 @@ const WARM_BYTES: usize = 256 * 1024;
 const NEXT_BYTES: u64 = 4096;
 
 /// How the records of one partition are sent.
-pub(super) enum Carried {
+pub(super) enum RecordPayload {
     Nothing,
     Copied(Vec<u8>),
     Range(LogSlice),
 }
 
-impl Carried {
+impl RecordPayload {
     /// The field of the response. A file range is added to `slices`, for [`splice`].
     pub(super) fn into_records(self, slices: &mut Vec<LogSlice>) -> Records {
         match self {
-            Carried::Nothing => Records::Bytes(Vec::new()),
-            Carried::Copied(bytes) => Records::Bytes(bytes),
-            Carried::Range(slice) => {
+            RecordPayload::Nothing => Records::Bytes(Vec::new()),
+            RecordPayload::Copied(bytes) => Records::Bytes(bytes),
+            RecordPayload::Range(slice) => {
                 let (len, token) = (u32::try_from(slice.len).unwrap_or(u32::MAX), slices.len() as u64);
                 slices.push(slice);
                 Records::External { len, token }
@@ -41,9 +41,9 @@ impl Carried {
 
     pub(super) fn bytes(&self) -> u64 {
         match self {
-            Carried::Nothing => 0,
-            Carried::Copied(bytes) => bytes.len() as u64,
-            Carried::Range(slice) => slice.len,
+            RecordPayload::Nothing => 0,
+            RecordPayload::Copied(bytes) => bytes.len() as u64,
+            RecordPayload::Range(slice) => slice.len,
         }
     }
 }
@@ -53,10 +53,10 @@ pub(super) fn carry(
     slice: &LogSlice,
     left: &mut u64,
     cached: Option<&Runtime>,
-) -> io::Result<Option<Carried>> {
+) -> io::Result<Option<RecordPayload>> {
     if slice.len > COPY_BYTES.min(*left) {
         let is_ready = |runtime: &Runtime| runtime.is_cached(&*slice.file, slice.position, slice.len);
-        return Ok(cached.is_none_or(is_ready).then(|| Carried::Range(slice.clone())));
+        return Ok(cached.is_none_or(is_ready).then(|| RecordPayload::Range(slice.clone())));
     }
     let mut bytes = vec![0; slice.len as usize];
     let read = match cached {
@@ -68,7 +68,7 @@ pub(super) fn carry(
         return Err(io::ErrorKind::UnexpectedEof.into());
     }
     *left -= slice.len;
-    Ok(Some(Carried::Copied(bytes)))
+    Ok(Some(RecordPayload::Copied(bytes)))
 }
 
 /// Loads a range into the page cache, plus the following page, where the next fetch looks for its first batch.

@@ -24,11 +24,11 @@ use headwater_protocol::messages::metadata_response::{
 
 use super::authorization::UNASKED;
 use super::topic_names::is_internal;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::Metadata, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::Metadata, decides: ApiHandler::Broker(handle) };
 
 /// The most topics that one request may auto-create.
 const MAX_AUTO_CREATED: usize = 1_000;

@@ -102,7 +102,7 @@ use crate::client_quotas::ClientLimits;
 pub use crate::request::Scope;
 use crate::request::{Peer, Response};
 use crate::shared_server::SharedServer;
-pub use answer::{Answer, Answerer};
+pub use answer::{Answer, ResponseEncoder};
 
 /// The role that serves a listener.
 #[derive(Clone)]
@@ -138,7 +138,7 @@ type Handle<B> = fn(&Request<'_, B>, &mut [u8]) -> Result<Reply, Close>;
 
 /// The role that handles an API, and the handler.
 #[derive(Clone, Copy)]
-pub enum Decides {
+pub enum ApiHandler {
     /// The broker: its partitions, groups and sessions. A controller's listener does not serve it.
     Broker(for<'a> fn(&Request<'a>, &mut [u8]) -> Result<Reply, Close>),
     /// The active controller. A broker forwards the request to it and relays the response.
@@ -172,7 +172,7 @@ pub struct Close(pub String);
 pub struct Row {
     pub key: ApiKey,
     /// The responsible role and the handler.
-    pub decides: Decides,
+    pub decides: ApiHandler,
 }
 
 /// All supported APIs, sorted by key.
@@ -281,7 +281,7 @@ impl Row {
         match scope {
             Scope::Broker => listeners.contains(&Listener::Broker),
             Scope::Controller => {
-                !matches!(self.decides, Decides::Broker(_)) && listeners.contains(&Listener::Controller)
+                !matches!(self.decides, ApiHandler::Broker(_)) && listeners.contains(&Listener::Controller)
             }
         }
     }
@@ -291,7 +291,7 @@ impl Row {
 #[derive(Clone, Debug)]
 pub struct RequestHeader {
     /// The API, its version and the correlation id.
-    pub answerer: Answerer,
+    pub answerer: ResponseEncoder,
     pub client_id: Option<String>,
 }
 
@@ -309,7 +309,7 @@ impl RequestHeader {
             ParsedHeader::UnknownKey(key) => return Err(Close(format!("api key {key} is not known"))),
         };
         let (version, correlation_id) = (header.request_api_version, header.correlation_id);
-        let answerer = Answerer { key, version, correlation_id };
+        let answerer = ResponseEncoder { key, version, correlation_id };
         let at = reader.position();
         Ok((Self { answerer, client_id: header.client_id }, &mut frame[at..]))
     }
@@ -327,7 +327,7 @@ pub struct Request<'a, B = &'a Arc<Broker>> {
     pub version: i16,
     pub client_id: Option<String>,
     /// Encodes the response.
-    pub answerer: Answerer,
+    pub answerer: ResponseEncoder,
 }
 
 /// The placeholder for the broker in handlers that also run on a controller listener.
@@ -370,7 +370,7 @@ pub fn dispatch(
     body: &mut [u8],
 ) -> Result<Reply, Close> {
     let RequestHeader { answerer, client_id } = header;
-    let Answerer { key, version, .. } = answerer;
+    let ResponseEncoder { key, version, .. } = answerer;
     let name = key.row().name;
     let Some(row) = ROWS.iter().find(|row| row.key == key && row.serves(peer.scope)) else {
         return Err(Close(format!("{name} is not served on listener {}", peer.listener)));
@@ -384,17 +384,20 @@ pub fn dispatch(
     }
     let shared = server.shared();
     match (row.decides, server) {
-        (Decides::Broker(handle) | Decides::Each { broker: handle, .. }, Server::Broker(broker)) => {
+        (ApiHandler::Broker(handle) | ApiHandler::Each { broker: handle, .. }, Server::Broker(broker)) => {
             handle(&Request { server: shared, broker, peer, version, client_id, answerer }, body)
         }
-        (Decides::Broker(_), Server::Controller(_)) => {
+        (ApiHandler::Broker(_), Server::Controller(_)) => {
             Err(Close(format!("{name} is not served by a controller")))
         }
         (
-            Decides::Controller(handle) | Decides::Both(handle) | Decides::Each { controller: handle, .. },
+            ApiHandler::Controller(handle)
+            | ApiHandler::Both(handle)
+            | ApiHandler::Each { controller: handle, .. },
             _,
         ) => {
-            let is_forwarded = matches!(row.decides, Decides::Controller(_)) && peer.scope == Scope::Broker;
+            let is_forwarded =
+                matches!(row.decides, ApiHandler::Controller(_)) && peer.scope == Scope::Broker;
             let name = client_id.as_ref().filter(|_| is_forwarded).cloned();
             let reply = handle(
                 &Request { server: shared, broker: NoBroker, peer, version, client_id, answerer },

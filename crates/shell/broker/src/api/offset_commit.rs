@@ -17,9 +17,9 @@ use headwater_protocol::messages::offset_commit_response::{
     OffsetCommitResponse, OffsetCommitResponsePartition, OffsetCommitResponseTopic,
 };
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::OffsetCommit, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::OffsetCommit, decides: ApiHandler::Broker(handle) };
 
 /// The first version whose topics come as ids.
 const TOPIC_IDS_FROM: i16 = 10;

@@ -8,9 +8,9 @@ use headwater_protocol::messages::offset_delete_response::{
     OffsetDeleteResponse, OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
 };
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::OffsetDelete, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::OffsetDelete, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let mut message: OffsetDeleteRequest = request.decode(body)?;

@@ -19,9 +19,9 @@ use headwater_protocol::messages::offset_fetch_response::{
     OffsetFetchResponsePartitions, OffsetFetchResponseTopic, OffsetFetchResponseTopics,
 };
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::OffsetFetch, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::OffsetFetch, decides: ApiHandler::Broker(handle) };
 
 /// The first version with an error for the group as a whole.
 const GROUP_ERROR_FROM: i16 = 2;

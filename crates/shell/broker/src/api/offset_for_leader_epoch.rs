@@ -12,10 +12,10 @@ use headwater_protocol::messages::offset_for_leader_epoch_response::{
     EpochEndOffset, OffsetForLeaderEpochResponse, OffsetForLeaderTopicResult,
 };
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 
-pub const ROW: Row = Row { key: ApiKey::OffsetForLeaderEpoch, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::OffsetForLeaderEpoch, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: OffsetForLeaderEpochRequest = request.decode(body)?;

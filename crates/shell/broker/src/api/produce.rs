@@ -29,11 +29,11 @@ use headwater_storage::partition::{
 
 use super::ordered_appends::Append;
 use super::topic_names::is_internal;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::Produce, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::Produce, decides: ApiHandler::Broker(handle) };
 
 /// A request with more partitions than this yields to smaller requests.
 const MANY: usize = 16;

@@ -16,14 +16,14 @@ use headwater_base::{AclOperation, ErrorCode};
 use headwater_protocol::{Request, messages as m};
 use headwater_raft::messages as raft;
 
-use super::{ControllerRequest, Decides, Reply, Row, Scope};
+use super::{ApiHandler, ControllerRequest, Reply, Row, Scope};
 
 /// The row of an API that needs `$operation` on the cluster, and reports errors in `error_code` and optionally `$message`.
 macro_rules! row {
     ($request:ty, $operation:ident $(, $message:ident)?) => {
         Row {
             key: <$request as Request>::API,
-            decides: Decides::Controller(|request, body| {
+            decides: ApiHandler::Controller(|request, body| {
                 type Response = <$request as Request>::Response;
                 let failed = |error: ErrorCode| Response {
                     error_code: error.code(),

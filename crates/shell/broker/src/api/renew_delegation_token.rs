@@ -8,9 +8,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::renew_delegation_token_request::RenewDelegationTokenRequest;
 use headwater_protocol::messages::renew_delegation_token_response::RenewDelegationTokenResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::RenewDelegationToken, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::RenewDelegationToken, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let RenewDelegationTokenRequest { hmac, renew_period_ms: period_ms } = request.decode(body)?;

@@ -8,9 +8,9 @@ use headwater_base::ErrorCode;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::sasl_authenticate_response::SaslAuthenticateResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::SaslAuthenticate, decides: Decides::Both(handle) };
+pub const ROW: Row = Row { key: ApiKey::SaslAuthenticate, decides: ApiHandler::Both(handle) };
 
 fn handle(request: &ControllerRequest<'_>, _: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.now(&SaslAuthenticateResponse {

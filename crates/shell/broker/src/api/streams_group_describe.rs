@@ -12,10 +12,10 @@ use headwater_protocol::messages::streams_group_describe_response::{
 };
 
 use super::streams_group_heartbeat::is_enabled;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::StreamsGroupDescribe, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::StreamsGroupDescribe, decides: ApiHandler::Broker(handle) };
 
 const HIDDEN_TOPIC: &str = "The described group uses topics that the client is not authorized to describe.";
 

@@ -23,11 +23,11 @@ use headwater_protocol::messages::streams_group_heartbeat_request::{StreamsGroup
 use headwater_protocol::{Message, Reader, Writer};
 use headwater_runtime::LineLimit;
 
-use super::{Answerer, Close, Decides, Reply, Request, RequestHeader, Row, Server, dispatch};
+use super::{ApiHandler, Close, Reply, Request, RequestHeader, ResponseEncoder, Row, Server, dispatch};
 use crate::broker::Broker;
 use crate::request::{Peer, Piece};
 
-pub const ROW: Row = Row { key: ApiKey::StreamsGroupHeartbeat, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::StreamsGroupHeartbeat, decides: ApiHandler::Broker(handle) };
 
 const STREAMS_VERSION: &str = "streams.version";
 const CREATE_TOPICS_VERSION: i16 = 7;
@@ -162,7 +162,7 @@ async fn send_as_client(
     let (key, version) = (ApiKey::CreateTopics, CREATE_TOPICS_VERSION);
     let mut body = Writer::new();
     request.encode_message(&mut body, version).ok()?;
-    let header = RequestHeader { answerer: Answerer { key, version, correlation_id: 0 }, client_id };
+    let header = RequestHeader { answerer: ResponseEncoder { key, version, correlation_id: 0 }, client_id };
     let response =
         match dispatch(&Server::Broker(Arc::clone(broker)), peer, header, &mut body.into_bytes()).ok()? {
             Reply::Now(response) => response,

@@ -7,9 +7,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::SyncGroup, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::SyncGroup, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: SyncGroupRequest = request.decode(body)?;

@@ -10,7 +10,7 @@ use headwater_transaction::{AddPartitions, ProducerIdAndEpoch, VerifyPartitions}
 
 use crate::broker::Broker;
 use crate::coordinator::TRANSACTIONS_TOPIC;
-use crate::inter_broker::{AddingProducer, Errand, Neighbor, leader_of};
+use crate::inter_broker::{AddingProducer, PartitionOperation, RemoteBroker, leader_of};
 
 /// The first version of Produce that adds partitions to transactions.
 const ADDS_FROM: i16 = 12;
@@ -106,7 +106,7 @@ impl Question {
     }
 
     /// The transaction's coordinator, if that is another broker.
-    fn coordinator(&self, broker: &Broker) -> Result<Option<Neighbor>, ErrorCode> {
+    fn coordinator(&self, broker: &Broker) -> Result<Option<RemoteBroker>, ErrorCode> {
         let index = broker.transactions.partition_for(&self.transactional_id);
         let index = index.ok_or(ErrorCode::CoordinatorNotAvailable)?;
         let partition =
@@ -116,7 +116,8 @@ impl Question {
             None | Some(NodeId::NONE) => Err(ErrorCode::CoordinatorNotAvailable),
             Some(leader) if leader == broker.node_id => Ok(None),
             Some(leader) => {
-                let neighbor = Neighbor::find(&image, leader, &broker.config.file().listeners.inter_broker);
+                let neighbor =
+                    RemoteBroker::find(&image, leader, &broker.config.file().listeners.inter_broker);
                 neighbor.map(Some).ok_or(ErrorCode::CoordinatorNotAvailable)
             }
         }
@@ -126,7 +127,7 @@ impl Question {
         match self.coordinator(broker) {
             Ok(None) => self.ask_here(broker).await,
             Ok(Some(neighbor)) => {
-                let errand = Errand {
+                let errand = PartitionOperation {
                     key: self.transactional_id.clone(),
                     terms: AddingProducer { producer: self.producer, adds: self.adds },
                     partition: self.partition.clone(),

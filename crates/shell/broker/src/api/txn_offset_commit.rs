@@ -20,11 +20,11 @@ use headwater_storage::partition::TransactionalBatch;
 use headwater_transaction::ProducerIdAndEpoch;
 
 use super::transactional_appends::Question;
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::coordinator::OFFSETS_TOPIC;
 
-pub const ROW: Row = Row { key: ApiKey::TxnOffsetCommit, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::TxnOffsetCommit, decides: ApiHandler::Broker(handle) };
 
 /// The first version whose clients know COORDINATOR_LOAD_IN_PROGRESS.
 const LOADING_FROM: i16 = 2;

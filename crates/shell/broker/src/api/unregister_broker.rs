@@ -8,9 +8,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use headwater_protocol::messages::unregister_broker_response::UnregisterBrokerResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::UnregisterBroker, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::UnregisterBroker, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: UnregisterBrokerRequest = request.decode(body)?;

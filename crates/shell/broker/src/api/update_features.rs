@@ -12,9 +12,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::update_features_request::UpdateFeaturesRequest;
 use headwater_protocol::messages::update_features_response::UpdateFeaturesResponse;
 
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
-pub const ROW: Row = Row { key: ApiKey::UpdateFeatures, decides: Decides::Controller(handle) };
+pub const ROW: Row = Row { key: ApiKey::UpdateFeatures, decides: ApiHandler::Controller(handle) };
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: UpdateFeaturesRequest = request.decode(body)?;

@@ -16,12 +16,12 @@ use headwater_protocol::messages::write_txn_markers_response::{
 };
 use headwater_transaction::EPOCH_PER_TRANSACTION;
 
-use super::{Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::coordinator::TransactionEnd;
 use crate::request::LastHeard;
 
-pub const ROW: Row = Row { key: ApiKey::WriteTxnMarkers, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::WriteTxnMarkers, decides: ApiHandler::Broker(handle) };
 
 type Verdicts = BTreeMap<TopicPartition, ErrorCode>;
 

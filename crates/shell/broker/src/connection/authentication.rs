@@ -30,7 +30,7 @@ use headwater_security::bearer::InvalidToken;
 use headwater_security::{Authenticated, Credentials, Exchange, Refusal, Step};
 
 use super::input::SCRATCH_BYTES;
-use crate::api::{Answerer, Close};
+use crate::api::{Close, ResponseEncoder};
 use crate::request::{Response, Session};
 use crate::shared_server::SharedServer;
 
@@ -69,7 +69,7 @@ pub struct LoginRequest<'a> {
     pub server: &'a SharedServer,
     pub listener: &'a str,
     pub now: Tick,
-    pub answerer: Answerer,
+    pub answerer: ResponseEncoder,
 }
 
 impl Login {
@@ -108,7 +108,7 @@ impl Login {
     /// # Errors
     /// The reason to close the connection without responding.
     pub fn request(&mut self, request: &LoginRequest<'_>, body: &[u8]) -> Result<Progress, Close> {
-        let Answerer { key, version, .. } = request.answerer;
+        let ResponseEncoder { key, version, .. } = request.answerer;
         let (min, max) = (key.row().min_version, key.row().max_version);
         if key != ApiKey::ApiVersions && !(min..=max).contains(&version) {
             return Err(Close(format!("{} v{version} is not served, only v{min} to v{max}", key.row().name)));
@@ -236,7 +236,7 @@ impl Login {
 }
 
 fn decode<M: Message>(request: &LoginRequest<'_>, body: &[u8]) -> Result<M, Close> {
-    let Answerer { key, version, .. } = request.answerer;
+    let ResponseEncoder { key, version, .. } = request.answerer;
     M::decode_message(&mut Reader::new(body), version)
         .map_err(|error| Close(format!("{} v{version}: {error}", key.row().name)))
 }

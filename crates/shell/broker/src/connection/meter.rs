@@ -7,7 +7,7 @@ use std::sync::Arc;
 use headwater_protocol::ApiKey;
 use headwater_runtime::Tick;
 
-use crate::api::Answerer;
+use crate::api::ResponseEncoder;
 use crate::metrics::CoreMetrics;
 use crate::metrics::requests::RequestTimings;
 use crate::request::Peer;
@@ -42,7 +42,7 @@ impl Meter {
     }
 
     /// Records that a request of `bytes` bytes was passed to its handler.
-    pub(super) fn started(&self, request: Answerer, bytes: usize) {
+    pub(super) fn started(&self, request: ResponseEncoder, bytes: usize) {
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX);
         self.core.requests.started(request.key, request.version, bytes);
     }
@@ -50,12 +50,12 @@ impl Meter {
     /// Records that a response is being queued. `queued` is its start position in the output stream.
     pub(super) fn answered(
         &mut self,
-        request: Answerer,
+        request: ResponseEncoder,
         response: &Response,
         queued: u64,
         timings: RequestTimings,
     ) {
-        let (bytes, Answerer { key, version, .. }) = (response.len(), request);
+        let (bytes, ResponseEncoder { key, version, .. }) = (response.len(), request);
         if !response.errors.is_clean() {
             let api = key.row().name;
             tracing::debug!(peer = %self.peer, api, version, errors = %response.errors, "answered with errors");

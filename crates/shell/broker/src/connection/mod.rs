@@ -40,7 +40,7 @@ use headwater_protocol::ApiKey;
 use headwater_protocol::header::peek_api_key;
 use headwater_runtime::{Sleep, Tick};
 
-use crate::api::{Answerer, Close, Reply, RequestHeader, Server, faults};
+use crate::api::{Close, Reply, RequestHeader, ResponseEncoder, Server, faults};
 use crate::client_quotas::ClientLimits;
 use crate::metrics::requests::RequestTimings;
 use crate::request::{Peer, Response};
@@ -248,7 +248,7 @@ impl Connection {
     /// Appends a response to the output.
     fn send(
         &mut self,
-        request: Answerer,
+        request: ResponseEncoder,
         mut response: Response,
         timings: RequestTimings,
         metered: Option<Metered>,
@@ -419,7 +419,7 @@ impl Connection {
         let refused = |Close(why)| Ended::Refused(why);
         if let Some((login, _)) = self.login.as_mut().filter(|(login, _)| login.is_bare()) {
             // A raw SASL message has no header, but the metrics need an API key.
-            let answerer = Answerer { key: ApiKey::SaslAuthenticate, version: 0, correlation_id: 0 };
+            let answerer = ResponseEncoder { key: ApiKey::SaslAuthenticate, version: 0, correlation_id: 0 };
             let request = LoginRequest {
                 server: &self.shared,
                 listener: &self.peer.listener,
@@ -470,7 +470,13 @@ impl Connection {
     }
 
     /// Sends a response, or queues it after the pending ones.
-    fn reply(&mut self, request: Answerer, timings: RequestTimings, metered: Option<Metered>, reply: Reply) {
+    fn reply(
+        &mut self,
+        request: ResponseEncoder,
+        timings: RequestTimings,
+        metered: Option<Metered>,
+        reply: Reply,
+    ) {
         let answer = match reply {
             Reply::Now(response) if self.responses.is_empty() && response.delay.is_zero() => {
                 self.send(request, response, timings, metered);
@@ -506,7 +512,7 @@ impl Connection {
     }
 
     /// Applies one authentication step and sends its response.
-    fn log_in(&mut self, request: Answerer, bytes: usize, progress: Progress) -> Result<(), Ended> {
+    fn log_in(&mut self, request: ResponseEncoder, bytes: usize, progress: Progress) -> Result<(), Ended> {
         let response = match progress {
             Progress::ApiVersions => return Ok(()),
             Progress::Answer(response) => response,

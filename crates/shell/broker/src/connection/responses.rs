@@ -11,13 +11,13 @@ use headwater_protocol::ApiKey;
 use headwater_runtime::{Runtime, Sleep, Tick};
 
 use super::throttle::Metered;
-use crate::api::{Answer, Answerer};
+use crate::api::{Answer, ResponseEncoder};
 use crate::metrics::requests::RequestTimings;
 use crate::request::Response;
 
 /// An in-flight request's entry in the response queue.
 pub(super) struct Slot {
-    pub(super) request: Answerer,
+    pub(super) request: ResponseEncoder,
     pub(super) timings: RequestTimings,
     /// The request's quota accounting, if any client has a quota.
     pub(super) metered: Option<Metered>,
@@ -93,7 +93,7 @@ impl ResponseQueue {
         runtime: &Runtime,
         now: &mut Option<Tick>,
         cx: &mut Context<'_>,
-    ) -> Option<(Answerer, RequestTimings, Option<Metered>, Response)> {
+    ) -> Option<(ResponseEncoder, RequestTimings, Option<Metered>, Response)> {
         let front = self.slots.front_mut()?;
         if let Pending::Waiting(answer) = &mut front.answer {
             let polled = match &mut front.metered {

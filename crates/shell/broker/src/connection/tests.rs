@@ -13,7 +13,7 @@ use super::core_balancer::CoreBalancer;
 use super::responses::{Pending, Slot};
 use super::{Connection, ConnectionHandoff, Ended, Peer, Response};
 use crate::api::tests::node::with_node;
-use crate::api::{Answerer, Scope, Server};
+use crate::api::{ResponseEncoder, Scope, Server};
 use crate::broker::Broker;
 use crate::metrics::requests::RequestTimings;
 use crate::tls::of_listener;
@@ -81,7 +81,7 @@ fn a_delayed_response_delays_later_responses() {
     with_node(|broker| async move {
         let (mut connection, client) = connect(&broker, "PLAINTEXT").await;
         let (now, delay) = (broker.runtime.now(), Duration::from_millis(700));
-        let request = Answerer { key: ApiKey::ApiVersions, version: 0, correlation_id: 6 };
+        let request = ResponseEncoder { key: ApiKey::ApiVersions, version: 0, correlation_id: 6 };
         let timings = RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
         let response = Response { delay, ..Response::bytes(vec![0, 0, 0, 4, 0, 0, 0, 6]) };
         connection.responses.push(Slot { request, timings, metered: None, answer: Pending::Ready(response) });

@@ -26,7 +26,7 @@ use super::relocation::{Loading, Relocations};
 use super::runtime::{CoordinatorMetrics, SharedImage};
 use super::shard::{Message, ReplySender, Request, Status};
 use super::{
-    APPEND_VERSION, BoxedOperation, Context, CoordinatorService, Decision, Outcome, Surroundings,
+    APPEND_VERSION, BoxedOperation, Context, CoordinatorService, Decision, EffectContext, Outcome,
     TransactionEnd,
 };
 
@@ -183,7 +183,7 @@ impl<S: CoordinatorService> Driver<S> {
             Release::Reply(sender, reply) => drop(sender.send(Ok(reply))),
             Release::Ended(sender) => drop(sender.send(Ok(()))),
             Release::Effect(effect) => {
-                let surroundings = Surroundings {
+                let surroundings = EffectContext {
                     runtime: self.runtime.clone(),
                     partition: Arc::clone(&self.start.partition),
                     image: self.start.image.clone(),

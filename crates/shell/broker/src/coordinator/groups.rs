@@ -16,8 +16,8 @@ use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
 use super::{
-    CoordinatorRuntime, CoordinatorService, GroupCounts, GroupMetrics, InternalTopic, Outcome, Subject,
-    Surroundings, outcome,
+    CoordinatorRuntime, CoordinatorService, EffectContext, GroupCounts, GroupMetrics, InternalTopic, Outcome,
+    Subject, outcome,
 };
 use crate::live_config::LiveConfig;
 
@@ -149,12 +149,12 @@ impl CoordinatorService for GroupService {
     fn carry_out(
         &self,
         effect: RegexJob,
-        surroundings: Surroundings,
+        surroundings: EffectContext,
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let authorizer = self.config.file().authorizer.clone().map(StandardAuthorizer);
         let protected = ProtectedResources::of_node(self.config.file());
         Box::pin(async move {
-            let Surroundings { runtime, partition, image } = surroundings;
+            let EffectContext { runtime, partition, image } = surroundings;
             let image = image.get();
             let wall_ms = runtime.wall_clock_ms();
             let resolve = move || {

@@ -108,7 +108,7 @@ pub trait CoordinatorService: Send + Sync + 'static {
     fn carry_out(
         &self,
         effect: <Self::Machine as Machine>::Effect,
-        surroundings: Surroundings,
+        surroundings: EffectContext,
     ) -> LocalBoxFuture<'static, Outcome<Self::Machine>>;
 }
 
@@ -121,7 +121,7 @@ pub struct Subject {
 }
 
 /// The resources available to an effect.
-pub struct Surroundings {
+pub struct EffectContext {
     /// Clocks and threads.
     pub runtime: Runtime,
     /// The coordinator's partition.

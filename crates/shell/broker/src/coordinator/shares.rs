@@ -13,7 +13,7 @@ use headwater_share::{ShareError, SharePartitionKey};
 use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
-use super::{CoordinatorRuntime, CoordinatorService, InternalTopic, Outcome, Surroundings, outcome};
+use super::{CoordinatorRuntime, CoordinatorService, EffectContext, InternalTopic, Outcome, outcome};
 use crate::live_config::LiveConfig;
 
 /// The topic that holds the state of share partitions.
@@ -116,7 +116,7 @@ impl CoordinatorService for ShareService {
     fn carry_out(
         &self,
         effect: Effect,
-        surroundings: Surroundings,
+        surroundings: EffectContext,
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let (Effect::DeleteRecordsBefore(offset), partition) = (effect, surroundings.partition);
         if let Err(error) = partition.delete_records(offset) {

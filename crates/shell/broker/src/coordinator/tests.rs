@@ -22,7 +22,7 @@ use headwater_storage::log_directory::{LogDirectory, Threads};
 use headwater_storage::partition::table::{PartitionTable, TopicPartitions};
 use headwater_storage::partition::{Partition, PartitionSettings, sample};
 
-use super::{CoordinatorRuntime, CoordinatorService, Decision, Outcome, Surroundings, outcome};
+use super::{CoordinatorRuntime, CoordinatorService, Decision, EffectContext, Outcome, outcome};
 
 // ---- the machine ----
 
@@ -107,7 +107,7 @@ impl CoordinatorService for Notices {
     fn carry_out(
         &self,
         key: String,
-        surroundings: Surroundings,
+        surroundings: EffectContext,
     ) -> LocalBoxFuture<'static, Outcome<Counters>> {
         let high_watermark = surroundings.partition.standing().expect("an open partition").high_watermark;
         lock(&self.0).push((key, high_watermark));

@@ -19,11 +19,11 @@ use headwater_transaction::{
 };
 
 use super::{
-    CoordinatorRuntime, CoordinatorService, GroupCoordinators, InternalTopic, OFFSETS_TOPIC, Outcome,
-    SharedImage, Subject, Surroundings, TransactionEnd, outcome,
+    CoordinatorRuntime, CoordinatorService, EffectContext, GroupCoordinators, InternalTopic, OFFSETS_TOPIC,
+    Outcome, SharedImage, Subject, TransactionEnd, outcome,
 };
 use crate::concurrent::join_all;
-use crate::inter_broker::{Couriers, Errand, Markers, Neighbor, leader_of};
+use crate::inter_broker::{BatchSenders, Markers, PartitionOperation, RemoteBroker, leader_of};
 use crate::live_config::LiveConfig;
 use crate::tls::links::Links;
 
@@ -57,7 +57,7 @@ impl TransactionCoordinators {
         groups: Arc<GroupCoordinators>,
         links: &Links,
     ) -> Arc<Self> {
-        let couriers = Arc::new(Couriers::new(runtime.clone(), config.file(), links.brokers.clone()));
+        let couriers = Arc::new(BatchSenders::new(runtime.clone(), config.file(), links.brokers.clone()));
         let markers =
             MarkerWriter { config: Arc::clone(&config), partitions: Arc::clone(&table), groups, couriers };
         let planted = runtime.planted();
@@ -178,7 +178,7 @@ impl CoordinatorService for TransactionService {
     fn carry_out(
         &self,
         effect: Effect,
-        surroundings: Surroundings,
+        surroundings: EffectContext,
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         match effect {
             Effect::WriteMarkers(markers) => {
@@ -215,12 +215,12 @@ struct MarkerWriter {
     config: Arc<LiveConfig>,
     partitions: Arc<PartitionTable>,
     groups: Arc<GroupCoordinators>,
-    couriers: Arc<Couriers<Markers>>,
+    couriers: Arc<BatchSenders<Markers>>,
 }
 
 impl MarkerWriter {
     /// Returns when each partition has its marker, or is gone.
-    async fn write(&self, markers: WriteMarkers, surroundings: &Surroundings) {
+    async fn write(&self, markers: WriteMarkers, surroundings: &EffectContext) {
         let end = TransactionEnd {
             producer_id: markers.producer.id,
             producer_epoch: markers.producer.epoch,
@@ -284,10 +284,10 @@ impl MarkerWriter {
             None => return Box::pin(async { Err(ErrorCode::UnknownTopicOrPartition) }),
             Some(leader) if leader == config.node_id => return self.write_here(runtime, partition, end),
             Some(NodeId::NONE) => None,
-            Some(leader) => Neighbor::find(image, leader, &config.listeners.inter_broker),
+            Some(leader) => RemoteBroker::find(image, leader, &config.listeners.inter_broker),
         };
         let Some(leader) = leader else { return Box::pin(async { Err(ErrorCode::LeaderNotAvailable) }) };
-        let errand = Errand { key: end.producer_id, terms: end, partition: partition.clone() };
+        let errand = PartitionOperation { key: end.producer_id, terms: end, partition: partition.clone() };
         let outcome = self.couriers.send(leader, errand);
         Box::pin(async move {
             match outcome.await {

@@ -13,7 +13,7 @@ use headwater_protocol::Request;
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::{lock, mpsc, oneshot};
 
-use super::Neighbor;
+use super::RemoteBroker;
 use crate::tls::links::LinkSecurity;
 
 /// The queue capacity per broker. Further operations fail as if the broker were unreachable.
@@ -27,13 +27,13 @@ pub(super) const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
 /// The contents of one request: the parameters and partitions of each key.
 pub(super) type Asked<K> =
-    BTreeMap<<K as ErrandKind>::Key, (<K as ErrandKind>::Terms, BTreeSet<TopicPartition>)>;
+    BTreeMap<<K as OperationKind>::Key, (<K as OperationKind>::Terms, BTreeSet<TopicPartition>)>;
 
 /// The error code in the response for each key and partition.
-pub(super) type Verdicts<K> = BTreeMap<(<K as ErrandKind>::Key, TopicPartition), ErrorCode>;
+pub(super) type Verdicts<K> = BTreeMap<(<K as OperationKind>::Key, TopicPartition), ErrorCode>;
 
 /// A kind of per-partition operation that can be batched.
-pub(crate) trait ErrandKind: 'static {
+pub(crate) trait OperationKind: 'static {
     /// Identifies an entry of the request; unique within one request.
     type Key: Ord + Clone + Send + 'static;
     /// The parameters shared by all partitions of a key.
@@ -52,19 +52,19 @@ pub(crate) trait ErrandKind: 'static {
 }
 
 /// An operation on one partition.
-pub(crate) struct Errand<K: ErrandKind + ?Sized> {
+pub(crate) struct PartitionOperation<K: OperationKind + ?Sized> {
     pub(crate) key: K::Key,
     pub(crate) terms: K::Terms,
     pub(crate) partition: TopicPartition,
 }
 
-struct Waiting<K: ErrandKind> {
-    errand: Errand<K>,
-    to: Neighbor,
+struct Waiting<K: OperationKind> {
+    errand: PartitionOperation<K>,
+    to: RemoteBroker,
     reply: oneshot::Sender<ErrorCode>,
 }
 
-pub(crate) struct Couriers<K: ErrandKind> {
+pub(crate) struct BatchSenders<K: OperationKind> {
     runtime: Runtime,
     node_id: NodeId,
     timeout: Duration,
@@ -73,7 +73,7 @@ pub(crate) struct Couriers<K: ErrandKind> {
     queues: Mutex<BTreeMap<NodeId, mpsc::Sender<Waiting<K>>>>,
 }
 
-impl<K: ErrandKind> Couriers<K> {
+impl<K: OperationKind> BatchSenders<K> {
     pub(crate) fn new(runtime: Runtime, config: &NodeConfig, security: LinkSecurity) -> Self {
         let (node_id, timeout) = (config.node_id, config.request_timeout());
         Self { runtime, node_id, timeout, security, queues: Mutex::default() }
@@ -82,8 +82,8 @@ impl<K: ErrandKind> Couriers<K> {
     /// Sends an operation. Returns the broker's error code, or NETWORK_EXCEPTION if it is unknown whether the broker received it.
     pub(crate) fn send(
         &self,
-        to: Neighbor,
-        errand: Errand<K>,
+        to: RemoteBroker,
+        errand: PartitionOperation<K>,
     ) -> impl Future<Output = ErrorCode> + 'static + use<K> {
         let (reply, outcome) = oneshot::channel();
         let mut queues = lock(&self.queues);
@@ -110,22 +110,22 @@ impl<K: ErrandKind> Couriers<K> {
                 max_response_bytes: MAX_RESPONSE_BYTES,
                 security: security.security(),
             };
-            Courier { runtime, link: Rc::new(link), timeout, destination: None }.run(queue)
+            BatchSender { runtime, link: Rc::new(link), timeout, destination: None }.run(queue)
         });
         sender
     }
 }
 
 /// The task for one broker.
-struct Courier {
+struct BatchSender {
     runtime: Runtime,
     link: Rc<LinkConfig>,
     timeout: Duration,
     destination: Option<Destination>,
 }
 
-impl Courier {
-    async fn run<K: ErrandKind>(mut self, mut queue: mpsc::Receiver<Waiting<K>>) {
+impl BatchSender {
+    async fn run<K: OperationKind>(mut self, mut queue: mpsc::Receiver<Waiting<K>>) {
         let mut waiting: Vec<Waiting<K>> = Vec::new();
         loop {
             if waiting.is_empty() {
@@ -157,9 +157,9 @@ impl Courier {
         }
     }
 
-    async fn ask<K: ErrandKind>(
+    async fn ask<K: OperationKind>(
         &mut self,
-        to: &Neighbor,
+        to: &RemoteBroker,
         request: K::Request,
     ) -> Result<<K::Request as Request>::Response, LinkError> {
         if self.destination.as_ref().is_none_or(|known| *known.address() != to.address) {
@@ -182,10 +182,10 @@ impl Courier {
 /// Splits operations into those for this request and those deferred because it has their key with other parameters. Drops operations
 /// whose caller has stopped waiting.
 #[allow(clippy::type_complexity)] // A tuple of three related collections.
-fn gather<K: ErrandKind>(waiting: Vec<Waiting<K>>) -> (Asked<K>, Vec<Waiting<K>>, Vec<Waiting<K>>) {
+fn gather<K: OperationKind>(waiting: Vec<Waiting<K>>) -> (Asked<K>, Vec<Waiting<K>>, Vec<Waiting<K>>) {
     let (mut asked, mut together, mut others) = (Asked::<K>::new(), Vec::new(), Vec::new());
     for one in waiting.into_iter().filter(|one| !one.reply.is_closed()) {
-        let Errand { key, terms, partition } = &one.errand;
+        let PartitionOperation { key, terms, partition } = &one.errand;
         let (known, partitions) =
             asked.entry(key.clone()).or_insert_with(|| (terms.clone(), BTreeSet::new()));
         if known == terms {
@@ -216,8 +216,8 @@ mod tests {
             transaction_version: 2,
         };
         let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(index) };
-        let errand = Errand { key: end.producer_id, terms: end, partition };
-        let to = Neighbor { id: NodeId(2), address: HostPort { host: "other".to_owned(), port: 1 } };
+        let errand = PartitionOperation { key: end.producer_id, terms: end, partition };
+        let to = RemoteBroker { id: NodeId(2), address: HostPort { host: "other".to_owned(), port: 1 } };
         let (reply, outcome) = oneshot::channel();
         (Waiting { errand, to, reply }, outcome)
     }

@@ -7,12 +7,12 @@ use headwater_protocol::messages::write_txn_markers_request::{
 use headwater_protocol::messages::write_txn_markers_response::WriteTxnMarkersResponse;
 
 use super::by_topic;
-use super::courier::{Asked, ErrandKind, Verdicts};
+use super::courier::{Asked, OperationKind, Verdicts};
 use crate::transaction_end::TransactionEnd;
 
 pub(crate) struct Markers;
 
-impl ErrandKind for Markers {
+impl OperationKind for Markers {
     /// The response identifies markers only by producer id.
     type Key = ProducerId;
     type Terms = TransactionEnd;

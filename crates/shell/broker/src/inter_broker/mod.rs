@@ -18,19 +18,19 @@ use headwater_base::config::host_port::HostPort;
 use headwater_base::{NodeId, TopicPartition};
 use headwater_metadata::Image;
 
-pub(crate) use courier::{Couriers, Errand};
+pub(crate) use courier::{BatchSenders, PartitionOperation};
 pub(crate) use markers::Markers;
 pub(crate) use partitions::{AddedPartitions, AddingProducer};
 pub(crate) use sender::InterBrokerSender;
 
 /// Another broker and its inter-broker address.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Neighbor {
+pub(crate) struct RemoteBroker {
     pub(crate) id: NodeId,
     pub(crate) address: HostPort,
 }
 
-impl Neighbor {
+impl RemoteBroker {
     /// Looks up a registered broker's address on the inter-broker listener.
     pub(crate) fn find(image: &Image, id: NodeId, listener: &str) -> Option<Self> {
         let endpoint = image.cluster.broker(id)?.listeners.get(listener)?;

@@ -8,7 +8,7 @@ use headwater_protocol::messages::add_partitions_to_txn_response::AddPartitionsT
 use headwater_transaction::ProducerIdAndEpoch;
 
 use super::by_topic;
-use super::courier::{Asked, ErrandKind, Verdicts};
+use super::courier::{Asked, OperationKind, Verdicts};
 
 pub(crate) struct AddedPartitions;
 
@@ -20,7 +20,7 @@ pub(crate) struct AddingProducer {
     pub(crate) adds: bool,
 }
 
-impl ErrandKind for AddedPartitions {
+impl OperationKind for AddedPartitions {
     /// The transactional id.
     type Key = String;
     type Terms = AddingProducer;

@@ -13,7 +13,7 @@ use headwater_protocol::Request;
 use headwater_runtime::sync::{Permits, lock, mpsc, oneshot};
 use headwater_runtime::{LocalBoxFuture, Runtime, Tick};
 
-use super::Neighbor;
+use super::RemoteBroker;
 use super::courier::{MAX_RESPONSE_BYTES, QUEUE, RECONNECT_MS, SETUP_MS};
 use crate::tls::links::LinkSecurity;
 
@@ -46,7 +46,7 @@ impl InterBrokerSender {
     /// NETWORK_EXCEPTION if there is no response in time. The broker may still have carried the request out.
     pub(crate) async fn send<R>(
         &self,
-        to: Neighbor,
+        to: RemoteBroker,
         request: R,
         timeout: Duration,
     ) -> Result<R::Response, ErrorCode>

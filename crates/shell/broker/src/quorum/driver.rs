@@ -21,7 +21,7 @@ use super::load::{self, Machines};
 use super::metadata_loader::MetadataLoader;
 use super::publish::{Publication, Subscriber};
 use super::replica::{self, Outcome, Replica};
-use super::wiring::{Outlets, Wiring};
+use super::wiring::{QuorumOutputs, Wiring};
 
 struct Driver {
     config: QuorumConfig,
@@ -30,7 +30,7 @@ struct Driver {
     replica: Replica,
     loader: MetadataLoader,
     active: Option<ActiveController>,
-    outlets: Outlets,
+    outlets: QuorumOutputs,
     /// Notified when the task has ended after a shutdown.
     stopping: Vec<oneshot::Sender<()>>,
     next_foreign_warning: Tick,
@@ -87,7 +87,7 @@ impl Driver {
         runtime: Runtime,
         directory: Arc<LogDirectory>,
         config: QuorumConfig,
-        outlets: Outlets,
+        outlets: QuorumOutputs,
     ) -> Result<Self, QuorumError> {
         let (disk, load_config, now) = (Arc::clone(&directory.disk), config.clone(), replica::now(&runtime));
         let Machines { raft, loader, bootstrap } =
@@ -245,7 +245,7 @@ impl Driver {
             if !missing.is_empty() {
                 return Err(QuorumError::MissingInCluster(missing));
             }
-            load::tell_what_is_idle(self.loader.image(), self.config.has_authorizer);
+            load::warn_unenforced_acls(self.loader.image(), self.config.has_authorizer);
             // Publish one full image instead of the intermediate changes replayed during catch-up.
             publication.images = vec![self.loader.first()];
             publication.done = self.outlets.first_image.take();

@@ -76,7 +76,7 @@ pub(super) fn check_features(
 }
 
 /// Warns if the metadata has ACLs but no authorizer enforces them.
-pub(super) fn tell_what_is_idle(image: &Image, has_authorizer: bool) {
+pub(super) fn warn_unenforced_acls(image: &Image, has_authorizer: bool) {
     if !image.acls.is_empty() && !has_authorizer {
         tracing::warn!(
             acls = image.acls.len(),

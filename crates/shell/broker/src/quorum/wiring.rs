@@ -20,14 +20,14 @@ use super::status::QuorumStatus;
 pub(super) struct Wiring {
     pub handle: QuorumHandle,
     pub messages: mpsc::Receiver<Message>,
-    pub outlets: Outlets,
+    pub outlets: QuorumOutputs,
     /// The publisher task, which ends when the driver drops its sender.
     pub publisher: TaskHandle<()>,
     pub first_image: oneshot::Receiver<()>,
 }
 
 /// The output channels of the quorum task.
-pub(super) struct Outlets {
+pub(super) struct QuorumOutputs {
     pub publications: mpsc::Sender<Publication>,
     /// Notified when the first image is published.
     pub first_image: Option<oneshot::Sender<()>>,
@@ -68,12 +68,12 @@ impl Wiring {
         };
         let (published, first_image) = oneshot::channel();
         let outlets =
-            Outlets { publications, first_image: Some(published), status, location, log_end_offset };
+            QuorumOutputs { publications, first_image: Some(published), status, location, log_end_offset };
         Self { handle, messages, outlets, publisher, first_image }
     }
 }
 
-impl Outlets {
+impl QuorumOutputs {
     /// Publishes changes of the quorum status, the controller's location and the log end offset.
     pub(super) fn tell(&self, raft: &Raft<MetadataLog>, is_active: bool) {
         self.log_end_offset.store(raft.log().end().offset.0, Ordering::Release);

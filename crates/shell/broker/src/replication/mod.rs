@@ -28,7 +28,7 @@ use headwater_runtime::sync::watch;
 use headwater_storage::partition::{Partition, Role};
 
 use crate::broker::Broker;
-use crate::inter_broker::Neighbor;
+use crate::inter_broker::RemoteBroker;
 use replica_fetcher::ReplicaFetcher;
 
 /// A leader's id and the index of a fetcher for it.
@@ -117,7 +117,7 @@ fn assignments(broker: &Broker, image: &Image) -> BTreeMap<FetcherId, Assignment
     }
     let listener = &broker.config.file().listeners.inter_broker;
     let with_address = |(id, partitions): (FetcherId, _)| {
-        let leader = Neighbor::find(image, id.0, listener)?.address;
+        let leader = RemoteBroker::find(image, id.0, listener)?.address;
         Some((id, Assignment { leader, partitions: Arc::new(partitions) }))
     };
     followed.into_iter().filter_map(with_address).collect()

@@ -16,7 +16,7 @@ use headwater_runtime::Runtime;
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
 
 use crate::broker::Broker;
-use crate::inter_broker::Neighbor;
+use crate::inter_broker::RemoteBroker;
 
 const READ_BYTES: i32 = 1 << 20;
 /// The timeout for connecting and for each request. Batches with an unknown schema id wait this long for their retriable error.
@@ -73,7 +73,8 @@ impl Source {
             self.leader = Leader::Local(broker.partition(topic, 0).map_err(ErrorCode::name)?);
             return Ok(());
         }
-        let neighbor = Neighbor::find(&broker.image(), leader, &broker.config.file().listeners.inter_broker);
+        let neighbor =
+            RemoteBroker::find(&broker.image(), leader, &broker.config.file().listeners.inter_broker);
         let address = neighbor.ok_or("it has no leader")?.address;
         if !matches!(&self.leader, Leader::Remote(known) if *known.address() == address) {
             self.leader = Leader::Remote(Destination::new(address));

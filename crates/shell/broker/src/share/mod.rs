@@ -42,7 +42,7 @@ use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
 use crate::coordinator::ShareCoordinators;
-use crate::inter_broker::{InterBrokerSender, Neighbor};
+use crate::inter_broker::{InterBrokerSender, RemoteBroker};
 use crate::shared_server::SharedServer;
 use decoded::DecodedBatches;
 use metrics::ShareMetrics;
@@ -67,7 +67,7 @@ pub(crate) struct ShareContext {
 /// Where the leader of a partition is.
 enum Leader {
     Local(Arc<Partition>),
-    Remote(Neighbor),
+    Remote(RemoteBroker),
 }
 
 impl ShareContext {
@@ -80,7 +80,7 @@ impl ShareContext {
                 let topic = self.partitions.topic_by_id(id.topic_id).ok_or(ErrorCode::NotLeaderOrFollower)?;
                 topic.partition(id.partition.0).cloned().map(Leader::Local)
             }
-            leader => Neighbor::find(&image, leader, &config.listeners.inter_broker)
+            leader => RemoteBroker::find(&image, leader, &config.listeners.inter_broker)
                 .map(Leader::Remote)
                 .ok_or(ErrorCode::LeaderNotAvailable),
         }

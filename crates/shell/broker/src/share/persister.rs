@@ -26,7 +26,7 @@ use headwater_share::{ShareError, SharePartitionKey, StateBatch};
 
 use super::{Leader, ShareContext};
 use crate::coordinator::SHARE_STATE_TOPIC;
-use crate::inter_broker::Neighbor;
+use crate::inter_broker::RemoteBroker;
 
 /// How long an operation is retried: half of the 30 s for which a client waits for its acknowledgement.
 const RETRY_FOR: Duration = Duration::from_secs(15);
@@ -200,7 +200,7 @@ impl ShareContext {
     /// For a broker whose user has only CLUSTER_ACTION, which ListOffsets does not accept: the end of the current leader epoch.
     async fn log_end_offset(
         &self,
-        leader: Neighbor,
+        leader: RemoteBroker,
         topic: &str,
         id: TopicIdPartition,
     ) -> Result<Offset, ErrorCode> {

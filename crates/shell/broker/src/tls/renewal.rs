@@ -22,11 +22,11 @@ use crate::live_config::LiveConfig;
 pub(crate) const LOOK_EVERY: Duration = Duration::from_secs(10);
 
 /// The TLS configuration of each listener, by name.
-pub(crate) type Shown = Vec<(Arc<str>, Arc<ArcSwap<Tls>>)>;
+pub(crate) type ListenerCertificates = Vec<(Arc<str>, Arc<ArcSwap<Tls>>)>;
 
 /// The active TLS configuration for one listener name: this node's listener, and its connections to that listener on other nodes.
 #[derive(Default)]
-struct InForce {
+struct ActiveTls {
     listener: Option<Arc<ArcSwap<Tls>>>,
     link: Option<LinkSecurity>,
 }
@@ -44,11 +44,11 @@ fn link_to<'a>(config: &'a NodeConfig, name: &str) -> Option<&'a NodeLink> {
 pub(crate) async fn follow(
     runtime: Runtime,
     live: Arc<LiveConfig>,
-    listeners: Shown,
+    listeners: ListenerCertificates,
     links: Links,
     has_peers: impl Fn() -> bool,
 ) {
-    let mut all: BTreeMap<String, InForce> = BTreeMap::new();
+    let mut all: BTreeMap<String, ActiveTls> = BTreeMap::new();
     for (name, tls) in listeners {
         all.entry(name.to_string()).or_default().listener = Some(tls);
     }
@@ -90,7 +90,7 @@ pub(crate) async fn follow(
     }
 }
 
-impl InForce {
+impl ActiveTls {
     /// Loads the stores that `config` specifies for a listener name.
     fn load(runtime: &Runtime, config: &NodeConfig, name: &str) -> Result<Self, String> {
         Ok(Self {
@@ -150,9 +150,9 @@ pub(crate) fn check(runtime: &Runtime, current: &NodeConfig, next: &NodeConfig) 
         if current.encryption(name) == next.encryption(name) && link(current) == link(next) {
             continue;
         }
-        let checked = InForce::load(runtime, next, name).and_then(|next| {
+        let checked = ActiveTls::load(runtime, next, name).and_then(|next| {
             // Skip the comparison if the current files can no longer be loaded.
-            InForce::load(runtime, current, name)
+            ActiveTls::load(runtime, current, name)
                 .map_or(Ok(()), |current| current.check_next(runtime, &next, true))
         });
         checked.map_err(|why| format!("Validation of dynamic config update of SSLFactory failed: {why}"))?;

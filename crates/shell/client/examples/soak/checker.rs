@@ -16,7 +16,7 @@ pub struct Name {
 
 /// The send result that the client reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum SendOutcome {
     /// No result, or an unknown outcome.
     Unknown,
     /// Written, at this offset where it is known.
@@ -66,7 +66,7 @@ struct Delivery {
 #[derive(Default)]
 pub struct Checker {
     /// Send results by partition and writer, indexed by sequence number.
-    sent: BTreeMap<(Place, u32), Vec<Fate>>,
+    sent: BTreeMap<(Place, u32), Vec<SendOutcome>>,
     /// The records in the log, by partition and offset.
     found: BTreeMap<Place, BTreeMap<i64, Name>>,
     /// The records delivered to the group, by partition and offset.
@@ -88,17 +88,17 @@ impl Checker {
     /// Registers a record before it is sent, and returns its identity.
     pub fn sends(&mut self, place: &Place, writer: u32) -> Name {
         let numbers = self.sent.entry((place.clone(), writer)).or_default();
-        numbers.push(Fate::Unknown);
+        numbers.push(SendOutcome::Unknown);
         Name { writer, number: numbers.len() as u64 - 1 }
     }
 
     /// Records the result of a send.
-    pub fn told(&mut self, place: &Place, name: &Name, fate: Fate) {
+    pub fn told(&mut self, place: &Place, name: &Name, fate: SendOutcome) {
         let numbers = self.sent.get_mut(&(place.clone(), name.writer));
         let Some(old) = numbers.and_then(|numbers| numbers.get_mut(name.number as usize)) else {
             return self.fault(format!("{name:?} of {place:?} was never sent"));
         };
-        if *old != Fate::Unknown {
+        if *old != SendOutcome::Unknown {
             let text = format!("{name:?} of {place:?} was told twice: {old:?}, {fate:?}");
             return self.fault(text);
         }
@@ -142,8 +142,9 @@ impl Checker {
 
     /// The numbers of sent, acknowledged and found records.
     pub fn counts(&self) -> (usize, usize, usize) {
-        let acknowledged =
-            |fates: &Vec<Fate>| fates.iter().filter(|fate| matches!(fate, Fate::Acknowledged(_))).count();
+        let acknowledged = |fates: &Vec<SendOutcome>| {
+            fates.iter().filter(|fate| matches!(fate, SendOutcome::Acknowledged(_))).count()
+        };
         (
             self.sent.values().map(Vec::len).sum(),
             self.sent.values().map(acknowledged).sum(),
@@ -197,11 +198,13 @@ impl Checker {
             for (number, fate) in fates.iter().enumerate() {
                 let name = Name { writer: *writer, number: number as u64 };
                 match (fate, offsets.get(&name)) {
-                    (Fate::Acknowledged(_), None) => faults.push(format!("lost: {name:?} of {place:?}")),
-                    (Fate::Acknowledged(Some(said)), Some(at)) if said != at => {
+                    (SendOutcome::Acknowledged(_), None) => {
+                        faults.push(format!("lost: {name:?} of {place:?}"))
+                    }
+                    (SendOutcome::Acknowledged(Some(said)), Some(at)) if said != at => {
                         faults.push(format!("{name:?} of {place:?} lies at {at}, not at {said}"));
                     }
-                    (Fate::Refused, Some(at)) => {
+                    (SendOutcome::Refused, Some(at)) => {
                         faults.push(format!(
                             "{name:?} of {place:?} was said not to be written, and is at {at}"
                         ));

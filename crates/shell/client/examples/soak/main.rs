@@ -19,8 +19,8 @@ use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, Error, Producer, Record, RecordMetadata};
 use headwater_runtime::{RealConfig, RealGround, Runtime};
 
-use checker::{Checker, Fate, Name, Place};
-use readers::Mood;
+use checker::{Checker, Name, Place, SendOutcome};
+use readers::ReaderPhase;
 
 const PARTITIONS: i32 = 3;
 const WRITERS: u32 = 2;
@@ -65,11 +65,11 @@ impl World {
     }
 }
 
-fn fate(outcome: Result<RecordMetadata, Error>) -> Fate {
+fn fate(outcome: Result<RecordMetadata, Error>) -> SendOutcome {
     match outcome {
-        Ok(place) => Fate::Acknowledged((place.offset >= 0).then_some(place.offset)),
-        Err(error) if !error.may_have_been_written() => Fate::Refused,
-        Err(_) => Fate::Unknown,
+        Ok(place) => SendOutcome::Acknowledged((place.offset >= 0).then_some(place.offset)),
+        Err(error) if !error.may_have_been_written() => SendOutcome::Refused,
+        Err(_) => SendOutcome::Unknown,
     }
 }
 
@@ -80,7 +80,7 @@ async fn send(world: &World, producer: &Producer, checker: &Rc<RefCell<Checker>>
     let checker = checker.clone();
     let told = move |outcome| {
         let fate = fate(outcome);
-        if fate != Fate::Unknown {
+        if fate != SendOutcome::Unknown {
             checker.borrow_mut().told(&place, &name, fate);
         }
     };
@@ -145,7 +145,7 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
         made?;
     }
     let checker = Rc::new(RefCell::new(Checker::default()));
-    let mood = Rc::new(Cell::new(Mood::Wild));
+    let mood = Rc::new(Cell::new(ReaderPhase::Wild));
     for _ in 0..READERS {
         let task = readers::member(world.clone(), word.clone(), checker.clone(), mood.clone());
         runtime.spawn_detached("reader", task);
@@ -156,14 +156,14 @@ async fn soak(runtime: Runtime, bootstrap: String, seconds: u64) -> Result<Check
     for writer in writers {
         let _ = writer.await;
     }
-    mood.set(Mood::Calm);
+    mood.set(ReaderPhase::Calm);
     readers::all(&world, &checker).await?;
     // Wait until the group has consumed the whole log.
     let until = runtime.now() + Duration::from_secs(90);
     while !checker.borrow().all_delivered() && runtime.now() < until {
         runtime.sleep(Duration::from_millis(100)).await;
     }
-    mood.set(Mood::Over);
+    mood.set(ReaderPhase::Over);
     // The last writer's callbacks still hold references to the checker.
     Ok(checker.take())
 }

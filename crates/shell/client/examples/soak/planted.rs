@@ -1,6 +1,6 @@
 //! The checker's self-test: each kind of fault is injected into a small log and must be detected.
 
-use crate::checker::{Checker, Fate, Place, write};
+use crate::checker::{Checker, Place, SendOutcome, write};
 
 /// Injects a fault into a log of values.
 type Plant = fn(&mut Vec<Vec<u8>>);
@@ -38,7 +38,7 @@ pub fn unfound() -> Option<String> {
         for offset in 0..10 {
             let name = checker.sends(&place(), 3);
             log.push(write(&place(), &name));
-            checker.told(&place(), &name, Fate::Acknowledged(Some(offset)));
+            checker.told(&place(), &name, SendOutcome::Acknowledged(Some(offset)));
         }
         plant(&mut log);
         for (offset, value) in log.iter().enumerate() {
@@ -56,7 +56,7 @@ pub fn unfound() -> Option<String> {
     }
     let mut checker = Checker::default();
     let name = checker.sends(&place(), 3);
-    checker.told(&place(), &name, Fate::Refused);
+    checker.told(&place(), &name, SendOutcome::Refused);
     checker.finds(&place(), 0, &write(&place(), &name));
     checker.judge();
     let said: Vec<bool> = ["was said not to be written", "was given nothing"]

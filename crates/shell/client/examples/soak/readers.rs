@@ -36,7 +36,7 @@ impl RebalanceListener for Next {
 
 /// The readers' behaviour in the current phase.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Mood {
+pub enum ReaderPhase {
     /// Readers join, leave and cancel reads at random.
     Wild,
     /// Readers stay in the group to catch up.
@@ -46,9 +46,9 @@ pub enum Mood {
 }
 
 /// Consumes in the group until the run ends, as a new member in each iteration.
-pub async fn member(world: World, group: String, checker: Rc<RefCell<Checker>>, mood: Rc<Cell<Mood>>) {
+pub async fn member(world: World, group: String, checker: Rc<RefCell<Checker>>, mood: Rc<Cell<ReaderPhase>>) {
     let mut number = world.below(1_000) as u32 * 1_000;
-    while mood.get() != Mood::Over {
+    while mood.get() != ReaderPhase::Over {
         number += 1;
         let rounds = 200 + world.below(3_000);
         if let Err(error) = read_as_member(&world, &group, &checker, (number, rounds), &mood).await {
@@ -70,7 +70,7 @@ async fn read_as_member(
     group: &str,
     checker: &Rc<RefCell<Checker>>,
     (number, rounds): (u32, u64),
-    mood: &Cell<Mood>,
+    mood: &Cell<ReaderPhase>,
 ) -> Result<(), Error> {
     let properties = world.with(&[
         ("group.id", group),
@@ -87,11 +87,11 @@ async fn read_as_member(
     // The processed offsets, committed manually for at-least-once delivery.
     let mut done: BTreeMap<TopicPartition, CommittedOffset> = BTreeMap::new();
     for round in 0.. {
-        if mood.get() == Mood::Over || (mood.get() == Mood::Wild && round >= rounds) {
+        if mood.get() == ReaderPhase::Over || (mood.get() == ReaderPhase::Wild && round >= rounds) {
             break;
         }
         // Cancelling a read at a random time must lose no record.
-        let most = if mood.get() == Mood::Calm || world.below(50) == 0 { 300_000 } else { 2_000 };
+        let most = if mood.get() == ReaderPhase::Calm || world.below(50) == 0 { 300_000 } else { 2_000 };
         let allowed = Duration::from_micros(world.below(most));
         let Ok(Some(record)) = world.runtime.timeout(allowed, stream.next()).await else { continue };
         let record = match record {

@@ -170,7 +170,7 @@ impl Admin {
         self.cluster
             .attempts(name, deadline, async || {
                 let link = self.cluster.route(&Target::Any, deadline).await?;
-                self.found_lost(&Target::Any, attempt(link).await)
+                self.invalidate_target_on_error(&Target::Any, attempt(link).await)
             })
             .await
     }

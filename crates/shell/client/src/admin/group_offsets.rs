@@ -49,7 +49,7 @@ impl From<i64> for CommittedOffset {
 
 /// The member id and epoch for an OffsetFetch request. A non-member has no id.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Asker {
+pub(crate) struct OffsetFetchIdentity {
     pub(crate) member_id: Option<String>,
     pub(crate) member_epoch: i32,
 }
@@ -63,7 +63,7 @@ impl Cluster {
         group: &str,
         partitions: Option<&[TopicPartition]>,
         require_stable: bool,
-        asker: &Asker,
+        asker: &OffsetFetchIdentity,
         deadline: Tick,
     ) -> Result<Each<TopicPartition, Option<CommittedOffset>>> {
         let topics: Option<BTreeMap<String, Vec<(i32, ())>>> =
@@ -147,7 +147,7 @@ impl Admin {
     ) -> Result<Each<TopicPartition, Option<CommittedOffset>>> {
         let deadline = self.api_deadline();
         let target = Target::Group(group.to_owned());
-        let asker = Asker::default();
+        let asker = OffsetFetchIdentity::default();
         self.cluster
             .attempts("listConsumerGroupOffsets", deadline, async || {
                 let link = self.cluster.route(&target, deadline).await?;
@@ -155,7 +155,7 @@ impl Admin {
                     .cluster
                     .fetch_offsets(&link, group, partitions, require_stable, &asker, deadline)
                     .await;
-                self.found_lost(&target, answer)
+                self.invalidate_target_on_error(&target, answer)
             })
             .await
     }
@@ -211,7 +211,7 @@ impl Admin {
                 };
                 let version = link.ready().await?.pick(ApiKey::OffsetCommit, 2, COMMIT_BY_NAME)?;
                 let answer = self.cluster.exchange(&link, version, &request, deadline).await;
-                let response = self.found_lost(&target, answer)?;
+                let response = self.invalidate_target_on_error(&target, answer)?;
                 let mut answers = Vec::new();
                 for topic in response.topics {
                     for it in topic.partitions {
@@ -220,7 +220,7 @@ impl Admin {
                         if let Err(error) = &answer
                             && is_of_coordinator(error)
                         {
-                            return self.found_lost(&target, Err(error.clone()));
+                            return self.invalidate_target_on_error(&target, Err(error.clone()));
                         }
                         answers.push((super::partition(&topic.name, it.partition_index), answer));
                     }

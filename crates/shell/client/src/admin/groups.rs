@@ -221,7 +221,7 @@ impl Admin {
                 let version = link.ready().await?.pick(ApiKey::LeaveGroup, 3, i16::MAX)?;
                 let answer = self.cluster.exchange(&link, version, &request, deadline).await;
                 let answer = answer.and_then(|response| check(response.error_code).map(|()| response));
-                self.found_lost(&target, answer)
+                self.invalidate_target_on_error(&target, answer)
             })
             .await?;
         let mut answers = response.members.into_iter();

@@ -127,7 +127,8 @@ impl Admin {
     ) -> Result<R::Response> {
         let deadline = self.cluster.now() + timeout;
         let link = self.cluster.route(target, deadline).await?;
-        let response = self.found_lost(target, self.cluster.ask(&link, request, deadline).await)?;
+        let response =
+            self.invalidate_target_on_error(target, self.cluster.ask(&link, request, deadline).await)?;
         if Admin::codes_of(&response).iter().any(|code| code.is_retriable()) {
             self.cluster.lost(target);
         }
@@ -166,7 +167,7 @@ impl Admin {
             .attempts(name, deadline, async || {
                 let link = self.cluster.route(&target, deadline).await?;
                 let response = attempt(link, self.timeout_ms(deadline)).await;
-                let response = self.found_lost(&target, response)?;
+                let response = self.invalidate_target_on_error(&target, response)?;
                 let codes = Admin::codes_of(&response);
                 // For quorum requests, an inactive controller returns NOT_LEADER_OR_FOLLOWER instead of NOT_CONTROLLER.
                 let has_resigned =
@@ -202,13 +203,13 @@ impl Admin {
             .attempts(name, deadline, async || {
                 let link = self.cluster.route(&target, deadline).await?;
                 let answer = self.cluster.ask(&link, &make(), deadline).await.and_then(&read);
-                self.found_lost(&target, answer)
+                self.invalidate_target_on_error(&target, answer)
             })
             .await
     }
 
     /// Invalidates the cached target if the error suggests that it has moved.
-    fn found_lost<T>(&self, target: &Target, answer: Result<T>) -> Result<T> {
+    fn invalidate_target_on_error<T>(&self, target: &Target, answer: Result<T>) -> Result<T> {
         if let Err(error) = &answer
             && error.retriable()
             && !error.is(ErrorCode::CoordinatorLoadInProgress)
@@ -220,7 +221,7 @@ impl Admin {
     }
 
     /// Waits for the throttle time after THROTTLING_QUOTA_EXCEEDED, if that fits the API timeout. Returns whether to retry.
-    async fn rest_if_throttled(&self, response: &impl Message, throttle_time_ms: i32) -> bool {
+    async fn wait_if_throttled(&self, response: &impl Message, throttle_time_ms: i32) -> bool {
         if !Admin::codes_of(response).contains(&ErrorCode::ThrottlingQuotaExceeded) {
             return false;
         }

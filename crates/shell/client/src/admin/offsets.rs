@@ -13,7 +13,7 @@ use headwater_protocol::messages::list_offsets_request::{
 use super::{Admin, Each};
 use crate::error::check;
 use crate::net::cluster::Cluster;
-use crate::net::spread::{Answers, Routing, by_topic};
+use crate::net::spread::{PartitionResults, Routing, by_topic};
 use headwater_runtime::Tick;
 
 /// Selects the offset to look up in a partition.
@@ -88,7 +88,7 @@ impl Cluster {
         questions: Vec<(TopicPartition, OffsetSpec)>,
         isolation: IsolationLevel,
         deadline: Tick,
-    ) -> Answers<ListedOffset> {
+    ) -> PartitionResults<ListedOffset> {
         self.list_offsets_at(Routing::Leader, questions, isolation, deadline).await
     }
 
@@ -98,7 +98,7 @@ impl Cluster {
         partitions: Vec<(TopicPartition, OffsetSpec)>,
         isolation: IsolationLevel,
         deadline: Tick,
-    ) -> Answers<ListedOffset> {
+    ) -> PartitionResults<ListedOffset> {
         self.spread_at(routing, "listOffsets", partitions, deadline, async |link, batch| {
             let specs = batch.iter().map(|(_, spec)| spec.lowest_version());
             let lowest = specs.chain([if isolation == IsolationLevel::ReadCommitted { 2 } else { 1 }]).max();

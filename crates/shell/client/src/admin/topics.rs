@@ -99,7 +99,7 @@ impl Admin {
         while !open.is_empty() {
             let make = |timeout_ms| CreateTopicsRequest { topics: open.clone(), timeout_ms, validate_only };
             let response = self.of_controller("createTopics", make).await?;
-            let throttled = self.rest_if_throttled(&response, response.throttle_time_ms).await;
+            let throttled = self.wait_if_throttled(&response, response.throttle_time_ms).await;
             open.retain(|topic| {
                 throttled
                     && response.topics.iter().any(|it| is_throttled(it.error_code) && it.name == topic.name)
@@ -224,7 +224,7 @@ impl Admin {
             let make =
                 |timeout_ms| CreatePartitionsRequest { topics: open.clone(), timeout_ms, validate_only };
             let response = self.of_controller("createPartitions", make).await?;
-            let throttled = self.rest_if_throttled(&response, response.throttle_time_ms).await;
+            let throttled = self.wait_if_throttled(&response, response.throttle_time_ms).await;
             open.retain(|topic| {
                 throttled
                     && response.results.iter().any(|it| is_throttled(it.error_code) && it.name == topic.name)

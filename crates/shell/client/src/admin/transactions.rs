@@ -18,7 +18,7 @@ use headwater_runtime::Tick;
 use super::{Admin, Each};
 use crate::error::{Error, ErrorKind, Result, check};
 use crate::net::routing::Target;
-use crate::net::spread::Answers;
+use crate::net::spread::PartitionResults;
 use crate::net::together::together;
 
 /// The state of a transaction.
@@ -301,7 +301,7 @@ impl Admin {
             }],
         };
         let questions = vec![(transaction.partition.clone(), ())];
-        let answers: Answers<()> = self
+        let answers: PartitionResults<()> = self
             .cluster
             .spread("abortTransaction", questions, self.api_deadline(), async |link, batch| {
                 let response = self.cluster.ask(link, &request, self.api_deadline()).await?;
@@ -365,7 +365,7 @@ impl Admin {
                 let node = self.cluster.transaction_coordinator(id, deadline).await?;
                 let link = self.cluster.route(&target, deadline).await?;
                 let answer = attempt(link, node, deadline).await;
-                self.found_lost(&target, answer)
+                self.invalidate_target_on_error(&target, answer)
             })
             .await
     }

@@ -12,13 +12,13 @@ use crate::error::{Error, ErrorKind, Result};
 /// The identity with which a client authenticates. `Debug` shows no secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Credentials {
-    proof: Proof,
+    proof: CredentialKind,
     /// Overrides `sasl.mechanism`.
     mechanism: Option<SaslMechanism>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Proof {
+enum CredentialKind {
     Password { user: String, password: Secret },
     DelegationToken { id: String, hmac: Secret },
     Bearer(Secret),
@@ -28,14 +28,14 @@ impl Credentials {
     /// A user name and a password, for PLAIN or SCRAM. `sasl.mechanism` or [`Credentials::with_mechanism`] selects which.
     #[must_use]
     pub fn password(user: impl Into<String>, password: impl Into<String>) -> Credentials {
-        let proof = Proof::Password { user: user.into(), password: Secret(password.into()) };
+        let proof = CredentialKind::Password { user: user.into(), password: Secret(password.into()) };
         Credentials { proof, mechanism: None }
     }
 
     /// The id of a delegation token and its HMAC in Base64. The mechanism must be one of SCRAM.
     #[must_use]
     pub fn delegation_token(id: impl Into<String>, hmac: impl Into<String>) -> Credentials {
-        let proof = Proof::DelegationToken { id: id.into(), hmac: Secret(hmac.into()) };
+        let proof = CredentialKind::DelegationToken { id: id.into(), hmac: Secret(hmac.into()) };
         Credentials { proof, mechanism: None }
     }
 
@@ -43,7 +43,7 @@ impl Credentials {
     #[must_use]
     pub fn bearer(token: impl Into<String>) -> Credentials {
         Credentials {
-            proof: Proof::Bearer(Secret(token.into())),
+            proof: CredentialKind::Bearer(Secret(token.into())),
             mechanism: Some(SaslMechanism::OAuthBearer),
         }
     }
@@ -62,24 +62,27 @@ impl Credentials {
         let unfit =
             |what: &str, fitting: &str| invalid(format!("{what} needs {fitting}, not sasl.mechanism={name}"));
         match (&self.proof, SaslMechanism::of(name)) {
-            (Proof::Password { user, password }, Some(mechanism @ (Plain | ScramSha256 | ScramSha512))) => {
-                password_login(mechanism, user, password, false)
+            (
+                CredentialKind::Password { user, password },
+                Some(mechanism @ (Plain | ScramSha256 | ScramSha512)),
+            ) => password_login(mechanism, user, password, false),
+            (CredentialKind::Password { .. }, _) => {
+                Err(unfit("a password", "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512"))
             }
-            (Proof::Password { .. }, _) => Err(unfit("a password", "PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512")),
-            (Proof::DelegationToken { id, hmac }, Some(mechanism @ (ScramSha256 | ScramSha512))) => {
+            (CredentialKind::DelegationToken { id, hmac }, Some(mechanism @ (ScramSha256 | ScramSha512))) => {
                 password_login(mechanism, id, hmac, true)
             }
-            (Proof::DelegationToken { .. }, _) => {
+            (CredentialKind::DelegationToken { .. }, _) => {
                 Err(unfit("a delegation token", "SCRAM-SHA-256 or SCRAM-SHA-512"))
             }
             // The message separates its fields with control characters, so a token must not contain any.
-            (Proof::Bearer(token), Some(OAuthBearer)) if is_bearer_token(&token.0) => {
+            (CredentialKind::Bearer(token), Some(OAuthBearer)) if is_bearer_token(&token.0) => {
                 Ok(SaslCredentials::Bearer { token: token.clone(), extensions: BTreeMap::new() })
             }
-            (Proof::Bearer(_), Some(OAuthBearer)) => {
+            (CredentialKind::Bearer(_), Some(OAuthBearer)) => {
                 Err(invalid("the bearer token is empty or has a character that RFC 6750 does not allow"))
             }
-            (Proof::Bearer(_), _) => Err(unfit("a bearer token", "OAUTHBEARER")),
+            (CredentialKind::Bearer(_), _) => Err(unfit("a bearer token", "OAUTHBEARER")),
         }
     }
 }

@@ -136,7 +136,7 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
                 if all {
                     core.cluster.renewed();
                 }
-                core.tell_refusals(&response);
+                core.report_topic_errors(&response);
             }
             Err(error) => tracing::debug!(%error, "cannot refresh the metadata"),
         }
@@ -147,10 +147,10 @@ fn refresh(core: &Rc<Core>, busy: &Shared, topics: BTreeSet<String>, all: bool) 
 }
 
 /// The fetch offset and seek version of each requested partition, for processing the response.
-type Questions = BTreeMap<TopicPartition, (i64, u64)>;
+type RequestedPartitions = BTreeMap<TopicPartition, (i64, u64)>;
 
 fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i32), Wanted>) {
-    let mut questions = Questions::new();
+    let mut questions = RequestedPartitions::new();
     for ((topic, index), wanted) in &wanted {
         let key = partition(topic, *index);
         if let Some(it) = core.state.borrow_mut().partitions.get_mut(&key) {
@@ -188,7 +188,7 @@ fn start(core: &Rc<Core>, busy: &Shared, node: i32, wanted: BTreeMap<(String, i3
 }
 
 /// Handles a fetch without a response. The partitions' leaders may have changed.
-fn failed(core: &Core, node: i32, questions: &Questions, error: Error) {
+fn failed(core: &Core, node: i32, questions: &RequestedPartitions, error: Error) {
     let mut state = core.state.borrow_mut();
     for key in questions.keys() {
         if let Some(it) = state.partitions.get_mut(key)
@@ -269,7 +269,7 @@ fn take_response(
     node: i32,
     answer: Answer,
     response: FetchResponse,
-    questions: &Questions,
+    questions: &RequestedPartitions,
 ) {
     let code = ErrorCode::from_code(response.error_code);
     let names: BTreeMap<Uuid, String> = {

@@ -245,7 +245,7 @@ impl Consumer {
                 return Err(Error::closed());
             }
             self.core.commit_when_due();
-            if let Some(event) = self.core.take_part(reports_events) {
+            if let Some(event) = self.core.run_rebalance_steps(reports_events) {
                 return Ok(event);
             }
             let batch = self.core.collect()?;

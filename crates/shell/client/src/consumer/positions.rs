@@ -12,7 +12,7 @@ use headwater_protocol::messages::offset_for_leader_epoch_request::{
 use super::Core;
 use super::config::ResetPolicy;
 use super::state::{Continuity, Hold, Position};
-use crate::admin::group_offsets::Asker;
+use crate::admin::group_offsets::OffsetFetchIdentity;
 use crate::admin::{Each, OffsetSpec};
 use crate::error::{Error, ErrorKind, Result, check};
 use crate::net::routing::Target;
@@ -318,10 +318,12 @@ impl Core {
     }
 
     /// The identity for OffsetFetch. Only KIP-848 members send their id and epoch.
-    fn asker(&self) -> Asker {
+    fn asker(&self) -> OffsetFetchIdentity {
         match self.identity().filter(|_| self.is_modern()) {
-            Some((member_epoch, member_id, _)) => Asker { member_id: Some(member_id), member_epoch },
-            None => Asker::default(),
+            Some((member_epoch, member_id, _)) => {
+                OffsetFetchIdentity { member_id: Some(member_id), member_epoch }
+            }
+            None => OffsetFetchIdentity::default(),
         }
     }
 }

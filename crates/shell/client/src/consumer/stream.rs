@@ -186,7 +186,7 @@ impl<C: Borrow<Consumer> + Unpin> Stream for RecordStream<C> {
                 return Poll::Pending;
             }
             core.commit_when_due();
-            core.take_part(false);
+            core.run_rebalance_steps(false);
             match core.next_record() {
                 Ok(Some(record)) => return Poll::Ready(Some(Ok(record))),
                 Err(error) => return Poll::Ready(Some(Err(error))),

@@ -335,11 +335,11 @@ fn improvement(
     let mut by_size: Vec<usize> =
         (0..shares.len()).filter(|index| shares[*index].len() > least + 1).collect();
     by_size.sort_by_key(|index| std::cmp::Reverse(shares[*index].len()));
-    by_size.into_iter().find_map(|from| way(from, shares, kept, readers, reach))
+    by_size.into_iter().find_map(|from| shortest_move_chain(from, shares, kept, readers, reach))
 }
 
 /// The shortest chain of moves that shifts one partition of load from `from` to a member with at least two fewer.
-fn way(
+fn shortest_move_chain(
     from: usize,
     shares: &[BTreeSet<TopicPartition>],
     kept: &[BTreeSet<TopicPartition>],

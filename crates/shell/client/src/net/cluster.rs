@@ -186,7 +186,7 @@ impl Cluster {
             match self.link(node)? {
                 Ok(link) => {
                     let ready = self.runtime().timeout_at(deadline, link.ready()).await;
-                    self.hear_features(&ready.map_err(|_| no_node(None))??);
+                    self.record_features(&ready.map_err(|_| no_node(None))??);
                     return Ok(link);
                 }
                 Err(rest_until) => {
@@ -233,7 +233,7 @@ impl Cluster {
                 match self.link(node)? {
                     Ok(link) => match self.runtime().timeout_at(deadline, link.ready()).await {
                         Ok(Ok(versions)) => {
-                            self.hear_features(&versions);
+                            self.record_features(&versions);
                             return Ok(link);
                         }
                         Ok(Err(error)) if is_final(error.kind) => return Err(error.into()),

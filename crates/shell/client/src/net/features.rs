@@ -8,7 +8,7 @@ use super::cluster::Cluster;
 
 impl Cluster {
     /// Records the features of an ApiVersions response. They are reported once per connection, so the highest epoch is kept.
-    pub(super) fn hear_features(&self, versions: &Rc<Versions>) {
+    pub(super) fn record_features(&self, versions: &Rc<Versions>) {
         let mut newest = self.inner.features.borrow_mut();
         let epoch = |it: &Rc<Versions>| it.response.finalized_features_epoch;
         if newest.as_ref().is_none_or(|newest| epoch(newest) < epoch(versions)) {

@@ -12,7 +12,7 @@ use crate::error::{Error, Result};
 use headwater_link::Link;
 
 /// A result for each partition.
-pub(crate) type Answers<T> = Vec<(TopicPartition, Result<T>)>;
+pub(crate) type PartitionResults<T> = Vec<(TopicPartition, Result<T>)>;
 
 /// Which broker gets the request for a partition.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -33,8 +33,8 @@ impl Cluster {
         name: &str,
         questions: Vec<(TopicPartition, Q)>,
         deadline: Tick,
-        ask: impl AsyncFn(&Link, Vec<(TopicPartition, Q)>) -> Result<Answers<T>>,
-    ) -> Answers<T> {
+        ask: impl AsyncFn(&Link, Vec<(TopicPartition, Q)>) -> Result<PartitionResults<T>>,
+    ) -> PartitionResults<T> {
         self.spread_at(Routing::Leader, name, questions, deadline, ask).await
     }
 
@@ -45,8 +45,8 @@ impl Cluster {
         name: &str,
         questions: Vec<(TopicPartition, Q)>,
         deadline: Tick,
-        ask: impl AsyncFn(&Link, Vec<(TopicPartition, Q)>) -> Result<Answers<T>>,
-    ) -> Answers<T> {
+        ask: impl AsyncFn(&Link, Vec<(TopicPartition, Q)>) -> Result<PartitionResults<T>>,
+    ) -> PartitionResults<T> {
         let mut open: BTreeMap<TopicPartition, Q> = questions.iter().cloned().collect();
         let mut done: BTreeMap<TopicPartition, Result<T>> = BTreeMap::new();
         let mut last: BTreeMap<TopicPartition, Error> = BTreeMap::new();

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use headwater_runtime::sync::{Permit, oneshot, yield_now};
 
-use super::{Completion, Delivery, Producer, RecordMetadata, RecordRef, Ticket};
+use super::{Completion, Delivery, PendingRecord, Producer, RecordMetadata, RecordRef};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::producer::size_of;
 
@@ -87,7 +87,8 @@ impl Producer {
         let (mut machine, mut notable) = (core.machine.borrow_mut(), false);
         for &RecordRef { key, value, headers, timestamp, .. } in records {
             let timestamp = timestamp.unwrap_or(wall_clock_ms);
-            let ticket = Ticket { completion: Completion::Bulk(Rc::clone(&bulk)), timestamp, _memory: None };
+            let ticket =
+                PendingRecord { completion: Completion::Bulk(Rc::clone(&bulk)), timestamp, _memory: None };
             let appended = machine.append(now_ms, (topic, partition), timestamp, key, value, headers, ticket);
             notable |= appended.notable;
             core.full.set(core.full.get() || appended.full);

@@ -13,7 +13,7 @@ use crate::machine::metadata::Topic;
 
 /// The partitioner's state for one topic.
 #[derive(Debug, Default)]
-struct Memory {
+struct TopicState {
     /// The sticky partition for records without a key, and the bytes appended to it.
     sticky: Option<(i32, usize)>,
     /// Partitions with their cumulative weights; `None` if the weights are equal.
@@ -23,24 +23,24 @@ struct Memory {
 
 /// Chooses partitions.
 #[derive(Debug)]
-pub(super) struct Choice {
+pub(super) struct PartitionChooser {
     partitioner: Partitioner,
     ignore_keys: bool,
     batch_size: usize,
-    topics: BTreeMap<String, Memory>,
+    topics: BTreeMap<String, TopicState>,
 }
 
 /// A partition that was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Chosen {
     pub(super) partition: i32,
-    /// Whether the caller must report the append to [`Choice::placed`].
+    /// Whether the caller must report the append to [`PartitionChooser::placed`].
     pub(super) sticky: bool,
 }
 
-impl Choice {
-    pub(super) fn new(partitioner: Partitioner, ignore_keys: bool, batch_size: usize) -> Choice {
-        Choice { partitioner, ignore_keys, batch_size: batch_size.max(1), topics: BTreeMap::new() }
+impl PartitionChooser {
+    pub(super) fn new(partitioner: Partitioner, ignore_keys: bool, batch_size: usize) -> PartitionChooser {
+        PartitionChooser { partitioner, ignore_keys, batch_size: batch_size.max(1), topics: BTreeMap::new() }
     }
 
     /// Chooses the partition for a record. `is_open` returns whether a partition has a batch that accepts more records. The topic must
@@ -57,7 +57,7 @@ impl Choice {
             return Chosen { partition: partition_for_key(key, count), sticky: false };
         }
         if !self.topics.contains_key(&topic.name) {
-            self.topics.insert(topic.name.clone(), Memory::default());
+            self.topics.insert(topic.name.clone(), TopicState::default());
         }
         let Some(memory) = self.topics.get_mut(&topic.name) else {
             return Chosen { partition: 0, sticky: false };
@@ -80,7 +80,7 @@ impl Choice {
     }
 
     /// Counts `bytes` appended to the sticky partition; `is_open` is whether its batch is still open. Returns whether to call
-    /// [`Choice::switch`].
+    /// [`PartitionChooser::switch`].
     #[must_use]
     pub(super) fn placed(&mut self, topic: &str, bytes: usize, is_open: bool) -> bool {
         let memory = self.topics.get_mut(topic);
@@ -125,7 +125,7 @@ fn weights(waiting: &[(i32, usize)], count: usize) -> Option<Vec<(i32, u64)>> {
     Some(waiting.iter().map(weigh).collect())
 }
 
-impl Memory {
+impl TopicState {
     fn next(&self, topic: &Topic, random: u64) -> i32 {
         let loads = self.loads.as_deref().unwrap_or_default();
         let Some((_, sum)) = loads.last() else { return pick(topic, random) };

@@ -39,9 +39,9 @@ use crate::machine::metadata::Topic;
 use crate::machine::producer::{ProducerMachine, Settled, Verdict, size_of};
 use crate::net::cluster::{Cluster, Topics};
 use bulk::BulkCompletion;
-use choice::{Choice, Chosen};
+use choice::{Chosen, PartitionChooser};
 use transaction_state::TransactionState;
-use troubles::Troubles;
+use troubles::LastErrors;
 
 /// A record to be sent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -118,7 +118,7 @@ enum Completion {
 }
 
 /// The state kept for a record until it is acknowledged or fails.
-struct Ticket {
+struct PendingRecord {
     completion: Completion,
     timestamp: i64,
     /// `None` if the completion holds the memory of all its records.
@@ -143,8 +143,8 @@ impl Future for Delivery {
 struct Core {
     cluster: Cluster,
     config: ProducerConfig,
-    machine: RefCell<ProducerMachine<Ticket>>,
-    choice: RefCell<Choice>,
+    machine: RefCell<ProducerMachine<PendingRecord>>,
+    choice: RefCell<PartitionChooser>,
     memory: Permits,
     /// Wakes the sender task.
     wake: Notify,
@@ -161,7 +161,7 @@ struct Core {
     /// The fatal error that prevents all further sends.
     fatal: RefCell<Option<Error>>,
     /// The transient errors that currently delay sends.
-    troubles: RefCell<Troubles>,
+    troubles: RefCell<LastErrors>,
     /// Set if the producer has a `transactional.id`.
     transaction: Option<TransactionState>,
     counters: RefCell<ProducerCounters>,
@@ -197,7 +197,7 @@ impl Producer {
                 Some(_) => ProducerMachine::transactional(config.limits),
                 None => ProducerMachine::new(config.limits),
             }),
-            choice: RefCell::new(Choice::new(
+            choice: RefCell::new(PartitionChooser::new(
                 config.partitioner,
                 config.ignore_keys,
                 config.limits.batch_size,
@@ -349,7 +349,7 @@ impl Producer {
         };
         let timestamp = record.timestamp.unwrap_or_else(|| core.cluster.runtime().wall_clock_ms());
         let now_ms = core.cluster.now().as_millis();
-        let ticket = Ticket { completion, timestamp, _memory: Some(memory) };
+        let ticket = PendingRecord { completion, timestamp, _memory: Some(memory) };
         let place = (record.topic, chosen.partition);
         let appended =
             core.machine.borrow_mut().append(now_ms, place, timestamp, key, value, headers, ticket);
@@ -480,7 +480,7 @@ impl Core {
     }
 
     /// Adds the reason why an expired batch could not be sent to its error.
-    fn explain(&self, settled: &mut Settled<Ticket>) {
+    fn explain(&self, settled: &mut Settled<PendingRecord>) {
         let leader = self.cluster.known_leader(&settled.topic, settled.partition);
         if let (Verdict::Failed { error, .. }, Some(cause)) =
             (&mut settled.verdict, self.troubles.borrow().of(leader))
@@ -490,7 +490,7 @@ impl Core {
     }
 
     /// Completes the futures and callbacks of a batch's records.
-    fn tell(&self, settled: Settled<Ticket>) {
+    fn tell(&self, settled: Settled<PendingRecord>) {
         let Settled { topic, partition, tickets, verdict } = settled;
         if let (Verdict::Failed { error, .. }, Some(transaction)) = (&verdict, &self.transaction) {
             transaction.fail(error);
@@ -500,7 +500,7 @@ impl Core {
             Verdict::Failed { .. } => self.counters.borrow_mut().failed_records += tickets.len() as u64,
         }
         for (index, ticket) in tickets.into_iter().enumerate() {
-            let Ticket { completion, timestamp, _memory } = ticket;
+            let PendingRecord { completion, timestamp, _memory } = ticket;
             drop(_memory);
             let written = match &verdict {
                 Verdict::Written { base_offset, log_append_time } => Ok((

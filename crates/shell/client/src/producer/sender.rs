@@ -299,13 +299,13 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
     let runtime = core.cluster.runtime().clone();
     runtime.spawn_detached("producer-answer", async move {
         let answer = match receiver {
-            Begun::Answered(receiver) => match receiver.await {
+            PendingProduce::Answered(receiver) => match receiver.await {
                 Ok(answer) => {
                     answer.and_then(|answer| answer.decode::<ProduceRequest>()).map(Some).map_err(Error::from)
                 }
                 Err(_) => Err(Error::closed()),
             },
-            Begun::Unanswered(receiver) => match receiver.await {
+            PendingProduce::Unanswered(receiver) => match receiver.await {
                 Ok(sent) => sent.map(|()| None).map_err(Error::from),
                 Err(_) => Err(Error::closed()),
             },
@@ -330,13 +330,13 @@ fn produce(core: &Rc<Core>, busy: &Shared, node: i32, link: &Link, batches: Vec<
     });
 }
 
-enum Begun {
+enum PendingProduce {
     Answered(oneshot::Receiver<headwater_link::Result<Answer>>),
     /// With `acks=0`, a request completes once it is written to the socket, so the limits on memory and in-flight requests still apply.
     Unanswered(oneshot::Receiver<headwater_link::Result<()>>),
 }
 
-fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<Begun> {
+fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<PendingProduce> {
     let versions = link.versions().ok_or_else(Error::closed)?;
     let ids: Vec<Uuid> = {
         let metadata = core.cluster.inner.metadata.borrow();
@@ -371,10 +371,10 @@ fn begin(core: &Core, link: &Link, batches: &[Sent]) -> Result<Begun> {
         topic_data: topics.into_values().collect(),
     };
     if core.config.acks == 0 {
-        return Ok(Begun::Unanswered(link.send_unanswered(version, &request, &shared)?));
+        return Ok(PendingProduce::Unanswered(link.send_unanswered(version, &request, &shared)?));
     }
     let deadline = core.cluster.after_ms(timeout_ms);
-    Ok(Begun::Answered(link.send(version, &request, &shared, deadline)?))
+    Ok(PendingProduce::Answered(link.send(version, &request, &shared, deadline)?))
 }
 
 fn take_response(core: &Core, batches: &[Sent], response: ProduceResponse) {

@@ -8,7 +8,7 @@ use crate::error::{Error, Result};
 
 /// The last error of each prerequisite for sending: producer id, metadata and connections. A success clears it.
 #[derive(Debug, Default)]
-pub(super) struct Troubles {
+pub(super) struct LastErrors {
     identity: Option<Error>,
     metadata: Option<Error>,
     nodes: BTreeMap<i32, Error>,
@@ -16,7 +16,7 @@ pub(super) struct Troubles {
     pub(super) refusal: Option<(TopicPartition, Error)>,
 }
 
-impl Troubles {
+impl LastErrors {
     /// Records the result of an InitProducerId request.
     pub(super) fn identified<T>(&mut self, outcome: &Result<T>) {
         self.identity = outcome.as_ref().err().cloned();

@@ -126,12 +126,12 @@ impl fmt::Display for TryEnqueueError {
 impl std::error::Error for TryEnqueueError {}
 
 /// The sender of a record's result. It is used once: when the send completes, or when the record cannot be enqueued.
-pub(super) struct Waiting(oneshot::Sender<Result<RecordMetadata>>);
+pub(super) struct DeliverySender(oneshot::Sender<Result<RecordMetadata>>);
 
-impl Waiting {
-    pub(super) fn new() -> (Waiting, SharedDelivery) {
+impl DeliverySender {
+    pub(super) fn new() -> (DeliverySender, SharedDelivery) {
         let (sender, receiver) = oneshot::channel();
-        (Waiting(sender), SharedDelivery(receiver))
+        (DeliverySender(sender), SharedDelivery(receiver))
     }
 
     /// Returns one callback for a completed send and one for a failure to enqueue. Only one of them is called.
@@ -150,8 +150,8 @@ impl Waiting {
 
 /// An entry in a topic's queue to the client thread.
 enum Item {
-    Record(Box<Record>, Waiting),
-    Packed(PackedRecord, Waiting),
+    Record(Box<Record>, DeliverySender),
+    Packed(PackedRecord, DeliverySender),
     /// A flush marker, signalled once all earlier records are in batches.
     Mark(oneshot::Sender<()>),
 }
@@ -246,7 +246,7 @@ impl SharedProducer {
     /// [`crate::ErrorKind::Closed`]. The record is not sent.
     pub async fn enqueue(&self, record: Record) -> Result<SharedDelivery> {
         let lane = self.lane(&record.topic).await?;
-        let (waiting, delivery) = Waiting::new();
+        let (waiting, delivery) = DeliverySender::new();
         lane.send(Item::Record(Box::new(record), waiting)).await.map_err(|_| Error::closed())?;
         Ok(delivery)
     }
@@ -258,7 +258,7 @@ impl SharedProducer {
     /// As [`SharedProducer::enqueue`].
     pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<SharedDelivery> {
         let lane = self.lane(record.topic).await?;
-        let (waiting, delivery) = Waiting::new();
+        let (waiting, delivery) = DeliverySender::new();
         lane.send(Item::Packed(PackedRecord::new(record), waiting)).await.map_err(|_| Error::closed())?;
         Ok(delivery)
     }
@@ -286,7 +286,7 @@ impl SharedProducer {
                 mpsc::TrySendError::Closed(_) => TryEnqueueError::Closed(record),
             });
         }
-        let (waiting, delivery) = Waiting::new();
+        let (waiting, delivery) = DeliverySender::new();
         match lane.try_send(Item::Record(Box::new(record), waiting)) {
             Ok(()) => Ok(delivery),
             Err(mpsc::TrySendError::Full(Item::Record(record, _))) => Err(TryEnqueueError::Full(*record)),
@@ -348,7 +348,7 @@ impl SharedProducer {
         let (lane, new) = self.lane_and_items(topic);
         if let Some(items) = new {
             // Other tasks may already be adding to the queue. The guard removes it if this future is dropped now.
-            let guard = Forget { producer: self, topic, armed: Cell::new(true) };
+            let guard = QueueGuard { producer: self, topic, armed: Cell::new(true) };
             self.inner.commands.send(Command::Lane(items)).await.map_err(|_| Error::closed())?;
             guard.armed.set(false);
         }
@@ -357,13 +357,13 @@ impl SharedProducer {
 }
 
 /// A guard that removes a topic's queue if its receiver never reached the client thread.
-struct Forget<'a> {
+struct QueueGuard<'a> {
     producer: &'a SharedProducer,
     topic: &'a str,
     armed: Cell<bool>,
 }
 
-impl Drop for Forget<'_> {
+impl Drop for QueueGuard<'_> {
     fn drop(&mut self) {
         if self.armed.get() {
             self.producer.lanes(|lanes| drop(lanes.remove(self.topic)));

@@ -23,7 +23,7 @@ use headwater_runtime::sync::{mpsc, oneshot};
 
 use super::ClientThread;
 use super::packed::PackedRecord;
-use super::producer::{ProducerBuilder, SharedDelivery, Waiting};
+use super::producer::{DeliverySender, ProducerBuilder, SharedDelivery};
 use crate::consumer::{GroupMetadata, Offsets};
 use crate::error::{Error, Result};
 use crate::producer::{Record, RecordMetadata, RecordRef, Transaction, TransactionalProducer};
@@ -35,8 +35,8 @@ type Done = oneshot::Sender<Result<()>>;
 
 /// An operation in a transaction. Operations run in queue order.
 enum Step {
-    Record(Box<Record>, Waiting),
-    Packed(PackedRecord, Waiting),
+    Record(Box<Record>, DeliverySender),
+    Packed(PackedRecord, DeliverySender),
     Offsets(GroupMetadata, Offsets, Done),
     Commit(Done),
     Abort(Done),
@@ -143,7 +143,7 @@ impl SharedTransaction<'_> {
     /// # Errors
     /// [`crate::ErrorKind::Closed`]. The record is not sent.
     pub async fn enqueue(&self, record: Record) -> Result<SharedDelivery> {
-        let (waiting, delivery) = Waiting::new();
+        let (waiting, delivery) = DeliverySender::new();
         self.steps.send(Step::Record(Box::new(record), waiting)).await.map_err(|_| Error::closed())?;
         Ok(delivery)
     }
@@ -153,7 +153,7 @@ impl SharedTransaction<'_> {
     /// # Errors
     /// As [`SharedTransaction::enqueue`].
     pub async fn enqueue_ref(&self, record: RecordRef<'_>) -> Result<SharedDelivery> {
-        let (waiting, delivery) = Waiting::new();
+        let (waiting, delivery) = DeliverySender::new();
         self.steps
             .send(Step::Packed(PackedRecord::new(record), waiting))
             .await

@@ -478,7 +478,7 @@ fn answer(
 /// The delay before each Fetch response.
 const REST: Duration = Duration::from_millis(20);
 
-async fn converse(runtime: Runtime, stream: Stream, state: Shared) {
+async fn serve_connection(runtime: Runtime, stream: Stream, state: Shared) {
     let mut length = [0; 4];
     while stream.read_exact(&mut length).await.is_ok() {
         let mut frame = vec![0; u32::from_be_bytes(length) as usize];
@@ -516,7 +516,7 @@ pub async fn serve(runtime: Runtime, listener: Listener, state: Shared) {
     (state.borrow_mut().host, state.borrow_mut().port) = (address.ip().to_string(), address.port());
     while let Ok(incoming) = listener.accept().await {
         let stream = incoming.open(&runtime).expect("a stream");
-        runtime.spawn_detached("mock", converse(runtime.clone(), stream, state.clone()));
+        runtime.spawn_detached("mock", serve_connection(runtime.clone(), stream, state.clone()));
     }
 }
 

@@ -134,8 +134,8 @@ impl Task {
             if let Some(credentials) = credentials {
                 self.inner.machine.borrow_mut().log_in_first(credentials, random(&self.runtime));
             }
-            let outgoing = self.inner.machine.borrow_mut().start(self.own_deadline_ms())?;
-            self.inner.put_own(outgoing);
+            let outgoing = self.inner.machine.borrow_mut().start(self.setup_deadline_ms())?;
+            self.inner.queue_setup_request(outgoing);
         } else if let Some(credentials) = credentials {
             self.log_in(&credentials)?;
         } else {
@@ -184,7 +184,7 @@ impl Task {
 
     /// The deadline of an ApiVersions or SASL request. As in Kafka, TLS and authentication count as connection setup time, because they
     /// can take longer than the request timeout of some tools.
-    fn own_deadline_ms(&self) -> u64 {
+    fn setup_deadline_ms(&self) -> u64 {
         let LinkConfig { security, request_timeout_ms, setup_timeout, .. } = &*self.config;
         let is_secured = security.encryption.is_some() || security.login.is_some();
         let setup_ms = if is_secured { setup_timeout.after(1, self.runtime.random_u64()) } else { 0 };
@@ -192,9 +192,9 @@ impl Task {
     }
 
     fn log_in(&self, credentials: &Credentials) -> Result<()> {
-        let (random, deadline_ms) = (random(&self.runtime), self.own_deadline_ms());
+        let (random, deadline_ms) = (random(&self.runtime), self.setup_deadline_ms());
         let outgoing = self.inner.machine.borrow_mut().log_in(credentials, random, deadline_ms)?;
-        self.inner.put_own(outgoing);
+        self.inner.queue_setup_request(outgoing);
         Ok(())
     }
 
@@ -205,12 +205,12 @@ impl Task {
             return Err(LinkError::new(LinkErrorKind::Timeout, message));
         }
         let idle_ms = now.since(self.last_used).as_millis() as u64;
-        Ok(self.rests()
+        Ok(self.is_idle()
             && (self.inner.closing.get() || self.config.max_idle_ms.is_some_and(|most| idle_ms >= most)))
     }
 
     /// Whether no request is queued or in flight.
-    fn rests(&self) -> bool {
+    fn is_idle(&self) -> bool {
         self.inner.machine.borrow().in_flight() == 0 && self.inner.outbox.borrow().is_empty()
     }
 
@@ -218,7 +218,7 @@ impl Task {
         let at = |ms: u64| Tick(ms.saturating_mul(1_000_000)).max(now + Duration::from_millis(1));
         let answer = self.inner.machine.borrow().next_deadline_ms().map(at);
         // The idle timeout does not apply while a response is pending.
-        let idle = self.config.max_idle_ms.filter(|_| self.rests());
+        let idle = self.config.max_idle_ms.filter(|_| self.is_idle());
         let idle = idle.map(|most| at(self.last_used.as_millis().saturating_add(most)));
         answer.into_iter().chain(idle).fold(self.log_in_at, Tick::min)
     }
@@ -319,7 +319,7 @@ impl Task {
                 });
                 self.inner.opened(versions.unwrap_or_default());
             }
-            Incoming::Ask(outgoing) => self.inner.put_own(outgoing),
+            Incoming::Ask(outgoing) => self.inner.queue_setup_request(outgoing),
             Incoming::Answer { token, version, body } => {
                 self.was_served = true;
                 let waiting = self.inner.waiting.borrow_mut().remove(&token);

@@ -239,7 +239,7 @@ impl RealFile {
     }
 
     /// Reads, and waits for the disk if it must.
-    pub(super) fn read_patiently(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+    pub(super) fn read_blocking(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {
             match self.file.read_at(&mut buf[filled..], position + filled as u64) {
@@ -307,7 +307,7 @@ impl DiskFile for RealFile {
         if self.uncached {
             return page_cache::read_uncached(self, buf, position);
         }
-        self.read_patiently(buf, position)
+        self.read_blocking(buf, position)
     }
 
     fn read_cached_at(&self, buf: &mut [u8], position: u64) -> io::Result<Option<usize>> {

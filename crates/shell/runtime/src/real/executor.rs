@@ -3,7 +3,7 @@
 use super::alarms::{self, RealSleep};
 use super::mailbox::{Mailbox, SpawnFn};
 use crate::random::{STEP, mix};
-use crate::runtime::Ground;
+use crate::runtime::Backend;
 use crate::{Runtime, Tick};
 use rustix::time::{ClockId, clock_gettime};
 use std::cell::Cell;
@@ -117,7 +117,7 @@ impl RealGround {
             random: AtomicU64::new(u64::from_le_bytes(seed)),
             cores: (0..=data_cores).map(|_| Arc::default()).collect(),
         });
-        let runtime = Runtime { ground: Ground::Real(shared.clone()) };
+        let runtime = Runtime { ground: Backend::Real(shared.clone()) };
         let control = local_runtime()?;
         let mut ground = RealGround { runtime, shared, control, threads: Vec::new() };
         for core in 0..data_cores {

@@ -72,7 +72,7 @@ impl RealListener {
             match self.socket.async_io(Interest::READABLE, |listener| listener.accept()).await {
                 Ok((socket, peer)) => return Ok(RealIncoming { socket, peer: unmapped(peer) }),
                 // Only this pending connection failed, so the caller need not back off.
-                Err(error) if is_peers_fault(&error) => {}
+                Err(error) if is_connection_error(&error) => {}
                 Err(error) => return Err(context("accept on", self.local, error)),
             }
         }
@@ -106,7 +106,7 @@ fn unmapped(mut address: SocketAddr) -> SocketAddr {
 }
 
 /// Errors of one pending connection that Linux reports from `accept`, as its manual lists them.
-fn is_peers_fault(error: &io::Error) -> bool {
+fn is_connection_error(error: &io::Error) -> bool {
     let of_connection = [Errno::CONNABORTED, Errno::CONNRESET, Errno::INTR, Errno::TIMEDOUT];
     let of_network = [
         Errno::NETDOWN,

@@ -53,14 +53,14 @@ fn probes(offset: u64, len: u64) -> impl Iterator<Item = u64> {
 fn probe(file: &RealFile, position: u64) -> Option<bool> {
     match read_once(file, &mut [0], position) {
         // A read at the end of the file does not block either.
-        Met::Bytes(_) | Met::End => Some(true),
-        Met::Cold => Some(false),
-        Met::Unknown => None,
+        NowaitRead::Bytes(_) | NowaitRead::End => Some(true),
+        NowaitRead::Cold => Some(false),
+        NowaitRead::Unknown => None,
     }
 }
 
 /// The result of a non-blocking read.
-enum Met {
+enum NowaitRead {
     Bytes(usize),
     End,
     /// Not cached, or failed: a blocking read is needed.
@@ -69,19 +69,19 @@ enum Met {
     Unknown,
 }
 
-fn read_once(file: &RealFile, buffer: &mut [u8], position: u64) -> Met {
+fn read_once(file: &RealFile, buffer: &mut [u8], position: u64) -> NowaitRead {
     let read = || {
         let parts = &mut [IoSliceMut::new(buffer)];
         rustix::io::preadv2(file.descriptor(), parts, position, ReadWriteFlags::NOWAIT)
     };
     match retry_on_intr(read) {
         // Linux 5.9 and 5.10 also return 0 if the read would block.
-        Ok(0) if file.len().is_ok_and(|len| position >= len) => Met::End,
-        Ok(0) => Met::Cold,
-        Ok(count) => Met::Bytes(count),
-        Err(Errno::OPNOTSUPP | Errno::NOSYS | Errno::INVAL) => Met::Unknown,
+        Ok(0) if file.len().is_ok_and(|len| position >= len) => NowaitRead::End,
+        Ok(0) => NowaitRead::Cold,
+        Ok(count) => NowaitRead::Bytes(count),
+        Err(Errno::OPNOTSUPP | Errno::NOSYS | Errno::INVAL) => NowaitRead::Unknown,
         // Ignore the error: if it is a real fault, the blocking read reports it.
-        Err(_) => Met::Cold,
+        Err(_) => NowaitRead::Cold,
     }
 }
 
@@ -104,13 +104,13 @@ pub(crate) fn read_nowait(file: &RealFile, buffer: &mut [u8], offset: u64) -> io
     let mut filled = 0;
     while filled < buffer.len() {
         match read_once(file, &mut buffer[filled..], offset + filled as u64) {
-            Met::Bytes(count) => filled += count,
-            Met::End => break,
-            Met::Cold => return Ok(None),
+            NowaitRead::Bytes(count) => filled += count,
+            NowaitRead::End => break,
+            NowaitRead::Cold => return Ok(None),
             // A file system without non-blocking reads may still support `cachestat`.
-            Met::Unknown => {
+            NowaitRead::Unknown => {
                 let is_cached = is_cached(file, offset, buffer.len() as u64);
-                return is_cached.then(|| file.read_patiently(buffer, offset)).transpose();
+                return is_cached.then(|| file.read_blocking(buffer, offset)).transpose();
             }
         }
     }
@@ -127,7 +127,7 @@ pub(super) fn read_uncached(file: &RealFile, buffer: &mut [u8], position: u64) -
     // Both calls are hints, so their failure changes no result. The first turns read-ahead off for this descriptor.
     let _ = fadvise(file.descriptor(), 0, None, Advice::Random);
     let was_cached = is_cached(file, position, buffer.len() as u64);
-    let read = file.read_patiently(buffer, position)?;
+    let read = file.read_blocking(buffer, position)?;
     if !was_cached && let Some(len) = NonZeroU64::new(read as u64) {
         let _ = fadvise(file.descriptor(), position, Some(len), Advice::DontNeed);
     }

@@ -5,7 +5,7 @@ use super::net::node_ip;
 use super::steps::Meetings;
 use super::trace::Kind;
 use super::world::{Node, NodeState, Power, Shared, SimConfig, SimNode, World};
-use crate::runtime::Ground;
+use crate::runtime::Backend;
 use crate::task::{TaskHandle, with_handle};
 use crate::{Runtime, Signal};
 use headwater_disk::MemDisk;
@@ -108,7 +108,7 @@ impl Sim {
         world.record(node.0, Kind::Life, u64::from(life), 1, 0);
         drop(world);
         let handle = SimNode { shared: self.inner.shared.clone(), node: node.0, life };
-        let runtime = Runtime { ground: Ground::Sim(handle.clone()) };
+        let runtime = Runtime { ground: Backend::Sim(handle.clone()) };
         self.inner.executor.spawn(&handle, cores, "main", Box::pin(main(runtime.clone())));
         runtime
     }
@@ -153,7 +153,7 @@ impl Sim {
             self.lose_power(&mut world, node);
         }
         drop(world);
-        self.inner.shared.run_out(stopped);
+        self.inner.shared.finish_jobs(stopped);
         // Destructors may call back into the simulation, which now ignores this incarnation of the node.
         drop((wakers, jobs, signal_wakers));
         drop(self.inner.executor.take_tasks(node.0));
@@ -270,7 +270,7 @@ impl Sim {
     /// The handle of the test's own node, which never dies.
     pub fn driver(&self) -> Runtime {
         let life = self.inner.shared.world().node(DRIVER).life;
-        Runtime { ground: Ground::Sim(SimNode { shared: self.inner.shared.clone(), node: DRIVER, life }) }
+        Runtime { ground: Backend::Sim(SimNode { shared: self.inner.shared.clone(), node: DRIVER, life }) }
     }
 
     /// Virtual time since the beginning.
@@ -307,7 +307,7 @@ impl Sim {
         F: Future + 'static,
         F::Output: 'static,
     {
-        let Ground::Sim(driver) = self.driver().ground else { unreachable!("a simulated driver") };
+        let Backend::Sim(driver) = self.driver().ground else { unreachable!("a simulated driver") };
         let (future, handle): (_, TaskHandle<F::Output>) = with_handle(future);
         self.inner.executor.spawn(&driver, 1, "scenario", Box::pin(future));
         let limit = {
@@ -387,6 +387,6 @@ impl Drop for Inner {
             stopped.extend(world.take_stopped(node));
         }
         drop(world);
-        self.shared.run_out(stopped);
+        self.shared.finish_jobs(stopped);
     }
 }

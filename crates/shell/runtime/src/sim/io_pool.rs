@@ -127,7 +127,7 @@ impl World {
 }
 
 /// The delay between a job's effect and the notification of its waiter.
-pub(crate) fn news_delay(node: &SimNode) -> Duration {
+pub(crate) fn completion_delay(node: &SimNode) -> Duration {
     let mut world = node.shared.world();
     let usual = world.config.job_delay;
     Duration::from_nanos(world.delay((Duration::ZERO, usual.1 / 4)))

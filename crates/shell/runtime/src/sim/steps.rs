@@ -65,14 +65,14 @@ pub(crate) struct Running {
 }
 
 /// A worker's end of the two channels.
-struct Turns {
+struct WorkerChannels {
     orders: Receiver<Order>,
     stops: Sender<Stop>,
 }
 
 thread_local! {
     /// Set on job threads.
-    static TURNS: OnceCell<Turns> = const { OnceCell::new() };
+    static TURNS: OnceCell<WorkerChannels> = const { OnceCell::new() };
     /// Set on the thread that runs the simulation.
     static WORLD: RefCell<Option<Arc<Shared>>> = const { RefCell::new(None) };
 }
@@ -90,10 +90,10 @@ pub(crate) fn give_way(again: bool) -> bool {
         return true;
     }
     let world = WORLD.with_borrow(Clone::clone);
-    world.is_some_and(|world| world.hurry_jobs())
+    world.is_some_and(|world| world.run_next_job_step())
 }
 
-impl Turns {
+impl WorkerChannels {
     fn stop(&self, why: Stop) {
         let goes_on = self.stops.send(why).is_ok() && self.orders.recv().is_ok();
         if !goes_on && !std::thread::panicking() {
@@ -108,7 +108,7 @@ impl Worker {
         let (orders, of_worker) = channel();
         let (to_world, stops) = channel();
         let work = move || {
-            let turns = Turns { orders: of_worker, stops: to_world };
+            let turns = WorkerChannels { orders: of_worker, stops: to_world };
             TURNS.with(|place| {
                 let turns = place.get_or_init(|| turns);
                 while let Ok(Order::Begin(job)) = turns.orders.recv() {
@@ -171,7 +171,7 @@ impl World {
     }
 
     /// Schedules a retry for each job that is blocked on a lock.
-    fn look_at_locks_again(&mut self) {
+    fn retry_blocked_jobs(&mut self) {
         for running in std::mem::take(&mut self.at_locks) {
             let delay = self.delay((Duration::ZERO, STEP));
             self.schedule(self.now + delay, Event::Step(running));
@@ -194,7 +194,7 @@ impl Shared {
         let mut world = self.world();
         world.meetings.jobs_met += u64::from(met);
         if !matches!(stop, Stop::AtLock { again: true }) {
-            world.look_at_locks_again();
+            world.retry_blocked_jobs();
         }
         match stop {
             Stop::AtDisk { sync } => {
@@ -219,7 +219,7 @@ impl Shared {
     }
 
     /// Runs the next job step now, because a task needs a lock that a job holds. Returns false if no job is paused.
-    fn hurry_jobs(&self) -> bool {
+    fn run_next_job_step(&self) -> bool {
         let mut world = self.world();
         let next =
             world.events.iter().find(|(_, event)| matches!(event, Event::Step(_))).map(|(key, _)| *key);
@@ -238,12 +238,12 @@ impl Shared {
     pub(super) fn polled(&self) {
         let mut world = self.world();
         if std::mem::take(&mut world.hurried) {
-            world.look_at_locks_again();
+            world.retry_blocked_jobs();
         }
     }
 
     /// Runs a crashed node's jobs to completion. Their remaining operations have no effect.
-    pub(super) fn run_out(&self, stopped: Vec<Running>) {
+    pub(super) fn finish_jobs(&self, stopped: Vec<Running>) {
         let mut left = VecDeque::from(stopped);
         let mut in_vain = 0;
         while let Some(mut running) = left.pop_front() {

@@ -94,7 +94,7 @@ impl<T: Clone> Receiver<T> {
     /// # Errors
     /// [`Closed`] when there is none and all senders are gone.
     pub async fn changed(&mut self) -> Result<(), Closed> {
-        let mut place = Place { shared: &self.shared, id: None };
+        let mut place = WaiterRegistration { shared: &self.shared, id: None };
         let version = poll_fn(|context| {
             let mut state = lock(place.shared);
             if state.version != self.seen {
@@ -136,12 +136,12 @@ impl<T: Clone> Receiver<T> {
 }
 
 /// A waiter's registration, removed on drop.
-struct Place<'a, T> {
+struct WaiterRegistration<'a, T> {
     shared: &'a Mutex<State<T>>,
     id: Option<u64>,
 }
 
-impl<T> Drop for Place<'_, T> {
+impl<T> Drop for WaiterRegistration<'_, T> {
     fn drop(&mut self) {
         if let Some(id) = self.id {
             let waker = lock(self.shared).waiters.remove(&id);

@@ -1,6 +1,6 @@
 //! Files behave the same on both runtime backends.
 
-use crate::grounds::{Folder, on_both, on_real, on_sim};
+use crate::backends::{TempDir, on_both, on_real, on_sim};
 use crate::played::play;
 use headwater_runtime::{Disk, OpenMode, Runtime};
 use std::io::{self, IoSlice};
@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 fn on_both_disks(question: fn(&dyn Disk)) {
     on_both(move |runtime: Runtime| async move {
-        let folder = Folder::new();
+        let folder = TempDir::new();
         let root = folder.path.join("a/b");
         runtime.create_root(&root).unwrap();
         runtime.create_root(&root).unwrap();
@@ -69,7 +69,7 @@ fn reserving_space_does_not_change_the_length() {
 fn truncation_frees_reserved_space() {
     on_real(|runtime: Runtime| async move {
         use std::os::unix::fs::MetadataExt;
-        let folder = Folder::new();
+        let folder = TempDir::new();
         let disk = runtime.disk(&folder.path).unwrap();
         let file = disk.open("f", OpenMode::Create).unwrap();
         let taken = || std::fs::metadata(folder.path.join("f")).unwrap().blocks() * 512;
@@ -126,7 +126,7 @@ fn names_and_errors() {
 #[test]
 fn a_directory_lock_is_exclusive() {
     on_both(|runtime| async move {
-        let folder = Folder::new();
+        let folder = TempDir::new();
         let root = folder.path.join("data");
         assert_eq!(kind(runtime.lock_dir(&root)), io::ErrorKind::NotFound);
         assert_eq!(kind(runtime.disk(&root)), io::ErrorKind::NotFound);
@@ -141,7 +141,7 @@ fn a_directory_lock_is_exclusive() {
 #[test]
 fn a_directory_lock_excludes_a_java_record_lock() {
     use rustix::fs::{FlockOperation, fcntl_lock};
-    let folder = Folder::new();
+    let folder = TempDir::new();
     let root: PathBuf = folder.path.clone();
     on_real(move |runtime| {
         let lock = runtime.lock_dir(&root).unwrap();
@@ -160,7 +160,7 @@ fn a_directory_lock_excludes_a_java_record_lock() {
 
 #[test]
 fn the_page_cache_is_asked_before_reading() {
-    let folder = Folder::new();
+    let folder = TempDir::new();
     let root: PathBuf = folder.path.clone();
     on_real(move |runtime| {
         let file = runtime.disk(&root).unwrap().open("f", OpenMode::Create).unwrap();
@@ -200,7 +200,7 @@ fn simulated_files_are_cold_by_chance() {
 
 #[test]
 fn what_was_dropped_from_the_page_cache_is_cold() {
-    let folder = Folder::new();
+    let folder = TempDir::new();
     let root: PathBuf = folder.path.clone();
     on_real(move |runtime| {
         let disk: Arc<dyn Disk> = runtime.disk(&root).unwrap();
@@ -228,7 +228,7 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
 
 #[test]
 fn an_uncached_read_leaves_the_page_cache_as_it_is() {
-    let folder = Folder::new();
+    let folder = TempDir::new();
     let root: PathBuf = folder.path.clone();
     on_real(move |runtime| {
         let disk: Arc<dyn Disk> = runtime.disk(&root).unwrap();
@@ -256,7 +256,7 @@ fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
     // Linux 5.9 and 5.10 return 0 if the read would block; other systems lack non-blocking reads or fail them.
     for errno in [0, libc::EIO, libc::EAGAIN, libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP] {
         play(libc::SYS_preadv2, errno, || {
-            let folder = Folder::new();
+            let folder = TempDir::new();
             on_real(|runtime| {
                 let disk: Arc<dyn Disk> = runtime.disk(&folder.path).unwrap();
                 async move {

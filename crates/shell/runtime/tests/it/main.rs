@@ -2,8 +2,8 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod backends;
 mod disks;
-mod grounds;
 mod panic_policy;
 mod played;
 mod pools;

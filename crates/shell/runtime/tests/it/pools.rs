@@ -1,6 +1,6 @@
 //! Threads for blocking work.
 
-use crate::grounds::{on_both, on_real};
+use crate::backends::{on_both, on_real};
 use headwater_runtime::Job;
 use headwater_runtime::sync::{oneshot, yield_now};
 use std::sync::atomic::{AtomicUsize, Ordering};

@@ -1,6 +1,6 @@
 //! Tests of sockets on both runtime backends.
 
-use crate::grounds::{Folder, on_both, on_real};
+use crate::backends::{TempDir, on_both, on_real};
 use crate::played::play;
 use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Disk, ListenOptions, Listener, OpenMode, Runtime, Stream};
@@ -215,7 +215,7 @@ fn a_file_larger_than_the_socket_buffer_is_sent_whole() {
         let disk: std::sync::Arc<dyn Disk> = std::sync::Arc::new(headwater_disk::MemDisk::new());
         send_and_check(runtime, disk, 700_000).await;
     });
-    let folder = Folder::new();
+    let folder = TempDir::new();
     let root = folder.path.clone();
     on_real(move |runtime| {
         let disk = runtime.disk(&root).unwrap();
@@ -227,7 +227,7 @@ fn a_file_larger_than_the_socket_buffer_is_sent_whole() {
 fn a_file_is_copied_if_sendfile_fails() {
     for errno in [libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP, 0] {
         play(libc::SYS_sendfile, errno, || {
-            let folder = Folder::new();
+            let folder = TempDir::new();
             on_real(|runtime| {
                 let disk = runtime.disk(&folder.path).unwrap();
                 send_and_check(runtime, disk, 3 << 20)

@@ -1,6 +1,6 @@
 //! Tests of channels, semaphores and notifications on both runtime backends.
 
-use crate::grounds::{on_both, on_real};
+use crate::backends::{on_both, on_real};
 use headwater_runtime::sync::{Closed, MemoryPool, Notify, mpsc, oneshot, watch, yield_now};
 use std::cell::RefCell;
 use std::rc::Rc;

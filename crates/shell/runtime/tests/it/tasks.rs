@@ -1,6 +1,6 @@
 //! Time and tasks.
 
-use crate::grounds::{on_both, on_real, on_sim};
+use crate::backends::{on_both, on_real, on_sim};
 use headwater_runtime::sync::{Either, Either3, Notify, oneshot, select2, select3, yield_now};
 use headwater_runtime::{Cancelled, Elapsed, RealConfig, RealGround, Runtime, Tick};
 use std::cell::RefCell;

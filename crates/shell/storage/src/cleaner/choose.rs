@@ -10,7 +10,7 @@ use crate::log_directory::LogDirectory;
 use crate::partition::{CompactionTerms, Partition};
 
 /// The log and range that were selected for compaction.
-pub(super) struct Chosen {
+pub(super) struct SelectedLog {
     pub(super) partition: Arc<Partition>,
     pub(super) directory: Arc<LogDirectory>,
     pub(super) range: Cleanable,
@@ -21,10 +21,10 @@ pub(super) struct Chosen {
 }
 
 /// Selects the next log to compact, if any is due.
-pub(super) async fn next(storage: &Arc<Storage>) -> Option<Chosen> {
+pub(super) async fn next(storage: &Arc<Storage>) -> Option<SelectedLog> {
     let now_ms = storage.runtime.wall_clock_ms();
     let mut candidates = candidates(storage);
-    let (mut best, mut most_dirty, mut longest_ms) = (None::<Chosen>, 0.0, 0);
+    let (mut best, mut most_dirty, mut longest_ms) = (None::<SelectedLog>, 0.0, 0);
     while let Some((_, directory)) = candidates.first() {
         let directory = Arc::clone(directory);
         let here: Vec<Arc<Partition>> = candidates
@@ -39,7 +39,8 @@ pub(super) async fn next(storage: &Arc<Storage>) -> Option<Chosen> {
             let due = partition.min_cleanable_ratio().is_some_and(|ratio| range.is_due(ratio));
             let dirtier = best.as_ref().is_none_or(|best| range.dirty_ratio() > best.range.dirty_ratio());
             if due && dirtier {
-                best = Some(Chosen { partition, directory: Arc::clone(&directory), range, terms, now_ms });
+                best =
+                    Some(SelectedLog { partition, directory: Arc::clone(&directory), range, terms, now_ms });
             }
         }
     }
@@ -92,7 +93,7 @@ fn look(
         match partition.cleanable(checkpoint, now_ms) {
             Ok(Some(range)) if range.total_bytes() > 0 => {
                 if let Some(why) = range.reset {
-                    put_right(directory, &partition, &range, why);
+                    reset_checkpoint(directory, &partition, &range, why);
                 }
                 found.push((partition, range, terms));
             }
@@ -104,7 +105,7 @@ fn look(
 }
 
 /// Resets an out-of-range cleaner checkpoint to the start of the next compaction.
-fn put_right(directory: &LogDirectory, partition: &Partition, range: &Cleanable, why: Reset) {
+fn reset_checkpoint(directory: &LogDirectory, partition: &Partition, range: &Cleanable, why: Reset) {
     let (name, start) = (&partition.name, range.first_dirty);
     match why {
         Reset::BeforeStart if partition.is_deleted_from() => {}

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_log::LogError;
 use headwater_log::compact::{BYTES_PER_ENTRY, Compaction, CompactionLimits, Outcome, Step};
 
-use super::choose::Chosen;
+use super::choose::SelectedLog;
 use crate::log_directory::LogDirectory;
 use crate::partition::Partition;
 use crate::{Storage, housekeeping};
@@ -16,17 +16,17 @@ const PIECE_BYTES: u64 = 1 << 20;
 const MIN_IO_BYTES: usize = 4 << 10;
 
 /// The state of a running compaction, passed from one I/O job to the next.
-struct Under {
+struct CompactionJob {
     compaction: Compaction,
     /// Files of segments that were replaced.
     old: Vec<String>,
 }
 
 /// Compacts a log. Returns false if it failed or made no progress, and should not be retried immediately.
-pub(super) async fn compact(storage: &Arc<Storage>, chosen: Chosen, hash_key: [u64; 2]) -> bool {
+pub(super) async fn compact(storage: &Arc<Storage>, chosen: SelectedLog, hash_key: [u64; 2]) -> bool {
     let began = storage.runtime.now();
     let (partition, directory) = (Arc::clone(&chosen.partition), Arc::clone(&chosen.directory));
-    match through(storage, &chosen, hash_key).await {
+    match run_compaction(storage, &chosen, hash_key).await {
         Ok(outcome) => {
             let seconds = storage.runtime.now().since(began).as_secs();
             say(storage, &chosen, &outcome, seconds);
@@ -41,8 +41,12 @@ pub(super) async fn compact(storage: &Arc<Storage>, chosen: Chosen, hash_key: [u
     }
 }
 
-async fn through(storage: &Arc<Storage>, chosen: &Chosen, hash_key: [u64; 2]) -> Result<Outcome, LogError> {
-    let Chosen { partition, directory, range, terms, now_ms } = chosen;
+async fn run_compaction(
+    storage: &Arc<Storage>,
+    chosen: &SelectedLog,
+    hash_key: [u64; 2],
+) -> Result<Outcome, LogError> {
+    let SelectedLog { partition, directory, range, terms, now_ms } = chosen;
     let (range, terms, now_ms) = (*range, *terms, *now_ms);
     let config = storage.config().cleaner();
     let share = |bytes: u64| bytes / config.threads.max(1) as u64;
@@ -58,7 +62,7 @@ async fn through(storage: &Arc<Storage>, chosen: &Chosen, hash_key: [u64; 2]) ->
                 housekeeping::checkpoint(&storage_of_job, &on_disk);
             }
             log.compaction(range, &terms, limits, now_ms)
-                .map(|compaction| Under { compaction, old: Vec::new() })
+                .map(|compaction| CompactionJob { compaction, old: Vec::new() })
         })
         .await?;
     loop {
@@ -70,7 +74,7 @@ async fn through(storage: &Arc<Storage>, chosen: &Chosen, hash_key: [u64; 2]) ->
         let (came_back, step) = directory
             .background
             .run(move || {
-                let step = if moving || !lies_in(&log, &on_disk) {
+                let step = if moving || !is_in_directory(&log, &on_disk) {
                     Err(LogError::Replaced(log.name.to_string()))
                 } else if on_disk.take_spare_room(piece) {
                     log.compact(&mut under.compaction, &terms, piece, &mut under.old)
@@ -111,7 +115,7 @@ fn no_room(partition: &Partition) -> LogError {
 }
 
 /// Deletes the files of replaced segments after `file.delete.delay.ms`, which lets readers finish.
-fn remove_later(storage: &Storage, chosen: &Chosen, paths: Vec<String>) {
+fn remove_later(storage: &Storage, chosen: &SelectedLog, paths: Vec<String>) {
     if paths.is_empty() {
         return;
     }
@@ -127,7 +131,7 @@ fn remove_later(storage: &Storage, chosen: &Chosen, paths: Vec<String>) {
 }
 
 /// Whether the partition is still in the log directory where its compaction started.
-fn lies_in(partition: &Partition, directory: &LogDirectory) -> bool {
+fn is_in_directory(partition: &Partition, directory: &LogDirectory) -> bool {
     std::ptr::eq(&*partition.directory(), directory)
 }
 
@@ -139,7 +143,7 @@ pub(super) fn failed(storage: &Storage, directory: &LogDirectory, partition: &Pa
     }
     match error {
         // A move between log directories can remove the files in the middle of a step; that is not a disk failure.
-        _ if storage.moves.of(partition).is_some() || !lies_in(partition, directory) => {
+        _ if storage.moves.of(partition).is_some() || !is_in_directory(partition, directory) => {
             tracing::info!(partition = %partition.name, "compaction cancelled: the log was moved meanwhile");
         }
         LogError::Replaced(_) => {
@@ -164,7 +168,7 @@ pub(super) fn failed(storage: &Storage, directory: &LogDirectory, partition: &Pa
     }
 }
 
-fn say(storage: &Storage, chosen: &Chosen, outcome: &Outcome, seconds: u64) {
+fn say(storage: &Storage, chosen: &SelectedLog, outcome: &Outcome, seconds: u64) {
     let done = &outcome.statistics;
     let percent = |part: u64, whole: u64| (100 * part / whole.max(1)) as u32;
     {

@@ -85,13 +85,13 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     };
     let swapped = partition.exchange(target, open);
     if !matches!(swapped, Ok(Swapped::Done)) {
-        *copy = give_back(moving, renamed);
+        *copy = undo_switch(moving, renamed);
     }
     swapped.map_err(Failure::Target)
 }
 
 /// Undoes a failed switch: restores the future replica's directory name and reopens it.
-fn give_back(moving: &Move, renamed: bool) -> Option<Log> {
+fn undo_switch(moving: &Move, renamed: bool) -> Option<Log> {
     let target = &moving.target;
     let name = &moving.partition.name;
     let forgotten =

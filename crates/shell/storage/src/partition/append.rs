@@ -18,7 +18,7 @@ use headwater_records::{Scratch, TimestampType};
 use headwater_runtime::sync::{lock, oneshot};
 use headwater_runtime::{Runtime, Tick};
 
-use super::leader::Leading;
+use super::leader::LeaderState;
 use super::transactions::{TransactionalBatch, Verification};
 use super::waiters::Waiter;
 use super::{Committed, Partition, State, Wakes};
@@ -374,7 +374,7 @@ impl Partition {
         {
             return (Err(Refused::code(code).at(log_start_offset)), Wakes::default());
         }
-        if options.acks == Acks::All && state.leading.as_ref().is_some_and(Leading::is_under_min_isr) {
+        if options.acks == Acks::All && state.leading.as_ref().is_some_and(LeaderState::is_under_min_isr) {
             return (Err(Refused::code(ErrorCode::NotEnoughReplicas).at(log_start_offset)), Wakes::default());
         }
         if options.acks == Acks::Leader
@@ -430,7 +430,7 @@ impl Partition {
             };
             state.sync = self.directory().committer.appended(self, state.sync, bytes, urgency);
         } else if on_disk && (acks == Acks::All || state.waiters.has_fetches()) {
-            self.hurry(state);
+            self.expedite_sync(state);
         }
         let mut wakes = if on_disk { Wakes::default() } else { state.advance_to(state.log.log_end_offset()) };
         if bytes > 0 {

@@ -8,7 +8,7 @@ use std::ops::AddAssign;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{NodeId, Offset};
 
-use super::leader::Leading;
+use super::leader::LeaderState;
 use super::{Partition, Role, State};
 use headwater_replica::Strength;
 use headwater_runtime::metrics::Counter;
@@ -150,7 +150,7 @@ impl State {
     fn strength(&self) -> Option<Strength> {
         let alone = Strength { replicas: 1, in_sync: 1, needed: 1 };
         matches!(self.role, Role::Leader { .. })
-            .then(|| self.leading.as_ref().map_or(alone, Leading::strength))
+            .then(|| self.leading.as_ref().map_or(alone, LeaderState::strength))
     }
 
     /// The follower's lag relative to the high watermark in the leader's last response.

@@ -130,7 +130,7 @@ impl Partition {
         let pieces = pieces(fetched, epoch, most).map_err(FollowError::Corrupt)?;
         let bytes: u64 = pieces.iter().map(|piece| piece.len() as u64).sum();
         let (outcome, wakes) = {
-            self.check_at_rest()?;
+            self.check_not_moving()?;
             let mut state = self.state();
             state.check_follows(self, epoch)?;
             if state.is_being_cut() {
@@ -240,7 +240,7 @@ impl Partition {
         cut: impl FnOnce(&mut Log) -> Result<(), LogError>,
     ) -> Result<(), FollowError> {
         let (_reshaping, _syncing, _cutting) = (self.reshaping(), self.syncing(), lock(&self.cutting));
-        self.check_at_rest()?;
+        self.check_not_moving()?;
         let mut log = {
             let mut state = self.state();
             state.check_follows(self, epoch)?;
@@ -265,7 +265,7 @@ impl Partition {
     }
 
     /// Fails if the partition is about to switch to another log directory.
-    pub(super) fn check_at_rest(&self) -> Result<(), FollowError> {
+    pub(super) fn check_not_moving(&self) -> Result<(), FollowError> {
         let is_moving = lock(&self.queue).worker_running;
         if is_moving { Err(FollowError::NotNow("the log is being moved".to_owned())) } else { Ok(()) }
     }

@@ -173,7 +173,7 @@ impl State {
     pub(super) fn check_epochs_known(&self, end: Offset) -> Result<(), LogError> {
         let missing = self.log.damage().into_iter().find(|it| it.is_missing() && it.offsets.end == end);
         missing
-            .filter(|_| !self.decides_alone())
+            .filter(|_| !self.is_only_replica())
             .map_or(Ok(()), |damage| Err(LogError::Damaged(Box::new(damage))))
     }
 }

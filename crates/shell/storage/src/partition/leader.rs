@@ -17,7 +17,7 @@ use super::{Committed, Partition, PartitionSettings, Role, State, Wakes};
 pub type EligibleBrokers = Arc<BTreeMap<NodeId, i64>>;
 
 /// The state of a leader with followers.
-pub(super) struct Leading {
+pub(super) struct LeaderState {
     rules: Leader,
     /// The offset below which the local log meets the durability of acks=all.
     held: Offset,
@@ -26,7 +26,7 @@ pub(super) struct Leading {
     planted: PlantedBug,
 }
 
-impl Leading {
+impl LeaderState {
     /// Whether the whole local log meets the durability of acks=all.
     pub(super) fn is_held(&self, log_end: Offset) -> bool {
         self.held >= log_end
@@ -99,7 +99,7 @@ impl State {
             Some(leading) => leading.rules.registered(known, now_ms),
             None => {
                 let (end, high_watermark) = (self.log.log_end_offset(), self.high_watermark);
-                let mut leading = Leading {
+                let mut leading = LeaderState {
                     rules: Leader::new(node, known, end, high_watermark, now_ms),
                     held: high_watermark,
                     eligible: EligibleBrokers::default(),

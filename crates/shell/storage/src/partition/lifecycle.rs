@@ -55,7 +55,7 @@ impl Partition {
         Ok(Stopped {
             recovery_point: end,
             log_start_offset: state.log.log_start_offset(),
-            high_watermark: if state.decides_alone() { end } else { state.high_watermark },
+            high_watermark: if state.is_only_replica() { end } else { state.high_watermark },
         })
     }
 

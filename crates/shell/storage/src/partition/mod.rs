@@ -60,7 +60,7 @@ pub use waiters::{Committed, ParkedFetch, Waiter, Wakes};
 use append::AppendQueue;
 use handover::Handover;
 use integrity::Stalls;
-use leader::Leading;
+use leader::LeaderState;
 use refetch::Reconciliation;
 use transactions::Verifications;
 use waiters::Waiters;
@@ -99,7 +99,7 @@ struct State {
     /// The leader's offsets, while this replica is a follower.
     leader: Option<LeaderOffsets>,
     /// The state of the followers, if this replica is the leader and has any.
-    leading: Option<Leading>,
+    leading: Option<LeaderState>,
     role: Role,
     /// The node is about to stop.
     is_stopping: bool,

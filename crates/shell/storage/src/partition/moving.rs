@@ -63,7 +63,7 @@ impl Partition {
                 return Ok(Copied::EndsAt(end));
             }
             if let Some(common) =
-                last_epoch.and_then(|epoch| state.parts_from(LogEnd { offset: from, epoch }))
+                last_epoch.and_then(|epoch| state.diverging_epoch(LogEnd { offset: from, epoch }))
             {
                 return Ok(Copied::PartsAt(common));
             }
@@ -99,7 +99,7 @@ impl Partition {
     #[must_use]
     pub fn end_of_copied_epoch(&self, epoch: Option<LeaderEpoch>) -> Offset {
         let state = self.state();
-        let is_exact = state.decides_alone() || !self.settings.load().topic.cleanup_compact;
+        let is_exact = state.is_only_replica() || !self.settings.load().topic.cleanup_compact;
         let found = epoch.filter(|_| is_exact).and_then(|epoch| state.log.end_offset_for_epoch(epoch));
         found.map_or(state.log.log_start_offset(), |(_, end)| end)
     }
@@ -134,7 +134,7 @@ impl Partition {
     #[must_use]
     pub fn is_at_rest(self: &Arc<Self>) -> bool {
         let mut state = self.state();
-        self.hurry(&mut state);
+        self.expedite_sync(&mut state);
         state.sync == SyncState::Clean
     }
 
@@ -183,8 +183,8 @@ impl Partition {
 
 impl State {
     /// The diverging epoch that a leader would return to a follower at the copy's end, if any. Only replicated logs are ever truncated.
-    fn parts_from(&self, copy: LogEnd) -> Option<LogEnd> {
-        if (self.cuts == 0 && self.decides_alone()) || copy.offset <= self.log.log_start_offset() {
+    fn diverging_epoch(&self, copy: LogEnd) -> Option<LogEnd> {
+        if (self.cuts == 0 && self.is_only_replica()) || copy.offset <= self.log.log_start_offset() {
             return None;
         }
         let (epoch, offset) = self.log.end_offset_for_epoch(copy.epoch.min(self.log.latest_epoch()?))?;

@@ -185,7 +185,7 @@ impl Partition {
                 }
             };
             if planned.0.unsynced {
-                self.hurry(&mut state);
+                self.expedite_sync(&mut state);
             }
             (planned.0, planned.1, state.cuts)
         };
@@ -267,7 +267,7 @@ impl Partition {
     /// Whether this is the only replica, so that commits do not depend on other nodes.
     #[must_use]
     pub fn is_alone(&self) -> bool {
-        self.state().decides_alone()
+        self.state().is_only_replica()
     }
 
     /// A receiver that signals when all records appended so far are committed. `None` if they already are, or on a follower.
@@ -277,7 +277,7 @@ impl Partition {
         if state.is_offline() || state.leader.is_some() || end <= state.high_watermark {
             return None;
         }
-        self.hurry(&mut state);
+        self.expedite_sync(&mut state);
         Some(state.waiters.wait_for(end, Waiter::Patient))
     }
 
@@ -447,6 +447,6 @@ impl State {
         let verification = self.stalls.verification(request.from);
         let plan = self.log.plan_read(request.from, upper)?;
         // The only replica cannot get missing batches back, so it serves the rest.
-        Ok((read, plan.map(|plan| plan.verifying(verification).skipping_missing(self.decides_alone()))))
+        Ok((read, plan.map(|plan| plan.verifying(verification).skipping_missing(self.is_only_replica()))))
     }
 }

@@ -164,7 +164,7 @@ impl Partition {
     /// See [`FollowError`].
     pub fn repair(&self, epoch: LeaderEpoch, from: Offset, fetched: &[u8]) -> Result<(), FollowError> {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
-        self.check_at_rest()?;
+        self.check_not_moving()?;
         let repair = {
             let state = self.state();
             state.check_follows(self, epoch)?;

@@ -7,7 +7,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_log::{LogError, SyncKind, SyncPlan};
 use headwater_runtime::sync::oneshot;
 
-use super::leader::Leading;
+use super::leader::LeaderState;
 use super::{Committed, Partition, State, Wakes};
 use crate::committer::{Committer, SyncState, SyncedLog, Urgency};
 
@@ -28,7 +28,7 @@ impl SyncedLog for Partition {
         });
         let wakes = match synced {
             Ok(plan) => self.synced(&plan, committer),
-            Err(error) if error.is_passing() => return self.put_off(&error, committer),
+            Err(error) if error.is_passing() => return self.postpone_sync(&error, committer),
             Err(error) => {
                 self.directory().fail(&format!("a sync failed: {error}"));
                 self.close(ErrorCode::KafkaStorageError)
@@ -57,7 +57,7 @@ impl Partition {
     }
 
     /// Postpones a sync whose files could not be opened. No sync has failed, so a retry is safe.
-    fn put_off(self: &Arc<Self>, error: &LogError, committer: &Arc<Committer>) {
+    fn postpone_sync(self: &Arc<Self>, error: &LogError, committer: &Arc<Committer>) {
         if let Some(unlogged) = self.directory().admit_line() {
             tracing::warn!(partition = %self.name, %error, unlogged, "a sync is delayed");
         }
@@ -166,7 +166,7 @@ impl Partition {
     }
 
     /// Makes a pending sync urgent, because a request now waits for its records.
-    pub(super) fn hurry(self: &Arc<Self>, state: &mut State) {
+    pub(super) fn expedite_sync(self: &Arc<Self>, state: &mut State) {
         if state.sync != SyncState::Clean {
             state.sync = self.directory().committer.appended(self, state.sync, 0, Urgency::Urgent);
         }
@@ -186,7 +186,7 @@ impl State {
     }
 
     /// Whether commits are independent of other nodes, because this is the only replica.
-    pub(super) fn decides_alone(&self) -> bool {
+    pub(super) fn is_only_replica(&self) -> bool {
         self.leader.is_none() && self.leading.is_none()
     }
 
@@ -207,7 +207,7 @@ impl State {
         }
         self.follow_log_start();
         let mut wakes = if moved { self.waiters.advanced(end) } else { Wakes::default() };
-        if self.leading.as_ref().is_some_and(Leading::is_under_min_isr) {
+        if self.leading.as_ref().is_some_and(LeaderState::is_under_min_isr) {
             self.waiters.too_few_in_sync(&mut wakes);
         }
         wakes

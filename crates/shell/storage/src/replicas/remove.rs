@@ -42,7 +42,9 @@ impl Replicas {
         }
         let runtime = self.storage.runtime.clone();
         let take = move || take_folders(&runtime, &partitions);
-        for Taken { directory, renamed, delay, .. } in self.storage.data.any().background.run(take).await {
+        for RemovedPartitions { directory, renamed, delay, .. } in
+            self.storage.data.any().background.run(take).await
+        {
             folders::remove_later(&self.storage.runtime, &directory, renamed, delay);
         }
         for topic in topics {
@@ -52,7 +54,7 @@ impl Replicas {
 }
 
 /// The deleted partitions of one log directory that have the same `file.delete.delay.ms`.
-struct Taken {
+struct RemovedPartitions {
     directory: Arc<LogDirectory>,
     names: BTreeSet<TopicPartition>,
     /// The new names of the partition directories.
@@ -61,8 +63,8 @@ struct Taken {
 }
 
 /// Renames the directories of deleted partitions and takes them out of the checkpoints.
-fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Taken> {
-    let mut all: Vec<Taken> = Vec::new();
+fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<RemovedPartitions> {
+    let mut all: Vec<RemovedPartitions> = Vec::new();
     for partition in partitions {
         // Wait until no other thread renames or writes files by path in this partition's directory.
         let (_reshaping, _syncing) = (partition.reshaping(), partition.syncing());
@@ -72,7 +74,12 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Taken> 
         let known = all.iter().position(|it| Arc::ptr_eq(&it.directory, &directory) && it.delay == delay);
         let at = known.unwrap_or_else(|| {
             let names = BTreeSet::new();
-            all.push(Taken { directory: Arc::clone(&directory), names, renamed: Vec::new(), delay });
+            all.push(RemovedPartitions {
+                directory: Arc::clone(&directory),
+                names,
+                renamed: Vec::new(),
+                delay,
+            });
             all.len() - 1
         });
         let taken = &mut all[at];
@@ -85,7 +92,8 @@ fn take_folders(runtime: &Runtime, partitions: &[Arc<Partition>]) -> Vec<Taken> 
             taken.renamed.clear();
         }
     }
-    for Taken { directory, names, .. } in all.iter().filter(|it| it.directory.failure().is_none()) {
+    for RemovedPartitions { directory, names, .. } in all.iter().filter(|it| it.directory.failure().is_none())
+    {
         if let Err(error) = directory.checkpoints.forget(&*directory.disk, names) {
             // On a full disk the stale entries stay, and are removed before a partition of that name is created.
             directory.checkpoint_failed(&error, "forgetting the checkpoints of a deleted topic");

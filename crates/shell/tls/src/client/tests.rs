@@ -17,11 +17,11 @@ const V1: &str = include_str!("../../testdata/v1.pem");
 /// The result of verifying the server certificate `shown` against the trust store `trusted`.
 fn told(trusted: &str, shown: &str, host: &str, checks_names: bool) -> Result<(), String> {
     let servers =
-        Servers { authorities: Authorities::pem(trusted.as_bytes()).expect("usable"), checks_names };
+        ServerVerifier { authorities: Authorities::pem(trusted.as_bytes()).expect("usable"), checks_names };
     let shown = certificates(shown.as_bytes()).expect("a certificate");
     let name = ServerName::try_from(host).expect("a name");
     let verified = servers.verify_server_cert(&shown[0], &shown[1..], &name, &[], UnixTime::now());
-    verified.map(drop).map_err(|error| cause::told_client(&error))
+    verified.map(drop).map_err(|error| cause::client_message(&error))
 }
 
 #[test]

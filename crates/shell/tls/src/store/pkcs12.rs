@@ -32,7 +32,7 @@ pub(super) fn read(
 ) -> Result<Contents, Unusable> {
     let safes = match password {
         None => Safes::read(bytes, None),
-        Some(password) => first_right(password, |password| Safes::read(bytes, Some(password))),
+        Some(password) => try_password_encodings(password, |password| Safes::read(bytes, Some(password))),
     };
     let safes = safes.map_err(|failed| failed.told("key store"))?;
     if safes.were_skipped && !safes.certificates.iter().any(|(it, _)| it.is_trusted) {
@@ -56,7 +56,10 @@ pub(crate) fn decrypted_key(encrypted: &[u8], password: &str) -> Result<Vec<u8>,
 }
 
 /// Tries each encoding of a password, and returns the first result other than "wrong password".
-fn first_right<T>(text: &str, open: impl Fn(&Password<'_>) -> Result<T, Failed>) -> Result<T, Failed> {
+fn try_password_encodings<T>(
+    text: &str,
+    open: impl Fn(&Password<'_>) -> Result<T, Failed>,
+) -> Result<T, Failed> {
     let mut outcomes = Password::all(text).into_iter().map(|password| open(&password));
     outcomes.find(|outcome| !matches!(outcome, Err(Failed::Password))).unwrap_or(Err(Failed::Password))
 }
@@ -74,7 +77,7 @@ impl Key {
         };
         let mut info = part(&mut &encrypted[..], SEQUENCE)?;
         let (algorithm, data) = (part(&mut info, SEQUENCE)?, part(&mut info, OCTET_STRING)?);
-        first_right(password, |password| {
+        try_password_encodings(password, |password| {
             let key = password.decrypt(algorithm, data)?;
             // Without a MAC, a wrong password may go undetected until here.
             part(&mut &key[..], SEQUENCE).map_err(|_| Failed::Password)?;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rustls::client::danger::ServerCertVerifier as _;
 
 use super::*;
-use crate::client::Servers;
+use crate::client::ServerVerifier;
 
 const CERTIFICATES: &str = include_str!("../../testdata/trust/certificates.pem");
 const EXPECTED: &str = include_str!("../../testdata/trust/expected.txt");
@@ -19,7 +19,7 @@ fn all() -> BTreeMap<&'static str, CertificateDer<'static>> {
 fn said(trusted: &CertificateDer<'static>, shown: &[CertificateDer<'static>]) -> String {
     let authorities = Authorities::of(vec![trusted.clone()]);
     let clients = ClientVerifier::new(&authorities, true);
-    let servers = Servers { authorities, checks_names: false };
+    let servers = ServerVerifier { authorities, checks_names: false };
     let (now, name) = (UnixTime::now(), ServerName::try_from("localhost").expect("a name"));
     let (own, others) = shown.split_first().expect("a certificate");
     let is_server = servers.verify_server_cert(own, others, &name, &[], now).is_ok();
@@ -138,7 +138,7 @@ fn signature_algorithms_and_extensions_are_judged_as_in_java() {
 fn rejection(trusted: &CertificateDer<'static>, shown: &[CertificateDer<'static>]) -> Option<String> {
     let verdict =
         Authorities::of(vec![trusted.clone()]).verify(&shown[0], &shown[1..], UnixTime::now(), Role::Client);
-    verdict.err().map(|error| crate::cause::told_server(&error))
+    verdict.err().map(|error| crate::cause::server_message(&error))
 }
 
 #[test]

@@ -65,9 +65,9 @@ fn long_encrypted_login(ports: &Ports<'_>) -> Result<TcpStream, String> {
 
 /// The stalled connections that the broker has not closed.
 #[derive(Default)]
-pub struct Crowd(Vec<(TcpStream, &'static Kind)>);
+pub struct StalledConnections(Vec<(TcpStream, &'static Kind)>);
 
-impl Crowd {
+impl StalledConnections {
     pub fn add(&mut self, ports: &Ports<'_>, kind: &'static Kind, count: u64) -> Result<(), String> {
         for _ in 0..count {
             let stream = (kind.open)(ports)?;

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use crate::corpus::Corpus;
 use crate::healthy::Healthy;
 use crate::{ATTACKERS, Options, QUIET, Report, judge_healthy, resident_kib};
-use half_open::{Crowd, KINDS};
+use half_open::{KINDS, StalledConnections};
 use ports::Ports;
 
 /// The command-line options for the secured listeners.
@@ -38,7 +38,8 @@ pub fn run(options: &Options) -> Result<u64, String> {
     std::thread::sleep(QUIET);
     let quiet = healthy.take();
 
-    let (mut crowd, count) = (Crowd::default(), options.secured.crowd.div_ceil(KINDS.len() as u64).max(1));
+    let (mut crowd, count) =
+        (StalledConnections::default(), options.secured.crowd.div_ceil(KINDS.len() as u64).max(1));
     for kind in KINDS {
         let before = resident_kib(options.pid)?;
         crowd.add(&ports, kind, count)?;

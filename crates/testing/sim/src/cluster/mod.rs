@@ -98,19 +98,19 @@ pub fn run_with(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
 /// Runs the scenario and stops at the first violation of a cluster invariant.
 async fn play(world: &mut World) -> Result<(), Abort> {
     world.client.tell(format_args!("{:?}", world.plan));
-    world.become_whole().await?;
+    world.wait_until_healthy().await?;
     let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
     world.pass(WORK).await?;
-    nemesis::rage(world, &clients).await?;
+    nemesis::inject_faults(world, &clients).await?;
     clients.stop_reassigning();
-    world.become_whole().await?;
+    world.wait_until_healthy().await?;
     let outage = if world.random.chance(2) { nemesis::take_minority(world)? } else { None };
     writable::probe(world, &clients).await?;
     world.pass(WORK).await?;
     clients.finish();
     world.until(|_| clients.unfinished()).await?;
     if let Some(outage) = outage {
-        outage.mend(world)?;
+        outage.revert(world)?;
     }
     read(world, &clients).await?;
     stop(world).await?;
@@ -118,7 +118,7 @@ async fn play(world: &mut World) -> Result<(), Abort> {
 }
 
 async fn read(world: &mut World, clients: &Clients) -> Result<(), Abort> {
-    world.become_whole().await?;
+    world.wait_until_healthy().await?;
     let reading = world.client.runtime.spawn_local("final reader", clients.read_all());
     world
         .until(|_| (!reading.is_finished()).then(|| "the final reader does not come to an end".to_owned()))

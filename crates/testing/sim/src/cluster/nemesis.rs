@@ -27,7 +27,7 @@ struct Schedule {
 }
 
 /// Injects the plan's faults, and reverts all of them before returning.
-pub(super) async fn rage(world: &mut World, clients: &Clients) -> Result<(), Abort> {
+pub(super) async fn inject_faults(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     let mut schedule = Schedule::default();
     let (kinds, in_rounds) = (world.plan.faults.clone(), world.plan.in_rounds);
     for number in 0..world.plan.count as usize {
@@ -101,7 +101,7 @@ impl Schedule {
         self.timed.sort_by_key(|(end, _)| std::cmp::Reverse(*end));
         while let Some((end, outage)) = self.timed.pop_if(|(end, _)| *end < limit) {
             world.pass(end.saturating_sub(world.sim.elapsed())).await?;
-            outage.mend(world)?;
+            outage.revert(world)?;
         }
         Ok(())
     }
@@ -115,18 +115,18 @@ impl Schedule {
 
 async fn alone(world: &mut World, fault: Fault) -> Result<(), Abort> {
     let (server, lasts) = (world.random.pick(&world.servers), duration(world));
-    world.become_whole().await?;
+    world.wait_until_healthy().await?;
     let disks = server.disks();
     if fault == Fault::LyingDisk {
         disks.iter().for_each(|disk| disk.ignore_syncs(LIED_ABOUT));
         world.pass(lasts).await?;
-        world.become_whole().await?;
+        world.wait_until_healthy().await?;
     }
     let outage = Outage::begin(world, fault, server)?;
     disks.iter().for_each(|disk| disk.honor_syncs());
     world.pass(lasts).await?;
-    outage.mend(world)?;
-    world.become_whole().await
+    outage.revert(world)?;
+    world.wait_until_healthy().await
 }
 
 /// Injects a fault into a random node, unless it is the only voter.

@@ -75,7 +75,7 @@ impl Outage {
         Ok(Self { fault, server })
     }
 
-    pub(super) fn mend(self, world: &mut World) -> Result<(), Abort> {
+    pub(super) fn revert(self, world: &mut World) -> Result<(), Abort> {
         world.look()?;
         let Self { fault, server } = self;
         let (id, node) = (server.id(), server.node());

@@ -50,16 +50,16 @@ fn violations(world: &World, group: &ShareClients) -> Vec<crate::Violation> {
 }
 
 async fn play(world: &mut World, group: &ShareClients) -> Result<(), Abort> {
-    world.become_whole().await?;
+    world.wait_until_healthy().await?;
     let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
     // In the other seeds, faults also hit topic creation and the initialization of share state.
     if !world.random.chance(4) {
         world.until(|_| (!group.has_begun()).then(|| "the share group gets no records".to_owned())).await?;
     }
-    nemesis::rage(world, &clients).await?;
+    nemesis::inject_faults(world, &clients).await?;
     clients.stop_reassigning();
     clients.finish();
-    world.become_whole().await?;
+    world.wait_until_healthy().await?;
     // Delivery times follow the leader's wall clock, which a jump has set back by up to half an hour.
     world.servers.iter().for_each(|server| world.sim.set_wall_clock_offset(server.node(), 0));
     group.finish();

@@ -168,7 +168,7 @@ impl World {
     }
 
     /// Starts the nodes that do not run, and waits until all replicas are in sync and undamaged.
-    pub(super) async fn become_whole(&mut self) -> Result<(), Abort> {
+    pub(super) async fn wait_until_healthy(&mut self) -> Result<(), Abort> {
         self.wanted.extend(self.servers.iter().map(Server::id));
         self.tick().await?;
         let (began, mut interventions) = (self.sim.elapsed(), 0);

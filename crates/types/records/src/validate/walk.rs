@@ -8,7 +8,7 @@ use headwater_base::error_code::ErrorCode;
 use super::{MAX_RECORD_ERRORS, RecordError, Refusal, Rules};
 use crate::compression::{Scratch, Window};
 use crate::header::{BatchHeader, Codec, TimestampType};
-use crate::record::{Fields, RecordsError, Unread, brief, parse};
+use crate::record::{Fields, RecordParseError, RecordsError, brief, parse};
 
 /// The rules and the state of one validation pass.
 pub(super) struct Walk<'a> {
@@ -98,7 +98,7 @@ impl<'a> Walk<'a> {
         }
         let mut second = Walk { report: Some(Report::default()), ..Walk::new(header, rules) };
         second.run_slice(records)?;
-        second.judged()
+        second.into_result()
     }
 
     /// Validates compressed records while decompressing them.
@@ -117,11 +117,11 @@ impl<'a> Walk<'a> {
         }
         let mut second = Walk { report: Some(Report::default()), ..Walk::new(header, rules) };
         scratch.with_window(codec, payload, limit, |window| second.run_window(window))?;
-        second.judged()
+        second.into_result()
     }
 
     /// The result of the second pass.
-    fn judged(self) -> Result<Walk<'a>, Refusal> {
+    fn into_result(self) -> Result<Walk<'a>, Refusal> {
         if self.faulty { Err(self.refusal()) } else { Ok(self) }
     }
 
@@ -186,13 +186,13 @@ impl<'a> Walk<'a> {
         }
         self.next = next;
         if next > first {
-            self.judge_together(least, most, all_have_keys);
+            self.check_aggregate(least, most, all_have_keys);
         }
         at
     }
 
     /// Checks a run of records whose timestamp deltas are between `least` and `most`.
-    fn judge_together(&mut self, least: i64, most: i64, all_have_keys: bool) {
+    fn check_aggregate(&mut self, least: i64, most: i64, all_have_keys: bool) {
         let base = self.header.base_timestamp;
         let span = self.append_time.map(|time| (time, time));
         let span = span.or_else(|| Some((base.checked_add(least)?, base.checked_add(most)?)));
@@ -206,8 +206,8 @@ impl<'a> Walk<'a> {
     fn one(&mut self, bytes: &[u8], at: usize) -> Result<usize, Stop> {
         let (fields, size) = match parse(&bytes[at..]) {
             Ok(read) => read,
-            Err(Unread::More) => return Err(Stop::More(at)),
-            Err(Unread::Malformed(what)) => return Err(Stop::refused(malformed(self.next, what))),
+            Err(RecordParseError::More) => return Err(Stop::More(at)),
+            Err(RecordParseError::Malformed(what)) => return Err(Stop::refused(malformed(self.next, what))),
         };
         if fields.offset_delta != self.next {
             return Err(Stop::refused(malformed(self.next, "offsets are not consecutive")));

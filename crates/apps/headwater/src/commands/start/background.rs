@@ -88,7 +88,7 @@ impl Detached {
             open_log(directory).map_err(|error| Failure::about(directory.join(LOG_FILE).display(), error))?;
         // Use the running executable, even if an upgrade has replaced it on disk.
         let mut command = Command::new("/proc/self/exe");
-        let (words, overrides) = apart(words);
+        let (words, overrides) = split_overrides(words);
         command.arg0(banner::program()).args(words).arg("--detached-in").arg(directory);
         command.stdout(Stdio::null()).stderr(log);
         let child = hidden_overrides::spawn(&mut command, &overrides)
@@ -117,7 +117,7 @@ impl Detached {
 }
 
 /// Splits a command line into the other arguments and the values of `--override`.
-fn apart(mut words: impl Iterator<Item = OsString>) -> (Vec<OsString>, Vec<String>) {
+fn split_overrides(mut words: impl Iterator<Item = OsString>) -> (Vec<OsString>, Vec<String>) {
     let (mut others, mut overrides) = (Vec::new(), Vec::new());
     while let Some(word) = words.next() {
         if word == "--override" {

@@ -121,7 +121,7 @@ fn reach(server: &str) -> Result<IpAddr, Failure> {
     let stream = connect(server, CONNECT_TIMEOUT).map_err(|failure| match address::split(server) {
         Ok((host, _)) if !address::is_loopback(&host) => Failure(format!(
             "{failure}\nA node that was started without --listen can only be reached on its own machine. {}",
-            reopening(server, &[])
+            remote_access_instructions(server, &[])
         )),
         _ => Failure(format!("{failure}\n`headwater list` shows the nodes of this machine.")),
     })?;
@@ -129,7 +129,7 @@ fn reach(server: &str) -> Result<IpAddr, Failure> {
 }
 
 /// Instructions for making the node at `server` reachable from other machines. `taken` has the known ports of other nodes.
-fn reopening(server: &str, taken: &[u16]) -> String {
+fn remote_access_instructions(server: &str, taken: &[u16]) -> String {
     let (host, port) = address::split(server).unwrap_or_default();
     let listen = if address::is_loopback(&host) {
         format!("{}:{port}", address::host_name())
@@ -187,8 +187,10 @@ fn check_addresses(view: &View, server: &str, member: &Member) -> Result<(), Fai
         match (address::is_loopback(&at.host), is_private) {
             (true, true) if is_near => {}
             (true, _) => {
-                let how =
-                    reopening(&node.broker.as_ref().map_or(server.to_owned(), ToString::to_string), &taken);
+                let how = remote_access_instructions(
+                    &node.broker.as_ref().map_or(server.to_owned(), ToString::to_string),
+                    &taken,
+                );
                 return Err(Failure(format!(
                     "The controller of node {id} is at {at}, so it can only be reached on its own machine. {how}"
                 )));

@@ -23,10 +23,10 @@ use headwater_runtime::{end_with_parent, leave_terminal};
 
 use crate::data_directory;
 use crate::failure::Failure;
-use crate::launch::companion::Companion;
+use crate::launch::companion::ChildCommand;
 use crate::launch::ephemeral::{self, Ephemeral};
 use crate::launch::port_file::PortFile;
-use crate::launch::{self, Ready, Sequel};
+use crate::launch::{self, PostStartTask, Ready};
 use crate::storage;
 use crate::storage::first_format;
 
@@ -46,7 +46,7 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         end_with_parent().map_err(|error| Failure::about("the process that started this one", error))?;
     }
     if let Some(count) = arguments.cluster {
-        return several::run(count, arguments, None).map_err(with_way_out);
+        return several::run(count, arguments, None).map_err(with_port_hint);
     }
     if !arguments.ephemeral && arguments.detached_in.is_none() {
         check_before_start(&data_directory::choose(arguments.data.as_deref())?, arguments)?;
@@ -102,7 +102,7 @@ fn joins(arguments: &StartArguments) -> Option<&str> {
 }
 
 /// Runs an ephemeral node or cluster until the companion command exits.
-pub fn run_beside(arguments: &StartArguments, companion: &Companion) -> Result<ExitCode, Failure> {
+pub fn run_beside(arguments: &StartArguments, companion: &ChildCommand) -> Result<ExitCode, Failure> {
     if let Some(count) = arguments.cluster {
         return several::run(count, arguments, Some(companion));
     }
@@ -111,7 +111,7 @@ pub fn run_beside(arguments: &StartArguments, companion: &Companion) -> Result<E
 }
 
 /// An ephemeral node with the demo's applications.
-pub fn run_demo(arguments: &StartArguments, applications: &Sequel) -> Result<ExitCode, Failure> {
+pub fn run_demo(arguments: &StartArguments, applications: &PostStartTask) -> Result<ExitCode, Failure> {
     let folder = Ephemeral::at(ephemeral::new_path()?)?;
     run_in(folder.path(), Some(&folder), Purpose::Demo(applications), arguments)
 }
@@ -120,8 +120,8 @@ pub fn run_demo(arguments: &StartArguments, applications: &Sequel) -> Result<Exi
 #[derive(Clone, Copy)]
 enum Purpose<'a> {
     Start,
-    Run(&'a Companion),
-    Demo(&'a Sequel),
+    Run(&'a ChildCommand),
+    Demo(&'a PostStartTask),
 }
 
 fn run_in(
@@ -153,7 +153,7 @@ fn run_in(
         tracing::info!("the data directory was empty, so a new cluster was created");
     }
     let (quiet, balances) = (arguments.quiet, arguments.balance);
-    let complete: &Sequel = &move |runtime, node| {
+    let complete: &PostStartTask = &move |runtime, node| {
         Box::pin(async move {
             // The node serves even if the cluster could not be grown.
             if let Err(failure) = join::complete(&runtime, &node, quiet, balances).await {
@@ -183,7 +183,7 @@ fn run_in(
         client_config: secured.map(|secured| secured.client_file()),
         ..Ready::default()
     };
-    launch::run(config, &ready).map_err(with_way_out)
+    launch::run(config, &ready).map_err(with_port_hint)
 }
 
 /// Formats the directories if they are new, and makes those of a secured node private.
@@ -200,7 +200,7 @@ fn prepare_storage(config: &NodeConfig, is_secured: bool) -> Result<(), Failure>
 }
 
 /// Adds a hint to a port conflict, because a Kafka broker often already uses the default port.
-fn with_way_out(failure: Failure) -> Failure {
+fn with_port_hint(failure: Failure) -> Failure {
     const WAY_OUT: &str = "`--listen 9192` takes another port, `headwater list` shows your nodes.";
     // The error of a `--cluster` child process already has the hint.
     if !failure.0.contains("the port is taken") || failure.0.contains(WAY_OUT) {

@@ -26,7 +26,7 @@ use super::secure::{self, Secured};
 use super::services;
 use crate::cluster::VOTERS;
 use crate::failure::Failure;
-use crate::launch::companion::Companion;
+use crate::launch::companion::ChildCommand;
 use crate::launch::ephemeral::{self, Ephemeral};
 use crate::launch::port_file::PortFile;
 use crate::launch::{self, Ready};
@@ -44,7 +44,7 @@ const WATCH: Duration = Duration::from_millis(200);
 pub fn run(
     count: u16,
     arguments: &StartArguments,
-    companion: Option<&Companion>,
+    companion: Option<&ChildCommand>,
 ) -> Result<ExitCode, Failure> {
     if arguments.background && (arguments.ephemeral || arguments.port_file.is_some()) {
         return Err(Failure("--cluster with --background takes neither --ephemeral nor --port-file: no process would delete them.".to_owned()));

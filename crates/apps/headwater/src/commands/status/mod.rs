@@ -139,7 +139,7 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
         broker.as_deref().filter(|_| arguments.bootstrap_server.is_none()).and_then(credentials::node_at);
     match (&arguments.metrics, &broker.filter(|_| local.is_none())) {
         (Some(metrics), bootstrap) => {
-            let mut health = look_twice(metrics, interval, timeout)?;
+            let mut health = scrape_twice(metrics, interval, timeout)?;
             if let Some(bootstrap) = bootstrap {
                 let given = security(arguments, bootstrap)?;
                 health.compare(kafka::look(bootstrap, &given, timeout), bootstrap);
@@ -152,7 +152,7 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
                 local.map_or_else(|| nodes::choose_in_cluster(arguments.node().as_deref(), "status"), Ok)?;
             let mut health = match (&node.metrics, node.address()) {
                 (Some(metrics), address) => {
-                    let mut health = look_twice(metrics, interval, timeout)?;
+                    let mut health = scrape_twice(metrics, interval, timeout)?;
                     // If the broker requires credentials that this user lacks, only its metrics are shown.
                     let is_open = node.client_config.is_some()
                         || arguments.command_config.is_some()
@@ -189,7 +189,7 @@ fn security(arguments: &StatusArguments, address: &str) -> Result<Properties, Fa
     credentials::of(arguments.command_config.as_deref(), address)
 }
 
-fn look_twice(metrics: &str, interval: Duration, timeout: Duration) -> Result<Health, Failure> {
+fn scrape_twice(metrics: &str, interval: Duration, timeout: Duration) -> Result<Health, Failure> {
     let first = scrape::get(metrics, timeout)?;
     let began = Instant::now();
     std::thread::sleep(interval);

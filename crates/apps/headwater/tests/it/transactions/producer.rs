@@ -74,7 +74,7 @@ fn code(code: i16) -> ErrorCode {
 }
 
 /// Retries a request while the coordinator is loading or the previous transaction is completing.
-fn until_heard(mut ask: impl FnMut() -> ErrorCode) -> ErrorCode {
+fn retry_transient(mut ask: impl FnMut() -> ErrorCode) -> ErrorCode {
     let begun = Instant::now();
     loop {
         match ask() {
@@ -95,7 +95,7 @@ impl Producer {
     /// Initializes a producer with the next epoch of the transactional id.
     pub fn new(client: &mut Client, protocol: Protocol, timeout_ms: i32) -> Producer {
         for key_type in [GROUP, TRANSACTION] {
-            until_heard(|| {
+            retry_transient(|| {
                 let coordinator_keys = vec![NAME.to_owned()];
                 let request = FindCoordinatorRequest {
                     key_type,
@@ -107,7 +107,7 @@ impl Producer {
             });
         }
         let mut found = InitProducerIdResponse::default();
-        let error = until_heard(|| {
+        let error = retry_transient(|| {
             let request = InitProducerIdRequest {
                 transactional_id: Some(NAME.to_owned()),
                 transaction_timeout_ms: timeout_ms,
@@ -123,10 +123,10 @@ impl Producer {
     /// Makes a step of the transaction that writes `number` as the value of a record and as the offset of the group.
     pub fn make(&mut self, client: &mut Client, step: Step, number: i64) -> ErrorCode {
         match step {
-            Step::AddPartition => until_heard(|| self.add_partition(client)),
-            Step::Write => until_heard(|| self.write(client, number)),
-            Step::AddOffsets => until_heard(|| self.add_offsets(client)),
-            Step::WriteOffsets => until_heard(|| self.write_offsets(client, number)),
+            Step::AddPartition => retry_transient(|| self.add_partition(client)),
+            Step::Write => retry_transient(|| self.write(client, number)),
+            Step::AddOffsets => retry_transient(|| self.add_offsets(client)),
+            Step::WriteOffsets => retry_transient(|| self.write_offsets(client, number)),
             Step::Commit => self.end(client, true),
         }
     }
@@ -219,7 +219,7 @@ impl Producer {
     pub fn end(&mut self, client: &mut Client, committed: bool) -> ErrorCode {
         let (request, version) = (self.end_request(committed), self.end_version());
         let mut answer = EndTxnResponse::default();
-        let error = until_heard(|| {
+        let error = retry_transient(|| {
             answer = client.call(ApiKey::EndTxn, version, &request);
             code(answer.error_code)
         });

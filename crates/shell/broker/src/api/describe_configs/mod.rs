@@ -21,10 +21,10 @@ use headwater_protocol::messages::describe_configs_response::{
 };
 
 use super::authorization::check_config;
-use super::{Close, ControllerRequest, Decides, Reply, Row};
+use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 use crate::shared_server::SharedServer;
 
-pub const ROW: Row = Row { key: ApiKey::DescribeConfigs, decides: Decides::Both(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeConfigs, decides: ApiHandler::Both(handle) };
 
 type Entries = Vec<DescribeConfigsResourceResult>;
 

@@ -16,7 +16,7 @@ use headwater_storage::partition::{FetchBound, PartitionRead};
 use super::Fetch;
 use super::read::Reads;
 use crate::api::answer::Encoded;
-use crate::api::log_ranges::{COPY_ALL_BYTES, Carried, carry, splice, warm};
+use crate::api::log_ranges::{COPY_ALL_BYTES, RecordPayload, carry, splice, warm};
 use crate::machine::fetch_session::{Answered, PartitionKey, Wanted};
 use crate::request::Response;
 
@@ -59,19 +59,19 @@ impl Fetch {
 
     /// Decides for each range whether to copy it. A failed copy becomes the partition's error. With `cached`, returns `None` if any
     /// range would need a disk read.
-    fn carry(&self, reads: &mut Reads, cached: Option<&Runtime>) -> Option<Vec<Carried>> {
+    fn carry(&self, reads: &mut Reads, cached: Option<&Runtime>) -> Option<Vec<RecordPayload>> {
         let mut carried = Vec::with_capacity(reads.partitions.len());
         let mut left = COPY_ALL_BYTES;
         for (at, read) in reads.partitions.iter_mut().enumerate() {
             let Some(slice) = &read.slice else {
-                carried.push(Carried::Nothing);
+                carried.push(RecordPayload::Nothing);
                 continue;
             };
             carried.push(match carry(slice, &mut left, cached) {
                 Ok(one) => one?,
                 Err(error) => {
                     self.fail(at, read, error);
-                    Carried::Nothing
+                    RecordPayload::Nothing
                 }
             });
         }
@@ -86,7 +86,7 @@ impl Fetch {
         }
     }
 
-    fn encode(self, reads: &Reads, records: Vec<Carried>) -> Response {
+    fn encode(self, reads: &Reads, records: Vec<RecordPayload>) -> Response {
         let each = self.wanted.iter().zip(&reads.partitions).zip(&records);
         let answers: Vec<(PartitionKey, Answered)> =
             each.map(|((wanted, read), records)| (wanted.key.clone(), answered(read, records))).collect();
@@ -127,7 +127,7 @@ impl Fetch {
         &self,
         wanted: &Wanted,
         read: &PartitionRead,
-        records: Carried,
+        records: RecordPayload,
         slices: &mut Vec<LogSlice>,
     ) -> PartitionData {
         let aborted = read.aborted.iter().map(|aborted| AbortedTransaction {
@@ -152,7 +152,7 @@ impl Fetch {
     }
 }
 
-fn answered(read: &PartitionRead, records: &Carried) -> Answered {
+fn answered(read: &PartitionRead, records: &RecordPayload) -> Answered {
     Answered {
         error_code: read.error.code(),
         records_bytes: records.bytes() as usize,

@@ -28,7 +28,7 @@ use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest};
 use headwater_protocol::messages::fetch_response::{FetchResponse, FetchableTopicResponse, PartitionData};
 use headwater_storage::partition::{FetchBound, ParkedFetch};
 
-use super::{Answerer, Close, Decides, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, ResponseEncoder, Row};
 use crate::broker::Broker;
 use crate::machine::fetch_session::{self, Context, PartitionKey, Wanted};
 use crate::request::Response;
@@ -36,7 +36,7 @@ use read::Reads;
 
 pub const ROW: Row = Row {
     key: ApiKey::Fetch,
-    decides: Decides::Each { broker: handle, controller: super::fetch_metadata::handle },
+    decides: ApiHandler::Each { broker: handle, controller: super::fetch_metadata::handle },
 };
 
 /// The minimum time that a fetch allows for a pending sync.
@@ -49,7 +49,7 @@ const FOLLOWERS_FROM: i16 = 11;
 /// The state of a Fetch request that reading needs.
 struct Fetch {
     broker: Arc<Broker>,
-    answerer: Answerer,
+    answerer: ResponseEncoder,
     context: Context,
     wanted: Vec<Wanted>,
     /// The requested partitions that the client is not authorized to read, each with its error.

@@ -14,9 +14,9 @@ use headwater_share::{Acknowledgement, SessionKey};
 
 use super::RequestError;
 use super::partitions::{Endpoint, FINAL_EPOCH, LeaderHints, lock_duration_ms, partition_id};
-use crate::api::{Close, Decides, Reply, Request, Row};
+use crate::api::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::ShareAcknowledge, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ShareAcknowledge, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ShareAcknowledgeRequest = request.decode(body)?;

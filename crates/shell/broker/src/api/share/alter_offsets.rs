@@ -16,9 +16,9 @@ use headwater_protocol::messages::alter_share_group_offsets_response::{
 
 use super::group_state::reset_state;
 use super::{RequestError, with_message};
-use crate::api::{Close, Decides, Reply, Request, Row};
+use crate::api::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::AlterShareGroupOffsets, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::AlterShareGroupOffsets, decides: ApiHandler::Broker(handle) };
 
 type StartOffsets = BTreeMap<(Uuid, i32), Offset>;
 

@@ -12,9 +12,9 @@ use headwater_protocol::messages::delete_share_group_offsets_response::{
 
 use super::group_state::delete_state;
 use super::{RequestError, with_message};
-use crate::api::{Close, Decides, Reply, Request, Row};
+use crate::api::{ApiHandler, Close, Reply, Request, Row};
 
-pub const ROW: Row = Row { key: ApiKey::DeleteShareGroupOffsets, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DeleteShareGroupOffsets, decides: ApiHandler::Broker(handle) };
 
 const NO_STATE: &str = "There is no offset information to delete.";
 

@@ -11,10 +11,10 @@ use headwater_protocol::messages::share_group_describe_response::{
 };
 
 use super::RequestError;
-use crate::api::{Close, Decides, Reply, Request, Row};
+use crate::api::{ApiHandler, Close, Reply, Request, Row};
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::ShareGroupDescribe, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ShareGroupDescribe, decides: ApiHandler::Broker(handle) };
 
 const HIDDEN_TOPIC: &str = "The group has described topic(s) that the client is not authorized to describe.";
 

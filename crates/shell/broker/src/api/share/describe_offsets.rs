@@ -22,12 +22,12 @@ use headwater_share::state::ReadStateSummary;
 
 use super::group_state::key;
 use super::{RequestError, with_message};
-use crate::api::{Close, Decides, Reply, Request, Row};
+use crate::api::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 use crate::request::Peer;
 
-pub const ROW: Row = Row { key: ApiKey::DescribeShareGroupOffsets, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::DescribeShareGroupOffsets, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: DescribeShareGroupOffsetsRequest = request.decode(body)?;

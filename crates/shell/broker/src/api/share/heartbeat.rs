@@ -12,10 +12,10 @@ use headwater_runtime::sync::oneshot;
 
 use super::group_state::initialize_subscribed;
 use super::{RequestError, check_member_id};
-use crate::api::{Close, Decides, Reply, Request, Row};
+use crate::api::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 
-pub const ROW: Row = Row { key: ApiKey::ShareGroupHeartbeat, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ShareGroupHeartbeat, decides: ApiHandler::Broker(handle) };
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ShareGroupHeartbeatRequest = request.decode(body)?;

@@ -20,7 +20,7 @@ use headwater_share::state::{DeleteState, InitializeState, ReadState, ReadStateS
 use headwater_share::{ShareError, StateBatch, StateWrite};
 
 use super::group_state::key;
-use crate::api::{Decides, Request, Row};
+use crate::api::{ApiHandler, Request, Row};
 use crate::share::StateOperation;
 
 /// Queues an operation at the local coordinator, if the caller is a broker.
@@ -38,7 +38,7 @@ fn queue<O: StateOperation>(
 macro_rules! state_apis {
     ($($row:ident: $api:ident, $request:ident, $module:ident::{$response:ident, $topic:ident},
         |$key:ident, $data:ident| $operation:expr, |$output:pat_param| {$($field:ident: $value:expr),*};)*) => {
-        $(pub const $row: Row = Row { key: ApiKey::$api, decides: Decides::Broker(|request, body| {
+        $(pub const $row: Row = Row { key: ApiKey::$api, decides: ApiHandler::Broker(|request, body| {
             let $request { group_id, mut topics } = request.decode(body)?;
             let is_allowed = request.allows(AclOperation::ClusterAction, Resource::Cluster);
             if is_allowed && (group_id.is_empty() || topics.iter().any(|topic| topic.partitions.is_empty())) {

@@ -29,7 +29,7 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequest, OffsetFetchRequestGroup};
 
 use super::forwarding::throttle_time_at;
-use super::{Answerer, Decides, ROWS, Row, Scope};
+use super::{ApiHandler, ROWS, ResponseEncoder, Row, Scope};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
 use node::{Client, bytes, with_node};
@@ -135,12 +135,12 @@ fn the_throttle_time_is_located_in_every_forwarded_response() {
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(none));
         let named = Named { topic: NO_TOPIC, topic_id: Uuid::ZERO, group: NO_GROUP };
         let forwarded =
-            |row: &&Row| matches!(row.decides, Decides::Controller(_)) && row.serves(Scope::Broker);
+            |row: &&Row| matches!(row.decides, ApiHandler::Controller(_)) && row.serves(Scope::Broker);
         for row in ROWS.iter().filter(forwarded) {
             let (min, max) = row.versions();
             for version in min..=max {
                 let response = ask(&client, row.key, version, named).await;
-                let answerer = Answerer { key: row.key, version, correlation_id: 7 };
+                let answerer = ResponseEncoder { key: row.key, version, correlation_id: 7 };
                 assert_eq!(
                     response.throttle_time_at,
                     throttle_time_at(answerer, response.len() as usize),

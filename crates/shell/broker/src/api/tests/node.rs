@@ -17,7 +17,7 @@ use headwater_raft::format::Format;
 use headwater_raft::{Endpoint, METADATA_DIR, ReplicaKey, VoterNode, VoterSet};
 use headwater_runtime::sim::Sim;
 
-use crate::api::{Answerer, Reply, RequestHeader, Scope, Server, dispatch};
+use crate::api::{Reply, RequestHeader, ResponseEncoder, Scope, Server, dispatch};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
 use crate::node;
@@ -157,7 +157,7 @@ impl Client {
         let mut writer = Writer::with_capacity(256);
         request.encode_message(&mut writer, version).expect("a request that the version can carry");
         let (mut body, _) = writer.into_parts();
-        let answerer = Answerer { key: R::API, version, correlation_id: 7 };
+        let answerer = ResponseEncoder { key: R::API, version, correlation_id: 7 };
         let header = RequestHeader { answerer, client_id: Some("test".to_owned()) };
         match dispatch(&self.server, &self.peer, header, &mut body) {
             Ok(Reply::Now(response)) => response,

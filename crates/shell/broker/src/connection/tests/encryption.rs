@@ -386,7 +386,7 @@ fn large_responses_with_file_ranges_arrive_intact() {
         let response =
             Response::pieces(vec![Piece::Bytes(length), Piece::Bytes(head), file, Piece::Bytes(tail)]);
         let now = runtime.now();
-        let request = Answerer { key: ApiKey::Fetch, version: 4, correlation_id: 8 };
+        let request = ResponseEncoder { key: ApiKey::Fetch, version: 4, correlation_id: 8 };
         let timings = RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
         client.connection.responses.push(Slot {
             request,

@@ -180,7 +180,7 @@ fn p2_an_unauthenticated_client_has_one_request_in_flight() {
         for (listener, under_way) in [("LOGIN", 1), ("PLAINTEXT", 4)] {
             let (mut connection, client) = connect(&broker, listener).await;
             let now = broker.runtime.now();
-            let request = Answerer { key: ApiKey::ApiVersions, version: 0, correlation_id: 6 };
+            let request = ResponseEncoder { key: ApiKey::ApiVersions, version: 0, correlation_id: 6 };
             let timings = RequestTimings { read: now, started: now, handled: now, ready: now, queued: now };
             let answer = Pending::Waiting(Box::pin(std::future::pending()));
             connection.responses.push(Slot { request, timings, metered: None, answer });

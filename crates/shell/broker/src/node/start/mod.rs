@@ -30,7 +30,7 @@ use crate::shared_server::SharedServer;
 use crate::silent_brokers;
 use crate::storage_follower::StorageFollower;
 use crate::tls::links::Links;
-use crate::tls::renewal::{self, Shown};
+use crate::tls::renewal::{self, ListenerCertificates};
 use accept::{Acceptors, Tasks};
 
 /// Threads that bring cold ranges of logs into the page cache.
@@ -138,7 +138,7 @@ fn no_threads(source: std::io::Error) -> NodeError {
 fn renew_certificates(server: &SharedServer, bound: &[Bound], metrics: &Endpoint) -> Option<TaskHandle<()>> {
     let of_listeners = bound.iter().filter_map(|it| Some((Arc::clone(&it.name), it.tls.clone()?)));
     let of_metrics = metrics.tls.clone().map(|it| (METRICS_LISTENER.into(), it));
-    let shown: Shown = of_listeners.chain(of_metrics).collect();
+    let shown: ListenerCertificates = of_listeners.chain(of_metrics).collect();
     (!shown.is_empty() || server.links.are_encrypted()).then(|| {
         let (runtime, live, links) = (&server.runtime, Arc::clone(&server.config), server.links.clone());
         let (quorum, node_id) = (server.quorum.clone(), server.node_id);

@@ -185,14 +185,17 @@ impl Core {
         group.next_look.set(now);
         group.missed.set(0);
         if !group.beats.replace(true) {
-            self.cluster.runtime().spawn_detached("consumer-heartbeat", task::heart(self.clone()));
+            self.cluster.runtime().spawn_detached("consumer-heartbeat", task::run_heartbeats(self.clone()));
         }
         group.wake();
     }
 
     /// Runs the rebalance steps of a poll: applies assignments, drops lost partitions and starts joins. With `reports_events` it
     /// returns at the first event, and the next call resumes there.
-    pub(in super::super) fn take_part(self: &Rc<Self>, reports_events: bool) -> Option<ConsumerEvent> {
+    pub(in super::super) fn run_rebalance_steps(
+        self: &Rc<Self>,
+        reports_events: bool,
+    ) -> Option<ConsumerEvent> {
         let group = self.member.as_ref().filter(|_| self.is_subscribed())?;
         let interrupted = self.membership.borrow_mut().interrupted.take();
         match interrupted {
@@ -202,7 +205,7 @@ impl Core {
             }
             // If the partitions were lost meanwhile, there is nothing left to give up.
             Some(Interrupted::BeforeRevocation(number, target)) if !group.borrow().is_losing() => {
-                self.give_up_for(group, number, &target);
+                self.revoke_except(group, number, &target);
             }
             _ => {}
         }
@@ -235,7 +238,7 @@ impl Core {
     ) -> Option<ConsumerEvent> {
         let (_, gone) = self.split_assignment(&target);
         if gone.is_empty() || !reports_events {
-            self.give_up_for(group, number, &target);
+            self.revoke_except(group, number, &target);
             return None;
         }
         self.membership.borrow_mut().interrupted = Some(Interrupted::BeforeRevocation(number, target));
@@ -281,7 +284,7 @@ impl Core {
     }
 
     /// Revokes the partitions that are not in `target` and commits their offsets in the background.
-    fn give_up_for(self: &Rc<Self>, group: &Group, number: u64, target: &[TopicPartition]) {
+    fn revoke_except(self: &Rc<Self>, group: &Group, number: u64, target: &[TopicPartition]) {
         let (kept, gone) = self.split_assignment(target);
         let offsets = self.revoke(&gone, kept);
         if offsets.is_empty() {

@@ -169,7 +169,7 @@ impl Core {
         };
         let create = self.config.create_topics && asked != Topics::All;
         let response = self.cluster.refresh(&asked, create, deadline).await?;
-        self.tell_refusals(&response);
+        self.report_topic_errors(&response);
         let mut names = match subscription {
             Subscription::Matching(matches) => response
                 .topics
@@ -187,7 +187,7 @@ impl Core {
     }
 
     /// Queues non-retriable topic errors of a Metadata response for the next poll.
-    pub(super) fn tell_refusals(&self, response: &MetadataResponse) {
+    pub(super) fn report_topic_errors(&self, response: &MetadataResponse) {
         let mut told = false;
         for topic in &response.topics {
             let name = topic.name.as_deref().unwrap_or_default();

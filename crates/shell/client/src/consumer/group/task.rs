@@ -26,7 +26,7 @@ enum Next {
 }
 
 /// Sends group requests when they are due, until the consumer is closed.
-pub(super) async fn heart(core: Rc<Core>) {
+pub(super) async fn run_heartbeats(core: Rc<Core>) {
     let Some(group) = &core.member else { return };
     while !core.closing.get() {
         let woken = group.beat.notified();
@@ -34,7 +34,7 @@ pub(super) async fn heart(core: Rc<Core>) {
         if core.polls.get() > 0 {
             group.borrow_mut().touched(now.as_millis());
         }
-        look_at_topics(&core, group);
+        refresh_subscribed_topics(&core, group);
         match next(&core, group, now.as_millis()) {
             Next::WaitUntil(at) => {
                 let at = at.min(group.next_look.get().as_millis());
@@ -102,7 +102,7 @@ pub(super) fn after(core: &Core, group: &Group, effect: Option<Effect>) {
 
 /// Refreshes the subscription's metadata, because matching topics and partition counts may change. Topics subscribed by name are
 /// auto-created if allowed. A missing topic is looked up after each `retry.backoff.ms`, not only when the metadata expires.
-fn look_at_topics(core: &Rc<Core>, group: &Group) {
+fn refresh_subscribed_topics(core: &Rc<Core>, group: &Group) {
     if core.cluster.now() < group.next_look.get() {
         return;
     }

@@ -20,7 +20,7 @@ use headwater_base::{ErrorCode, PartitionIndex, TopicPartition, Uuid};
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 
-use super::heartbeat::{Identity, Local, Partitions, Sent};
+use super::heartbeat::{Identity, LocalAssignment, Partitions, Sent};
 use super::{Effect, Todo};
 use crate::error::{Error, ErrorKind};
 use crate::machine::backoff::Backoff;
@@ -98,7 +98,7 @@ pub enum Due {
 #[derive(Debug)]
 struct Work {
     number: u64,
-    local: Local,
+    local: LocalAssignment,
     partitions: Vec<TopicPartition>,
     revoked: bool,
 }
@@ -114,8 +114,8 @@ pub struct ConsumerMember {
     subscribed: bool,
     /// All partitions were lost, and no poll has reported that yet.
     losing: bool,
-    target: Local,
-    current: Local,
+    target: LocalAssignment,
+    current: LocalAssignment,
     sent: Sent,
     work: Option<Work>,
     /// Incremented for each membership and reconciliation, so that results of earlier ones are ignored.
@@ -140,8 +140,8 @@ impl ConsumerMember {
             interest: Interest::default(),
             subscribed: false,
             losing: false,
-            target: Local::NONE,
-            current: Local::NONE,
+            target: LocalAssignment::NONE,
+            current: LocalAssignment::NONE,
             sent: Sent::default(),
             work: None,
             number: 0,
@@ -216,7 +216,7 @@ impl ConsumerMember {
     /// Resets the epoch, the assignments and the request state.
     fn restart(&mut self) {
         self.epoch = 0;
-        (self.target, self.current) = (Local::NONE, Local::NONE);
+        (self.target, self.current) = (LocalAssignment::NONE, LocalAssignment::NONE);
         self.sent = Sent::default();
         self.work = None;
         self.asked = None;

@@ -16,24 +16,24 @@ pub type Partitions = BTreeMap<Uuid, BTreeSet<i32>>;
 /// An assignment with a local epoch. Each new assignment increments it, so that partitions which are assigned again are also
 /// acknowledged again.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Local {
+pub(super) struct LocalAssignment {
     number: i64,
     pub(super) partitions: Partitions,
 }
 
-impl Local {
+impl LocalAssignment {
     /// No assignment yet.
-    pub(super) const NONE: Local = Local { number: -1, partitions: Partitions::new() };
+    pub(super) const NONE: LocalAssignment = LocalAssignment { number: -1, partitions: Partitions::new() };
 
     /// The new target assignment; `None` if it is unchanged.
-    pub(super) fn next(&self, partitions: Partitions) -> Option<Local> {
+    pub(super) fn next(&self, partitions: Partitions) -> Option<LocalAssignment> {
         let known = self.number >= 0 && self.partitions == partitions;
-        (!known).then(|| Local { number: self.number + 1, partitions })
+        (!known).then(|| LocalAssignment { number: self.number + 1, partitions })
     }
 
     /// The same assignment with only a part of its partitions.
-    pub(super) fn part(&self, partitions: Partitions) -> Local {
-        Local { number: self.number, partitions }
+    pub(super) fn part(&self, partitions: Partitions) -> LocalAssignment {
+        LocalAssignment { number: self.number, partitions }
     }
 }
 
@@ -45,7 +45,7 @@ pub(super) struct Sent {
     /// `None` if it is unknown which pattern the coordinator has.
     pattern: Option<Option<String>>,
     assignor: bool,
-    local: Option<Local>,
+    local: Option<LocalAssignment>,
 }
 
 /// The fields that identify the member in a heartbeat.
@@ -80,7 +80,7 @@ impl Sent {
         who: &Identity<'_>,
         joining: bool,
         interest: &Interest,
-        local: &Local,
+        local: &LocalAssignment,
     ) -> ConsumerGroupHeartbeatRequest {
         let mut request = who.bare();
         if joining || !self.timeout {

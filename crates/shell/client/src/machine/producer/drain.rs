@@ -6,7 +6,7 @@ use headwater_base::{ProducerEpoch, ProducerId};
 use headwater_records::header::increment_sequence;
 use headwater_records::{Codec, patch};
 
-use super::{Content, Identity, Limits, ProducerMachine, Queue, Ratio, Stamp};
+use super::{BatchSequence, Content, Identity, Limits, ProducerMachine, Queue, Ratio};
 
 /// A partition with a batch that is ready to send.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -121,7 +121,7 @@ impl<T> Queue<T> {
         if let (true, None, Some(identity)) = (moment.limits.idempotent, batch.stamp, self.identity) {
             let sequence = self.next_sequence;
             self.next_sequence = increment_sequence(sequence, batch.count);
-            batch.stamp = Some(Stamp { identity, sequence });
+            batch.stamp = Some(BatchSequence { identity, sequence });
             // Copies the bytes if a connection still holds them with the previous sequence number.
             patch::set_producer(
                 Rc::make_mut(bytes).as_mut_slice(),

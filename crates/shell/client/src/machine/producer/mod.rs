@@ -63,7 +63,7 @@ pub struct Identity {
 
 /// The producer id, epoch and base sequence assigned to a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Stamp {
+struct BatchSequence {
     identity: Identity,
     sequence: i32,
 }
@@ -82,7 +82,7 @@ struct Batch<T> {
     created_ms: u64,
     attempts: u32,
     retry_at_ms: u64,
-    stamp: Option<Stamp>,
+    stamp: Option<BatchSequence>,
     /// Whether an attempt ended with an unknown outcome.
     may_be_written: bool,
     /// Why the last attempt failed.

@@ -24,7 +24,7 @@ fn topic(leaders: &[Option<i32>]) -> Topic {
 }
 
 /// Chooses a partition and counts the append. `open` is whether the batch stays open.
-fn place(choice: &mut Choice, topic: &Topic, random: u64, bytes: usize, open: bool) -> i32 {
+fn place(choice: &mut PartitionChooser, topic: &Topic, random: u64, bytes: usize, open: bool) -> i32 {
     let chosen = choice.partition(topic, None, random, |_| open);
     assert!(chosen.sticky);
     if choice.placed(&topic.name, bytes, open) {
@@ -36,28 +36,28 @@ fn place(choice: &mut Choice, topic: &Topic, random: u64, bytes: usize, open: bo
 #[test]
 fn keys_go_where_the_reference_sends_them() {
     let topic = topic(&[Some(1); 100]);
-    let mut choice = Choice::new(Partitioner::Default, false, 100);
+    let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     let chosen = choice.partition(&topic, Some(b"21"), 5, |_| false);
     // The value of `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100` in the Java client.
     assert_eq!(chosen, Chosen { partition: (-973932308 & i32::MAX) % 100, sticky: false });
-    let mut deaf = Choice::new(Partitioner::Default, true, 100);
+    let mut deaf = PartitionChooser::new(Partitioner::Default, true, 100);
     assert_eq!(deaf.partition(&topic, Some(b"21"), 5, |_| false), Chosen { partition: 5, sticky: true });
 }
 
 #[test]
 fn keyless_records_stick_for_a_batch_and_avoid_leaderless_partitions() {
     let topic = topic(&[Some(1), None, Some(1)]);
-    let mut choice = Choice::new(Partitioner::Default, false, 100);
+    let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     // Three records fill the batch, and the fourth goes to another partition.
     let chosen: Vec<i32> = [1, 1, 0, 0].map(|random| place(&mut choice, &topic, random, 40, false)).to_vec();
     assert_eq!(chosen, [2, 2, 2, 0]);
     // With an open batch the partition stays the same, up to twice `batch.size`.
-    let mut choice = Choice::new(Partitioner::Default, false, 100);
+    let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     let chosen: Vec<i32> =
         [1, 1, 1, 1, 0, 0].map(|random| place(&mut choice, &topic, random, 40, true)).to_vec();
     assert_eq!(chosen, [2, 2, 2, 2, 2, 0]);
     // The partition changes once its open batch has been sent.
-    let mut choice = Choice::new(Partitioner::Default, false, 100);
+    let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     assert_eq!(place(&mut choice, &topic, 1, 120, true), 2);
     assert_eq!(choice.partition(&topic, None, 0, |_| false).partition, 0);
 }
@@ -65,7 +65,7 @@ fn keyless_records_stick_for_a_batch_and_avoid_leaderless_partitions() {
 #[test]
 fn round_robin_ignores_the_key() {
     let topic = topic(&[Some(1), None, Some(1)]);
-    let mut turns = Choice::new(Partitioner::RoundRobin, false, 100);
+    let mut turns = PartitionChooser::new(Partitioner::RoundRobin, false, 100);
     let chosen: Vec<i32> =
         (0..4).map(|_| turns.partition(&topic, Some(b"k"), 0, |_| false).partition).collect();
     assert_eq!(chosen, [0, 2, 0, 2]);
@@ -74,8 +74,8 @@ fn round_robin_ignores_the_key() {
 #[test]
 fn fewer_records_go_where_many_batches_wait() {
     let topic = topic(&[Some(1); 3]);
-    let mut choice = Choice::new(Partitioner::Default, false, 1);
-    let count = |choice: &mut Choice| {
+    let mut choice = PartitionChooser::new(Partitioner::Default, false, 1);
+    let count = |choice: &mut PartitionChooser| {
         let mut counts = [0; 3];
         for random in 0..120 {
             choice.switch(&topic, random);
@@ -147,8 +147,8 @@ fn reference_chooses_the_same_partitions() {
         let leaders: Vec<Option<i32>> =
             (0..1 + random.below(6)).map(|_| (!random.chance(4)).then_some(1)).collect();
         let (topic, batch_size) = (topic(&leaders), 50 + random.below(300) as usize);
-        let mut sticky = Choice::new(Partitioner::Default, false, batch_size);
-        let mut turns = Choice::new(Partitioner::RoundRobin, false, batch_size);
+        let mut sticky = PartitionChooser::new(Partitioner::Default, false, batch_size);
+        let mut turns = PartitionChooser::new(Partitioner::RoundRobin, false, batch_size);
         let shown: String = leaders.iter().map(|leader| if leader.is_some() { '1' } else { '-' }).collect();
         questions += &format!("topic {batch_size} {shown}\n");
         for _ in 0..60 {

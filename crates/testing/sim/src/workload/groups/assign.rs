@@ -25,7 +25,11 @@ pub(super) fn subscription(topics: Vec<String>) -> Vec<u8> {
 }
 
 /// Assigns partitions round-robin. With `twice`, a planted bug, the first partition also goes to the last member.
-pub(super) fn deal(members: &[String], topics: &[Topic], twice: bool) -> Vec<SyncGroupRequestAssignment> {
+pub(super) fn assign_round_robin(
+    members: &[String],
+    topics: &[Topic],
+    twice: bool,
+) -> Vec<SyncGroupRequestAssignment> {
     let mut given: Vec<BTreeMap<&str, Vec<i32>>> = vec![BTreeMap::new(); members.len()];
     let places =
         topics.iter().flat_map(|topic| (0..topic.partitions).map(move |index| (&*topic.name, index)));

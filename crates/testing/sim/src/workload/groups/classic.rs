@@ -18,7 +18,7 @@ use headwater_runtime::Random;
 use super::super::codes::is_passing;
 use super::super::{Stage, Switch};
 use super::offsets::{self, Committer, Kind};
-use super::{Group, Plan, Standing, assign};
+use super::{Group, MemberAssignment, Plan, assign};
 use crate::client::{Client, Connection, Lost};
 use crate::history::Place;
 
@@ -140,7 +140,7 @@ impl Member {
             if !self.begin(&mut connection, &places).await? {
                 continue;
             }
-            self.group.stands(self.number, Some(Standing { generation: self.generation, places }));
+            self.group.stands(self.number, Some(MemberAssignment { generation: self.generation, places }));
             if !self.plan.mixed && self.random.chance(3) && !self.positions.is_empty() {
                 // Simulate a delayed commit from the previous generation.
                 self.commit_in(&mut connection, self.generation - 1).await?;
@@ -234,7 +234,7 @@ impl Member {
             members.sort_unstable();
             if !joined.skip_assignment {
                 self.dealt = Some(self.extent());
-                assignments = assign::deal(&members, &topics, self.plan.assigns_twice);
+                assignments = assign::assign_round_robin(&members, &topics, self.plan.assigns_twice);
             }
         }
         let named = self.versions.sync >= 5;

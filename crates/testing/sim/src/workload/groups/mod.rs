@@ -77,7 +77,7 @@ impl Plan {
 
 /// A member's own view of its generation and assignment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Standing {
+pub(crate) struct MemberAssignment {
     pub(crate) generation: i32,
     pub(crate) places: Vec<Place>,
 }
@@ -89,7 +89,7 @@ pub(crate) struct Group {
     /// The subscribed topics that have been created; one may since have been deleted.
     pub(crate) topics: RefCell<Vec<Topic>>,
     /// Each member's generation and assignment; `None` while it is not in the group.
-    pub(crate) standings: RefCell<BTreeMap<u64, Option<Standing>>>,
+    pub(crate) standings: RefCell<BTreeMap<u64, Option<MemberAssignment>>>,
     /// For each partition, the members that consider themselves its owner, and since when.
     holders: RefCell<BTreeMap<Place, BTreeMap<u64, Tick>>>,
     /// Set when the members should stop.
@@ -97,7 +97,7 @@ pub(crate) struct Group {
 }
 
 impl Group {
-    pub(crate) fn stands(&self, number: u64, standing: Option<Standing>) {
+    pub(crate) fn stands(&self, number: u64, standing: Option<MemberAssignment>) {
         let now = self.client.runtime.now();
         let mut holders = self.holders.borrow_mut();
         let places = standing.iter().flat_map(|standing| standing.places.iter().copied());
@@ -194,7 +194,7 @@ pub async fn group(
     let steady = new(format!("grouped{}", plan.number), 1 + random.below(4));
     let Some(mut steady) = create(&client, &switch, &steady).await else { return };
     group.topics.borrow_mut().push(steady.clone());
-    while !matches!(offsets::anchor(&client, &group.id, &steady).await, Ok(true)) {
+    while !matches!(offsets::commit_initial_offset(&client, &group.id, &steady).await, Ok(true)) {
         if switch.stage() == Stage::Over {
             return;
         }
@@ -204,7 +204,13 @@ pub async fn group(
     let plan = Plan { mixed: plan.mixed && modern, ..plan };
     let members = start_members(&client, &switch, &plan, &group, modern);
     if random.chance(2) {
-        fade(&client, &switch, &group, &new(format!("fading{}", plan.number), 1 + random.below(2))).await;
+        run_temporary_topic(
+            &client,
+            &switch,
+            &group,
+            &new(format!("fading{}", plan.number), 1 + random.below(2)),
+        )
+        .await;
     }
     if random.chance(2) {
         client.pause(Duration::from_millis(200)).await;
@@ -274,7 +280,7 @@ async fn offers_modern(client: &Client, switch: &Switch) -> bool {
 }
 
 /// Creates a topic, lets the group consume it for a while, and deletes it.
-async fn fade(client: &Client, switch: &Switch, group: &Group, new: &NewTopic) {
+async fn run_temporary_topic(client: &Client, switch: &Switch, group: &Group, new: &NewTopic) {
     let Some(topic) = create(client, switch, new).await else { return };
     group.topics.borrow_mut().push(topic.clone());
     client.pause(Duration::from_millis(400)).await;

@@ -19,7 +19,7 @@ use headwater_runtime::Random;
 use super::super::codes::is_passing;
 use super::super::{Stage, Switch};
 use super::offsets::{self, Committer, Kind};
-use super::{Group, Plan, Standing};
+use super::{Group, MemberAssignment, Plan};
 use crate::client::{Client, Connection, Lost};
 use crate::history::Place;
 
@@ -247,7 +247,7 @@ impl Member {
             self.owned.keys().copied().filter(|place| topics.iter().any(|topic| topic.id == place.topic));
         let places = places.collect();
         drop(topics);
-        self.group.stands(self.number, Some(Standing { generation: self.epoch, places }));
+        self.group.stands(self.number, Some(MemberAssignment { generation: self.epoch, places }));
         Ok(())
     }
 

@@ -124,7 +124,7 @@ pub(super) async fn find(connection: &mut Connection, group: &str) -> Result<Err
 }
 
 /// Commits once as a non-member, so that the group has an offset from the start and is never deleted.
-pub(super) async fn anchor(client: &Client, group: &str, topic: &Topic) -> Result<bool, Lost> {
+pub(super) async fn commit_initial_offset(client: &Client, group: &str, topic: &Topic) -> Result<bool, Lost> {
     let mut connection = client.connect().await?;
     if find(&mut connection, group).await? != ErrorCode::None {
         return Ok(false);

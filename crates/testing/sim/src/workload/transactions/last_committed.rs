@@ -9,7 +9,7 @@ use headwater_protocol::messages::list_offsets_response::ListOffsetsResponse;
 
 use super::super::Topic;
 use super::super::consumer::LATEST;
-use super::reader::{Asked, fetch};
+use super::reader::{FetchOptions, fetch};
 use super::requests::fetch_offsets;
 use crate::client::{Client, Connection, Lost};
 use crate::history::Place;
@@ -31,7 +31,7 @@ pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> 
         let end = stable_end(client, &mut connection, topic, partition).await?;
         let (mut position, mut tries) = (0, 0);
         while position < end && tries < MAX_TRIES {
-            let asked = Asked { isolation_level: 1, max_wait_ms: 10, max_bytes: 1 << 20 };
+            let asked = FetchOptions { isolation_level: 1, max_wait_ms: 10, max_bytes: 1 << 20 };
             match fetch(client, &mut connection, topic, place, position, &asked).await? {
                 Some(read) if read.to > position => {
                     position = read.to;

@@ -39,7 +39,7 @@ pub(super) async fn follow(client: Client, switch: Switch, topic: Topic, isolati
             }
             let max_bytes = 500 + random.below(20_000) as i32;
             let place = Place { topic: topic.id, partition: partition as i32 };
-            let asked = Asked { isolation_level, max_wait_ms: MAX_WAIT_MS, max_bytes };
+            let asked = FetchOptions { isolation_level, max_wait_ms: MAX_WAIT_MS, max_bytes };
             match fetch(&client, &mut connection, &topic, place, *position, &asked).await {
                 Ok(Some(read)) => {
                     *position = read.to;
@@ -56,7 +56,7 @@ pub(super) async fn follow(client: Client, switch: Switch, topic: Topic, isolati
 }
 
 /// The parameters of a fetch other than its offset.
-pub(super) struct Asked {
+pub(super) struct FetchOptions {
     pub(super) isolation_level: i8,
     pub(super) max_wait_ms: i32,
     pub(super) max_bytes: i32,
@@ -69,7 +69,7 @@ pub(super) async fn fetch(
     topic: &Topic,
     place: Place,
     from: i64,
-    asked: &Asked,
+    asked: &FetchOptions,
 ) -> Result<Option<CommittedRead>, Lost> {
     let life = client.history.borrow().life();
     let partition = FetchPartition {

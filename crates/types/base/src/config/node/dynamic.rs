@@ -73,7 +73,7 @@ impl NodeConfig {
                     ));
                     continue;
                 }
-                if support::behind_prefix(name).is_some_and(|(_, support)| support == Support::Used) {
+                if support::prefixed_definition(name).is_some_and(|(_, support)| support == Support::Used) {
                     continue;
                 }
                 let Some(row) = definition(name) else {

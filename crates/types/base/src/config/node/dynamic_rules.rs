@@ -238,7 +238,7 @@ fn check_support(values: &Values, change: &BrokerChange<'_>) -> Result<(), Strin
         |row: &Definition, text: &str| row.support == Support::Restricts && !support::is_default(row, text);
     for (name, text) in change.entries {
         let found = definition(name).filter(|row| restricts(row, text)).is_some()
-            || support::behind_prefix(name).is_some_and(|(_, support)| support == Support::Restricts);
+            || support::prefixed_definition(name).is_some_and(|(_, support)| support == Support::Restricts);
         if found {
             return Err(support::not_there(name).0);
         }

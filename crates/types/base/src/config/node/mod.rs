@@ -540,10 +540,10 @@ fn listener_limits(
 
 /// Kafka's default socket buffer size. Here this value leaves the buffers to the kernel's auto-tuning, which saves a fifth of the CPU
 /// time for large requests and responses.
-const UNSAID_SOCKET_BUFFER_BYTES: i32 = 102_400;
+const DEFAULT_SOCKET_BUFFER_BYTES: i32 = 102_400;
 
 fn socket_buffer(bytes: i32) -> Option<usize> {
-    usize::try_from(bytes).ok().filter(|_| bytes != UNSAID_SOCKET_BUFFER_BYTES)
+    usize::try_from(bytes).ok().filter(|_| bytes != DEFAULT_SOCKET_BUFFER_BYTES)
 }
 
 fn network(values: &Values) -> Result<NetworkConfig, ConfigError> {

@@ -15,7 +15,7 @@ pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, Con
     let mut warnings = Vec::new();
     for (name, text) in texts {
         let found = definition(name).map(|row| (row, row.support));
-        match found.or_else(|| behind_prefix(name)) {
+        match found.or_else(|| prefixed_definition(name)) {
             Some(_) if name == "sasl.jaas.config" => warnings.push(format!(
                 "{name} has no effect without the names of a listener and a mechanism: \
                  listener.name.NAME.MECHANISM.{name}"
@@ -111,7 +111,7 @@ pub(super) fn of_listener(name: &str) -> Option<(&str, &str)> {
 
 /// The definition and support level of a listener-prefixed setting such as `listener.name.internal.plain.sasl.jaas.config`. Only the
 /// settings of [`of_listener`], SASL and TLS take effect per listener.
-pub(super) fn behind_prefix(name: &str) -> Option<(&'static Definition, Support)> {
+pub(super) fn prefixed_definition(name: &str) -> Option<(&'static Definition, Support)> {
     let rest = name.strip_prefix("listener.name.")?;
     let row = definitions().find(|row| {
         rest.strip_suffix(row.name).is_some_and(|prefix| prefix.len() > 1 && prefix.ends_with('.'))

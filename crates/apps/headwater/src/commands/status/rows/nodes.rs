@@ -23,7 +23,7 @@ pub struct Nodes {
 
 /// A node's load, and the effects of losing it.
 #[derive(Default)]
-struct Share {
+struct NodeLoad {
     leads: u64,
     replicas: u64,
     out_of_sync: u64,
@@ -35,14 +35,14 @@ struct Share {
 }
 
 impl Nodes {
-    fn each(&self) -> impl Iterator<Item = (i32, &Member, Share)> {
+    fn each(&self) -> impl Iterator<Item = (i32, &Member, NodeLoad)> {
         self.view.members.iter().map(|(id, member)| (*id, member, self.share(*id)))
     }
 
-    fn share(&self, id: i32) -> Share {
+    fn share(&self, id: i32) -> NodeLoad {
         let voting = self.view.those(|it| it.is_voter && it.is_up);
         let needed_for_quorum = voting.contains(&id) && voting.len() - 1 <= self.view.voters().len() / 2;
-        let mut share = Share { needed_for_quorum, ..Share::default() };
+        let mut share = NodeLoad { needed_for_quorum, ..NodeLoad::default() };
         for partition in self.view.partitions.iter().filter(|it| it.replicas.contains(&id)) {
             let needed =
                 self.min_in_sync.get(&partition.name.topic).map_or(1, |it| partition.replicas.len().min(*it));
@@ -105,7 +105,7 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
     }
     let heading = "id   state  quorum     lag  leads      in sync  address";
     let mut lines = vec![line(paint, "nodes", &paint.text(Style::Faint, heading))];
-    for (id, member, Share { leads, replicas, out_of_sync, .. }) in nodes.each() {
+    for (id, member, NodeLoad { leads, replicas, out_of_sync, .. }) in nodes.each() {
         let state = if health.silent_nodes().contains(&id) {
             paint.text(Style::Warning, "?   ")
         } else if member.is_up {

@@ -21,11 +21,11 @@ use headwater_storage::partition::{NotCached, ParkedFetch};
 
 use super::RequestError;
 use super::partitions::{Acknowledged, FINAL_EPOCH, partition_id};
-use crate::api::{Answerer, Close, Decides, Reply, Request, Row};
+use crate::api::{ApiHandler, Close, Reply, Request, ResponseEncoder, Row};
 use crate::broker::Broker;
 use crate::share::{Delivery, Demand, LeaderSharePartition};
 
-pub const ROW: Row = Row { key: ApiKey::ShareFetch, decides: Decides::Broker(handle) };
+pub const ROW: Row = Row { key: ApiKey::ShareFetch, decides: ApiHandler::Broker(handle) };
 
 /// One partition of the session.
 struct Source {
@@ -37,7 +37,7 @@ struct Source {
 
 struct ShareFetch {
     broker: Arc<Broker>,
-    answerer: Answerer,
+    answerer: ResponseEncoder,
     listener: Arc<str>,
     session: SessionKey,
     sources: Vec<Source>,

@@ -12,7 +12,7 @@ use headwater_runtime::Runtime;
 
 use super::{ShareFetch, Source};
 use crate::api::answer::Encoded;
-use crate::api::log_ranges::{COPY_ALL_BYTES, Carried, carry, splice, warm};
+use crate::api::log_ranges::{COPY_ALL_BYTES, RecordPayload, carry, splice, warm};
 use crate::api::share::partitions::{Endpoint, LeaderHints, lock_duration_ms};
 use crate::request::Response;
 
@@ -35,7 +35,7 @@ impl ShareFetch {
 
     /// Decides for each partition whether to copy its records. With `cached`, returns `None` if any would need a disk read. Unreadable
     /// records stay acquired until their locks expire.
-    fn carry(&mut self, cached: Option<&Runtime>) -> Option<Vec<Carried>> {
+    fn carry(&mut self, cached: Option<&Runtime>) -> Option<Vec<RecordPayload>> {
         let (mut all, mut left) = (Vec::with_capacity(self.sources.len()), COPY_ALL_BYTES);
         for Source { partition, outcome, .. } in &mut self.sources {
             let carried = match outcome {
@@ -43,17 +43,17 @@ impl ShareFetch {
                     let warmed = if cached.is_none() { warm(&delivery.slice) } else { Ok(()) };
                     warmed.and_then(|()| carry(&delivery.slice, &mut left, cached))
                 }
-                _ => Ok(Some(Carried::Nothing)),
+                _ => Ok(Some(RecordPayload::Nothing)),
             };
             all.push(carried.unwrap_or_else(|error| {
                 *outcome = Err(partition.as_ref().expect("it has delivered").range_failed(error));
-                Some(Carried::Nothing)
+                Some(RecordPayload::Nothing)
             })?);
         }
         Some(all)
     }
 
-    fn encode(mut self, carried: Vec<Carried>, acknowledgements: Acknowledgements) -> Response {
+    fn encode(mut self, carried: Vec<RecordPayload>, acknowledgements: Acknowledgements) -> Response {
         let (mut partitions, mut slices) = (BTreeMap::new(), Vec::new());
         let sources = std::mem::take(&mut self.sources);
         {
@@ -101,13 +101,13 @@ fn empty(id: TopicIdPartition) -> PartitionData {
     }
 }
 
-fn partition_data(source: Source, carried: Carried, slices: &mut Vec<LogSlice>) -> PartitionData {
+fn partition_data(source: Source, carried: RecordPayload, slices: &mut Vec<LogSlice>) -> PartitionData {
     let delivery = match source.outcome {
         Ok(Some(delivery)) => delivery,
         Ok(None) => return empty(source.id),
         Err(error) => return PartitionData { error_code: error.code(), ..empty(source.id) },
     };
-    let carried = delivery.extract.map_or(carried, Carried::Copied);
+    let carried = delivery.extract.map_or(carried, RecordPayload::Copied);
     if let Some(partition) = &source.partition {
         partition.log.sent(carried.bytes());
     }

@@ -44,21 +44,21 @@ where
 }
 
 /// A temporary directory that is removed on drop.
-pub struct Folder {
+pub struct TempDir {
     pub path: PathBuf,
 }
 
-impl Folder {
-    pub fn new() -> Folder {
+impl TempDir {
+    pub fn new() -> TempDir {
         static COUNT: AtomicU64 = AtomicU64::new(0);
         let number = COUNT.fetch_add(1, Ordering::Relaxed);
         let path = std::env::temp_dir().join(format!("headwater-runtime-{}-{number}", std::process::id()));
         std::fs::create_dir_all(&path).unwrap();
-        Folder { path }
+        TempDir { path }
     }
 }
 
-impl Drop for Folder {
+impl Drop for TempDir {
     fn drop(&mut self) {
         std::fs::remove_dir_all(&self.path).unwrap();
     }
