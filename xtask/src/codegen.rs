@@ -7,6 +7,7 @@ mod errors;
 mod expression;
 mod layout;
 mod message;
+mod released;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -83,14 +84,17 @@ pub fn run(arguments: &[String]) -> crate::Outcome {
 /// Every generated file by its path below the root, formatted.
 fn generate(root: &Path) -> Result<BTreeMap<PathBuf, String>, String> {
     let mut files = BTreeMap::new();
-    let modules = read_modules(&root.join(SPEC))?;
+    let mut modules = read_modules(&root.join(SPEC))?;
+    files.insert(Path::new(CODE).join("api/table.rs"), api::file(&modules[0].messages));
+    let extended = released::split_off_extended(&mut modules[0]);
+    modules.push(extended);
     for module in &modules {
         let folder = Path::new(CODE).join(module.name);
         let mut index = format!("//! {}\n\n{MARK} `spec/{}`.\n\n", module.doc, module.folder);
         for message in &module.messages {
             let name = snake(&message.name);
             index.push_str(&format!("pub mod {name};\n"));
-            files.insert(folder.join(format!("{name}.rs")), message::file(message)?);
+            files.insert(folder.join(format!("{name}.rs")), message::file(module.name, message)?);
         }
         let (records, records_name) = enums::of(module);
         if !records.is_empty() {
@@ -99,7 +103,6 @@ fn generate(root: &Path) -> Result<BTreeMap<PathBuf, String>, String> {
         }
         files.insert(Path::new(CODE).join(format!("{}.rs", module.name)), index);
     }
-    files.insert(Path::new(CODE).join("api/table.rs"), api::file(&modules[0].messages));
     files.insert(PathBuf::from(REGISTRY), enums::registry(&modules));
     let errors_path = root.join(SPEC).join("errors.txt");
     let codes = fs::read_to_string(&errors_path).map_err(|e| format!("{}: {e}", errors_path.display()))?;
@@ -130,7 +133,7 @@ fn read_modules(spec: &Path) -> Result<Vec<Module>, String> {
 /// Previously generated files that are no longer generated.
 fn orphans(root: &Path, files: &BTreeMap<PathBuf, String>) -> Result<Vec<PathBuf>, String> {
     let mut found = Vec::new();
-    for (name, ..) in MODULES {
+    for name in MODULES.iter().map(|(name, ..)| *name).chain([released::EXTENDED]) {
         let folder = Path::new(CODE).join(name);
         for entry in fs::read_dir(root.join(&folder)).into_iter().flatten().flatten() {
             let path = folder.join(entry.file_name());

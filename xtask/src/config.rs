@@ -41,7 +41,7 @@ pub fn reference_jars() -> Option<PathBuf> {
         Some(cache) => PathBuf::from(cache),
         None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
     };
-    Some(cache.join("kafka-4.3.1/libs")).filter(|jars| jars.is_dir())
+    Some(cache.join("kafka-4.4.0/libs")).filter(|jars| jars.is_dir())
 }
 
 fn ask(jars: &Path, program: &str, arguments: &[&str]) -> Outcome {

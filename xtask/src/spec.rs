@@ -105,7 +105,7 @@ mod tests {
     fn the_committed_specification_matches_the_reference() {
         let cache = std::env::var_os("HEADWATER_CACHE").map(PathBuf::from);
         let cache = cache.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
-        let Some(jars) = cache.map(|cache| cache.join("kafka-4.3.1/libs")).filter(|jars| jars.is_dir())
+        let Some(jars) = cache.map(|cache| cache.join("kafka-4.4.0/libs")).filter(|jars| jars.is_dir())
         else {
             let required = std::env::var("HEADWATER_REQUIRE_REFERENCE").is_ok_and(|required| required == "1");
             assert!(!required, "the reference is required, but its jars are not in the cache");

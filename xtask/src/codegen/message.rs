@@ -8,7 +8,7 @@ use crate::names::snake;
 use crate::notation::{Field, Message};
 
 /// The unformatted text of the file.
-pub fn file(message: &Message) -> Result<String, String> {
+pub fn file(module: &str, message: &Message) -> Result<String, String> {
     let layouts = Layouts::of(message)?;
     let mut body = String::new();
     for layout in &layouts.all {
@@ -29,7 +29,7 @@ pub fn file(message: &Message) -> Result<String, String> {
     }
     let api = (message.kind == "request").then(|| name.trim_end_matches("Request"));
     if let Some(api) = api {
-        let _ = writeln!(out, "use crate::messages::{}_response::{api}Response;", snake(api));
+        let _ = writeln!(out, "use crate::{module}::{}_response::{api}Response;", snake(api));
     }
     let macros = if api.is_some() { "message, request" } else { "message" };
     let _ = writeln!(out, "use crate::{{{}, {macros}}};\n", used.join(", "));

@@ -37,7 +37,7 @@ pub(crate) fn format(config: &NodeConfig) -> io::Result<()> {
         ("streams.version".to_owned(), 1),
         ("transaction.version".to_owned(), 2),
     ]);
-    let bootstrap = Bootstrap::new(MetadataVersion::LATEST, &features, &cluster_level_defaults(1));
+    let bootstrap = Bootstrap::new(MetadataVersion::DEFAULT, &features, &cluster_level_defaults(1));
     let records = bootstrap.records().iter().map(|record| record.to_value().map_err(io::Error::other));
     let records = records.collect::<io::Result<Vec<_>>>()?;
     let format = Format {

@@ -86,7 +86,7 @@ impl Measured {
         });
         let mut it = Self { controller, records: 0, bytes: 0, largest_batch_bytes: 0 };
         let levels = BTreeMap::from([(features::ELIGIBLE_LEADER_REPLICAS.to_owned(), 1)]);
-        it.ask(&Activate(Bootstrap::new(MetadataVersion::LATEST, &levels, &BTreeMap::new())));
+        it.ask(&Activate(Bootstrap::new(MetadataVersion::DEFAULT, &levels, &BTreeMap::new())));
         it
     }
 
@@ -178,7 +178,9 @@ fn name(number: u32) -> String {
 
 fn encode(record: &MetadataRecord) -> Vec<u8> {
     let mut writer = Writer::new();
-    record.encode_value(&mut writer, MetadataVersion::LATEST.record_version(record)).expect("it was decided");
+    record
+        .encode_value(&mut writer, MetadataVersion::DEFAULT.record_version(record))
+        .expect("it was decided");
     writer.into_bytes()
 }
 

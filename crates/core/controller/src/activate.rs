@@ -85,7 +85,7 @@ impl Bootstrap {
 impl Default for Bootstrap {
     /// Finalizes the newest `metadata.version` and no other feature.
     fn default() -> Self {
-        Self::new(MetadataVersion::LATEST, &BTreeMap::new(), &BTreeMap::new())
+        Self::new(MetadataVersion::DEFAULT, &BTreeMap::new(), &BTreeMap::new())
     }
 }
 
@@ -126,7 +126,7 @@ impl Controller {
             let text = format!("activating: {aborted_text}metadata.version is {version}");
             return Decision::atomic(records, text);
         }
-        let version = bootstrap.metadata_version().unwrap_or(MetadataVersion::LATEST);
+        let version = bootstrap.metadata_version().unwrap_or(MetadataVersion::DEFAULT);
         let count = bootstrap.records().len();
         let text = format!(
             "activating: {aborted_text}the metadata log is empty, {count} bootstrap records at metadata.version {version}"

@@ -4,7 +4,7 @@
 //! Only the broker knows its directories, so it does the remaining checks. A request sent directly to the controller may therefore
 //! remove directories from the list, but not add any.
 
-use headwater_metadata::{ConfigResource, MetadataVersion, ResourceType};
+use headwater_metadata::{ConfigResource, ResourceType};
 
 use crate::config_rules::invalid_config;
 use crate::error::ApiError;
@@ -26,8 +26,7 @@ impl Controller {
         let Some((_, value)) = altered.into_iter().find(|(name, _)| *name == KEY) else { return Ok(()) };
         if !self.metadata_version().has_cordoned_directories() {
             return Err(invalid_config(format!(
-                "The {KEY} configuration value cannot be set because it requires metadata.version >= {}",
-                MetadataVersion::LATEST
+                "The {KEY} configuration value cannot be set because it requires metadata.version >= 4.3-IV0"
             )));
         }
         let Some(value) = value.map(|value| value.trim()).filter(|value| direct && !value.is_empty()) else {

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use headwater_base::acl::{AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType};
 use headwater_base::{ErrorCode, Uuid};
-use headwater_metadata::acls;
+use headwater_metadata::{MetadataVersion, acls};
 use headwater_protocol::metadata::MetadataRecord;
+use headwater_security::cidr::Cidr;
 
 use crate::decide::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
@@ -22,7 +23,7 @@ pub type CreatedAcls = Vec<Result<(), ApiError>>;
 impl Controller {
     pub(crate) fn create_acls(&self, context: &Context, wanted: &[AclBinding]) -> Decision<CreatedAcls> {
         let mut random = Random::new(context.random);
-        let results: CreatedAcls = wanted.iter().map(check).collect();
+        let results: CreatedAcls = wanted.iter().map(|acl| check(acl, self.metadata_version())).collect();
         let valid = wanted.iter().zip(&results).filter(|(_, result)| result.is_ok()).map(|(acl, _)| acl);
         let mut seen = BTreeSet::new();
         let new = valid.filter(|acl| !self.state.image.acls.contains(acl) && seen.insert(*acl));
@@ -46,7 +47,7 @@ impl Controller {
     }
 }
 
-fn check(acl: &AclBinding) -> Result<(), ApiError> {
+fn check(acl: &AclBinding, version: MetadataVersion) -> Result<(), ApiError> {
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidRequest, message));
     let (pattern, entry) = (&acl.pattern, &acl.entry);
     if matches!(pattern.resource_type, AclResourceType::Unknown | AclResourceType::Any) {
@@ -70,6 +71,18 @@ fn check(acl: &AclBinding) -> Result<(), ApiError> {
              name)",
             entry.principal
         ));
+    }
+    if entry.host.is_empty() {
+        return invalid("Host pattern cannot be null or empty".to_owned());
+    }
+    if entry.host.contains('/') {
+        if !version.has_cidr_acls() {
+            let message = "CIDR-based ACL host patterns require metadata version 4.4-IV1 or higher.";
+            return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
+        }
+        if let Err(error) = entry.host.parse::<Cidr>() {
+            return invalid(format!("Invalid CIDR notation '{}': {error}", entry.host));
+        }
     }
     Ok(())
 }

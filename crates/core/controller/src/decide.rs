@@ -29,6 +29,7 @@ use headwater_protocol::messages::list_partition_reassignments_request::ListPart
 use headwater_protocol::messages::list_partition_reassignments_response::ListPartitionReassignmentsResponse;
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
 use headwater_protocol::messages::unregister_broker_response::UnregisterBrokerResponse;
+use headwater_protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use headwater_protocol::messages::update_features_response::UpdateFeaturesResponse;
 use headwater_protocol::metadata::MetadataRecord;
 
@@ -129,6 +130,8 @@ operations! {
         |controller, context, it| controller.broker_heartbeat(context, it);
     UnregisterBrokerRequest => UnregisterBrokerResponse:
         |controller, _context, it| controller.unregister_broker(it);
+    UnregisterControllerRequest => Result<(), crate::ApiError>:
+        |controller, _context, it| controller.unregister_controller(it);
     ControllerRegistrationRequest => ControllerRegistrationResponse:
         |controller, _context, it| controller.register_controller(it);
     AllocateProducerIdsRequest => AllocateProducerIdsResponse:

@@ -13,7 +13,7 @@ pub const KRAFT_VERSION: &str = "kraft.version";
 /// Whether partitions have eligible leader replicas (KIP-966).
 pub const ELIGIBLE_LEADER_REPLICAS: &str = "eligible.leader.replicas.version";
 
-/// Every feature that Kafka 4.3 knows, with the levels that are implemented here.
+/// Every feature that Kafka 4.4 knows, with the levels that are implemented here.
 pub const SUPPORTED: &[(&str, VersionRange)] = &[
     (ELIGIBLE_LEADER_REPLICAS, VersionRange { min: 0, max: 1 }),
     ("group.version", VersionRange { min: 0, max: 1 }),
@@ -22,7 +22,7 @@ pub const SUPPORTED: &[(&str, VersionRange)] = &[
         MetadataVersion::FEATURE,
         VersionRange { min: MetadataVersion::OLDEST.0, max: MetadataVersion::LATEST.0 },
     ),
-    ("share.version", VersionRange { min: 0, max: 1 }),
+    ("share.version", VersionRange { min: 0, max: 2 }),
     ("streams.version", VersionRange { min: 0, max: 1 }),
     ("transaction.version", VersionRange { min: 0, max: 2 }),
 ];
@@ -39,7 +39,7 @@ pub fn supported(name: &str) -> VersionRange {
     row.map_or(VersionRange { min: 0, max: 0 }, |(_, range)| *range)
 }
 
-/// Whether Kafka 4.3 has a feature of this name.
+/// Whether Kafka 4.4 has a feature of this name.
 #[must_use]
 pub fn is_known(name: &str) -> bool {
     SUPPORTED.iter().any(|(feature, _)| *feature == name)
@@ -125,19 +125,19 @@ mod tests {
             ("eligible.leader.replicas.version", 0, 1),
             ("group.version", 0, 1),
             ("kraft.version", 0, 1),
-            ("metadata.version", 22, 30),
-            ("share.version", 0, 1),
+            ("metadata.version", 22, 33),
+            ("share.version", 0, 2),
             ("streams.version", 0, 1),
             ("transaction.version", 0, 2),
         ];
         assert_eq!(names, expected);
-        assert!(check("share.version", 2).is_err());
-        assert!(check("share.version", 1).is_ok());
+        assert!(check("share.version", 3).is_err());
+        assert!(check("share.version", 2).is_ok());
         assert!(check("group.version", 1).is_ok() && check("group.version", 2).is_err());
-        assert!(check("metadata.version", 31).is_err());
+        assert!(check("metadata.version", 34).is_err());
         assert_eq!(
-            check("share.version", 2).map_err(|error| error.to_string()),
-            Err("the cluster has share.version 2, and this version supports 0 to 1".to_owned())
+            check("share.version", 3).map_err(|error| error.to_string()),
+            Err("the cluster has share.version 3, and this version supports 0 to 2".to_owned())
         );
     }
 
@@ -155,7 +155,7 @@ mod tests {
         let level = |feature_level| {
             MetadataRecord::from(FeatureLevelRecord { name: "share.version".to_owned(), feature_level })
         };
-        controller.apply(Offset(0), &level(2)).expect("applied");
+        controller.apply(Offset(0), &level(3)).expect("applied");
         assert_eq!(unsupported(&controller.state.image).len(), 1);
         controller.apply(Offset(1), &level(0)).expect("applied");
         assert_eq!(unsupported(&controller.state.image), []);

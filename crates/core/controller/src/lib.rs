@@ -63,6 +63,7 @@ mod spellings;
 mod state;
 pub mod topic_name;
 mod unregister_broker;
+mod unregister_controller;
 mod update_features;
 
 pub use activate::{Activate, Bootstrap};

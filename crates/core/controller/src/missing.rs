@@ -152,23 +152,23 @@ mod tests {
     #[test]
     fn only_listed_features_are_waived() {
         let image =
-            image(&[level("metadata.version", 30), level("streams.version", 2), level("share.version", 2)]);
+            image(&[level("metadata.version", 30), level("streams.version", 2), level("share.version", 3)]);
         let found = missing(&image, &[], &waivers(&["streams.version"]));
-        assert_eq!(names(&found), ["the cluster has share.version 2, and this version supports 0 to 1"]);
+        assert_eq!(names(&found), ["the cluster has share.version 3, and this version supports 0 to 2"]);
         assert!(advice(&found).contains("headwater.lower.features=share.version\n"), "{}", advice(&found));
         assert_eq!(missing(&image, &[], &waivers(&["streams.version", "share.version"])), []);
     }
 
     #[test]
     fn a_feature_is_named_once() {
-        let bootstrap = [level("share.version", 2), level("streams.version", 2)];
-        let found = missing(&image(&[level("share.version", 2)]), &bootstrap, &Waivers::default());
+        let bootstrap = [level("share.version", 3), level("streams.version", 2)];
+        let found = missing(&image(&[level("share.version", 3)]), &bootstrap, &Waivers::default());
         assert_eq!(found.len(), 2, "{found:?}");
     }
 
     #[test]
     fn unknown_levels_cannot_be_waived() {
-        let bootstrap = [level("metadata.version", 31), level("future.version", 1)];
+        let bootstrap = [level("metadata.version", 34), level("future.version", 1)];
         let all = waivers(&["metadata.version", "future.version"]);
         let found = missing(&Image::default(), &bootstrap, &all);
         assert_eq!(found.len(), 2, "{found:?}");

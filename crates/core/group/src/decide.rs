@@ -7,7 +7,6 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_describe_response::DescribedGroup as DescribedConsumerGroup;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
-use headwater_protocol::messages::delete_groups_response::DeletableGroupResult;
 use headwater_protocol::messages::describe_groups_response::DescribedGroup;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
@@ -22,11 +21,12 @@ use headwater_protocol::messages::offset_delete_request::OffsetDeleteRequest;
 use headwater_protocol::messages::offset_delete_response::OffsetDeleteResponse;
 use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponseGroup;
-use headwater_protocol::messages::streams_group_describe_response::DescribedGroup as DescribedStreamsGroup;
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
-use headwater_protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
-use headwater_protocol::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
+use headwater_protocol::messages_4_4::delete_groups_response::DeletableGroupResult;
+use headwater_protocol::messages_4_4::streams_group_describe_response::DescribedGroup as DescribedStreamsGroup;
+use headwater_protocol::messages_4_4::txn_offset_commit_request::TxnOffsetCommitRequest;
+use headwater_protocol::messages_4_4::txn_offset_commit_response::TxnOffsetCommitResponse;
 
 use crate::classic::ClassicGroup;
 use crate::config::GroupConfig;
@@ -69,6 +69,15 @@ pub struct JoinGroup {
 pub struct ConsumerGroupHeartbeat {
     pub request: ConsumerGroupHeartbeatRequest,
     pub caller: Caller,
+}
+
+/// TxnOffsetCommit.
+#[derive(Clone, Debug)]
+pub struct CommitTransactionalOffsets {
+    /// The request, with topic ids resolved to names.
+    pub request: TxnOffsetCommitRequest,
+    /// The request's version.
+    pub version: i16,
 }
 
 /// OffsetCommit.
@@ -138,7 +147,7 @@ headwater_coordinator::operations! { Shard,
         |shard, context, ticket, it| Decision::answer(ticket, shard.describe_streams_group(context, &it.group));
     CommitOffsets => OffsetCommitResponse, |it| Some(&it.request.group_id),
         |shard, context, ticket, it| shard.commit_offsets(context, ticket, &it.request, it.version);
-    TxnOffsetCommitRequest => TxnOffsetCommitResponse, |it| Some(&it.group_id),
+    CommitTransactionalOffsets => TxnOffsetCommitResponse, |it| Some(&it.request.group_id),
         |shard, context, ticket, it| shard.commit_transactional_offsets(context, ticket, &it);
     FetchOffsets => OffsetFetchResponseGroup, |it| Some(&it.request.group_id),
         |shard, _context, ticket, it| Decision::answer(ticket, shard.fetch_offsets(&it.request, it.stable));

@@ -1,7 +1,7 @@
 //! DeleteGroups (key 42): groups without members, with all their offsets (`GroupCoordinatorShard.deleteGroups`).
 
 use headwater_base::error_code::ErrorCode;
-use headwater_protocol::messages::delete_groups_response::DeletableGroupResult;
+use headwater_protocol::messages_4_4::delete_groups_response::DeletableGroupResult;
 
 use crate::decide::{Decision, Ticket};
 use crate::record::GroupRecord;
@@ -33,7 +33,7 @@ impl Shard {
             independent = records.len();
             records.extend(self.group_tombstones(&id));
         }
-        let answer = DeletableGroupResult { group_id: id, error_code: error.code() };
+        let answer = DeletableGroupResult { group_id: id, error_code: error.code(), error_message: None };
         Decision { records, independent, ..Decision::answer(ticket, answer) }
     }
 }

@@ -20,7 +20,7 @@
 //!
 //! Records of unknown types are skipped and stay in the log.
 //!
-//! Semantics come from `GroupMetadataManager`, `ClassicGroup`, `ConsumerGroup` and `OffsetMetadataManager` of Apache Kafka 4.3.1.
+//! Semantics come from `GroupMetadataManager`, `ClassicGroup`, `ConsumerGroup` and `OffsetMetadataManager` of Apache Kafka 4.4.0.
 
 mod apply;
 pub mod assignor;
@@ -44,8 +44,8 @@ mod timers;
 
 pub use config::{Bounded, ConsumerConfig, GroupConfig, MigrationPolicy};
 pub use decide::{
-    Caller, CommitOffsets, ConfirmLeadership, ConsumerGroupHeartbeat, Context, Decision, DeleteGroup,
-    DescribeConsumerGroup, DescribeGroup, FetchOffsets, JoinGroup, Soft,
+    Caller, CommitOffsets, CommitTransactionalOffsets, ConfirmLeadership, ConsumerGroupHeartbeat, Context,
+    Decision, DeleteGroup, DescribeConsumerGroup, DescribeGroup, FetchOffsets, JoinGroup, Soft,
 };
 pub use event::{Event, EventKind, Eviction, GroupEvent, Limit};
 pub use record::GroupRecord;

@@ -12,7 +12,7 @@ use crate::error::ReplayError;
 use crate::records::{
     BrokerEndpoint, BrokerFeature, BrokerRegistrationChangeRecord, ControllerEndpoint, ControllerFeature,
     FenceBrokerRecord, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UnfenceBrokerRecord,
-    UnregisterBrokerRecord,
+    UnregisterBrokerRecord, UnregisterControllerRecord,
 };
 
 /// The address of a listener.
@@ -266,6 +266,16 @@ impl ClusterImage {
         let controller = ControllerRegistration::from_record(record);
         changes.controllers.insert(controller.id);
         self.controllers.insert(controller.id, Arc::new(controller));
+    }
+
+    pub(crate) fn unregister_controller(
+        &mut self,
+        record: &UnregisterControllerRecord,
+        changes: &mut Changes,
+    ) {
+        let id = NodeId(record.controller_id);
+        changes.controllers.insert(id);
+        self.controllers.remove(&id);
     }
 
     /// Looks up the registration that a record refers to, and validates the broker epoch.

@@ -82,6 +82,7 @@ impl Image {
             R::BrokerRegistrationChange(r) => self.cluster.change_registration(r, changes)?,
             R::FenceBroker(r) => self.cluster.fence(r, changes)?,
             R::UnfenceBroker(r) => self.cluster.unfence(r, changes)?,
+            R::UnregisterController(r) => self.cluster.unregister_controller(r, changes),
             R::RegisterController(r) => self.cluster.register_controller(r, changes),
             R::Topic(r) => self.topics.create(r, changes)?,
             R::Partition(r) => self.topics.set_partition(r, changes)?,

@@ -24,4 +24,5 @@ pub use headwater_protocol::metadata::remove_user_scram_credential_record::Remov
 pub use headwater_protocol::metadata::topic_record::TopicRecord;
 pub use headwater_protocol::metadata::unfence_broker_record::UnfenceBrokerRecord;
 pub use headwater_protocol::metadata::unregister_broker_record::UnregisterBrokerRecord;
+pub use headwater_protocol::metadata::unregister_controller_record::UnregisterControllerRecord;
 pub use headwater_protocol::metadata::user_scram_credential_record::UserScramCredentialRecord;

@@ -14,8 +14,10 @@ impl MetadataVersion {
     pub const OLDEST_READABLE: MetadataVersion = MetadataVersion(7);
     /// 4.0-IV0, the oldest level that a node serves.
     pub const OLDEST: MetadataVersion = MetadataVersion(22);
-    /// 4.3-IV0, the newest level that a node serves and what a new cluster gets.
-    pub const LATEST: MetadataVersion = MetadataVersion(30);
+    /// 4.3-IV0, the level of a new cluster. Kafka 4.3 and earlier releases of Headwater can still run it.
+    pub const DEFAULT: MetadataVersion = MetadataVersion(30);
+    /// 4.4-IV2, the newest level that a node serves.
+    pub const LATEST: MetadataVersion = MetadataVersion(33);
 
     /// The level, if its records can be read.
     #[must_use]
@@ -26,10 +28,11 @@ impl MetadataVersion {
     /// Kafka's name of the level, such as `4.3-IV0`.
     #[must_use]
     pub const fn name(self) -> &'static str {
-        const NAMES: [&str; 24] = [
+        const NAMES: [&str; 27] = [
             "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1", "3.6-IV2",
             "3.7-IV0", "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0",
             "4.0-IV1", "4.0-IV2", "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0",
+            "4.4-IV0", "4.4-IV1", "4.4-IV2",
         ];
         let index = self.0 - Self::OLDEST_READABLE.0;
         if index >= 0 && (index as usize) < NAMES.len() { NAMES[index as usize] } else { "unknown" }
@@ -80,6 +83,18 @@ impl MetadataVersion {
         self.0 >= 30
     }
 
+    /// Whether the host of a new ACL may be a CIDR range (KIP-1276).
+    #[must_use]
+    pub const fn has_cidr_acls(self) -> bool {
+        self.0 >= 32
+    }
+
+    /// Whether controllers can be unregistered (KIP-1312).
+    #[must_use]
+    pub const fn has_controller_unregistration(self) -> bool {
+        self.0 >= 33
+    }
+
     /// The Fetch version that followers use; brokers do not negotiate it.
     #[must_use]
     pub const fn fetch_version(self) -> i16 {
@@ -100,7 +115,7 @@ impl MetadataVersion {
     /// field (`MetadataVersion.checkIfMetadataChanged`).
     #[must_use]
     pub fn loses_records_of(self, higher: MetadataVersion) -> bool {
-        const CHANGED: [i16; 9] = [7, 8, 11, 13, 14, 15, 17, 23, 30];
+        const CHANGED: [i16; 11] = [7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33];
         CHANGED.iter().any(|level| *level > self.0 && *level <= higher.0)
     }
 
@@ -162,14 +177,14 @@ mod tests {
 
     #[test]
     fn names_and_levels_agree() {
-        assert_eq!(MetadataVersion::LATEST.name(), "4.3-IV0");
+        assert_eq!(MetadataVersion::LATEST.name(), "4.4-IV2");
         assert_eq!(MetadataVersion::OLDEST.name(), "4.0-IV0");
         assert_eq!(MetadataVersion::OLDEST_READABLE.name(), "3.3-IV3");
         assert_eq!(MetadataVersion(17).name(), "3.7-IV2");
         assert_eq!(MetadataVersion::from_name("4.2"), Some(MetadataVersion(29)));
         assert_eq!(MetadataVersion::from_name("3.9-IV0"), Some(MetadataVersion(21)));
-        assert_eq!(MetadataVersion::from_name("4.4"), None);
-        assert_eq!(MetadataVersion::from_level(31), None);
+        assert_eq!(MetadataVersion::from_name("4.5"), None);
+        assert_eq!(MetadataVersion::from_level(34), None);
         assert_eq!(MetadataVersion::from_level(6), None);
     }
 }

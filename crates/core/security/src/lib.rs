@@ -13,6 +13,7 @@
 
 pub mod acl;
 pub mod bearer;
+pub mod cidr;
 pub mod delegation;
 mod exchange;
 mod plain;

@@ -3,7 +3,7 @@ import org.apache.kafka.common.security.ssl.SslPrincipalMapper;
 
 /**
  * Invents rules and names, and writes what Apache Kafka makes of them:
- * java -cp "$HOME/.cache/headwater/kafka-4.3.1/libs/*" PrincipalRules.java >principal_rules.txt
+ * java -cp "$HOME/.cache/headwater/kafka-4.4.0/libs/*" PrincipalRules.java >principal_rules.txt
  */
 public class PrincipalRules {
     static final String[] PATTERNS = {

@@ -136,8 +136,7 @@ impl ConnectionMachine {
     /// # Errors
     /// When a client id is too long for the protocol.
     pub fn start(&mut self, deadline_ms: u64) -> Result<Outgoing> {
-        let row = ApiKey::ApiVersions.row();
-        self.ask_versions(row.max_version - i16::from(row.latest_version_unstable), deadline_ms)
+        self.ask_versions(ApiVersionsRequest::MAX_VERSION, deadline_ms)
     }
 
     fn ask_versions(&mut self, version: i16, deadline_ms: u64) -> Result<Outgoing> {

@@ -38,7 +38,8 @@ impl Versions {
         self.ranges.iter().map(|(key, range)| (*key, *range))
     }
 
-    /// The highest version that both sides know, within `lowest..=highest`.
+    /// The highest version that both sides know, within `lowest..=highest`. If `highest` is above all known versions, the
+    /// limit is the last version of the request in [`headwater_protocol::messages`].
     ///
     /// # Errors
     /// If there is no common version.
@@ -48,6 +49,7 @@ impl Versions {
             let message = format!("The node does not support {}", shown(row.name));
             return Err(LinkError::new(LinkErrorKind::UnsupportedVersion, message));
         };
+        let highest = if highest > row.max_version { key.max_version_in_messages() } else { highest };
         let ours = row.max_version - i16::from(row.latest_version_unstable);
         let version = ours.min(highest).min(offered_max);
         if version < row.min_version.max(lowest).max(offered_min) {

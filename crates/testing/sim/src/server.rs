@@ -309,7 +309,7 @@ fn format_disk(disk: &MemDisk, roles: &Roles, node: i32, index: u64, transaction
     if transaction_version > 0 {
         features.insert("transaction.version".to_owned(), transaction_version);
     }
-    let records: Vec<Vec<u8>> = Bootstrap::new(MetadataVersion::LATEST, &features, &BTreeMap::new())
+    let records: Vec<Vec<u8>> = Bootstrap::new(MetadataVersion::DEFAULT, &features, &BTreeMap::new())
         .records()
         .iter()
         .map(|record| record.to_value().expect("a record of the protocol"))

@@ -91,6 +91,24 @@ impl ApiKey {
         (row.min_version..=row.max_version).contains(&version)
     }
 
+    /// The highest version of this API's structs in [`crate::messages`]. Later versions are in [`crate::messages_4_4`].
+    #[must_use]
+    pub fn max_version_in_messages(self) -> i16 {
+        use crate::{Message, messages as m};
+        match self {
+            Self::ApiVersions => m::api_versions_request::ApiVersionsRequest::MAX_VERSION,
+            Self::TxnOffsetCommit => m::txn_offset_commit_request::TxnOffsetCommitRequest::MAX_VERSION,
+            Self::DeleteGroups => m::delete_groups_request::DeleteGroupsRequest::MAX_VERSION,
+            Self::StreamsGroupHeartbeat => {
+                m::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest::MAX_VERSION
+            }
+            Self::StreamsGroupDescribe => {
+                m::streams_group_describe_request::StreamsGroupDescribeRequest::MAX_VERSION
+            }
+            _ => self.row().max_version,
+        }
+    }
+
     /// The lowest version to advertise.
     #[must_use]
     pub fn advertised_min_version(self) -> i16 {
@@ -122,7 +140,7 @@ mod tests {
             assert_eq!(ApiKey::from_code(row.key.code()), Some(row.key));
             assert_eq!(row.key.row(), row);
         }
-        for gone in [-1, 4, 5, 6, 7, 93, i16::MAX] {
+        for gone in [-1, 4, 5, 6, 7, 95, i16::MAX] {
             assert_eq!(ApiKey::from_code(gone), None);
         }
     }

@@ -2,6 +2,7 @@
 
 // Written by `cargo xtask codegen` from `spec/data`.
 
+pub mod aborted_txn;
 pub mod consumer_protocol_assignment;
 pub mod consumer_protocol_subscription;
 pub mod control_record_type_schema;

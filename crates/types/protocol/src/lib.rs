@@ -1,4 +1,4 @@
-//! Kafka's wire and record messages, at the versions of Apache Kafka 4.3.1: a generated codec.
+//! Kafka's wire and record messages, at the versions of Apache Kafka 4.4.0: a generated codec.
 //!
 //! Each message is a plain Rust struct with Kafka's names and defaults, with `decode` from a [`Reader`] and `encode` to a [`Writer`] in
 //! every valid version. The crate also has the table of APIs ([`api`]) and the framing of records in the metadata log and the
@@ -16,6 +16,8 @@
 //! What it does not know: sockets, frames' origins, record batches (bytes to it), which API is served.
 //!
 //! Non-obvious:
+//! - The structs in [`messages`] keep their fields, so five APIs end there at the versions of Kafka 4.3. [`messages_4_4`] has all
+//!   their versions.
 //! - Unknown tagged fields are skipped, not kept. Trailing bytes are left to the caller, see [`Reader::remaining`].
 //! - Invalid UTF-8 in strings is read as replacement characters, as in Kafka.
 //! - Record bytes of a response need not be in memory: [`Records::External`].
@@ -34,6 +36,8 @@ pub mod header;
 mod message;
 #[allow(missing_docs)]
 pub mod messages;
+#[allow(missing_docs)]
+pub mod messages_4_4;
 #[allow(missing_docs)]
 pub mod metadata;
 #[allow(missing_docs)]

@@ -389,6 +389,15 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "kafka-4.4",
+        what: "a cluster of Apache Kafka 4.4 with its default levels: joined, replaced under load, and given back",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["sample", "exchange", "exchange-static"],
+            run: "KAFKA_RELEASE=4.4 conformance/scenarios/mixed/run headwater $part",
+        },
+    },
+    Area {
         name: "failovers",
         what: "our broker beside two of Apache Kafka: killed, stopped, frozen and cut off under load",
         build: &[RELEASE],

@@ -49,7 +49,7 @@ use crate::failure::Failure;
 use crate::launch::{ephemeral, hidden_overrides};
 use crate::terminal::logging::LogFormat;
 
-/// A Kafka platform in one binary, compatible with Apache Kafka 4.3.1.
+/// A Kafka platform in one binary, compatible with Apache Kafka 4.4.0.
 #[derive(Debug, Parser)]
 #[command(name = "headwater", version, propagate_version = true, arg_required_else_help = true)]
 pub struct Cli {

@@ -12,6 +12,8 @@ const GROUP_VERSION: &str = "group.version";
 const SHARE_VERSION: &str = "share.version";
 /// The first `metadata.version` with which a new cluster gets share groups.
 const SHARE_GROUPS_SINCE: i16 = 28;
+/// The first `metadata.version` with which a new cluster gets `share.version` 2 (KIP-1191).
+const DEAD_LETTERS_SINCE: i16 = 31;
 /// The feature that enables streams groups (KIP-1071).
 const STREAMS_VERSION: &str = "streams.version";
 /// The first `metadata.version` with which a new cluster gets streams groups.
@@ -44,8 +46,8 @@ pub struct Levels {
 
 impl Levels {
     /// The default levels of this build.
-    pub const LATEST: Levels = Levels {
-        metadata_version: MetadataVersion::LATEST,
+    pub const DEFAULT: Levels = Levels {
+        metadata_version: MetadataVersion::DEFAULT,
         kraft_version: None,
         group_version: 1,
         share_version: None,
@@ -56,11 +58,11 @@ impl Levels {
 
     /// For the single node of `headwater start`. It gets eligible leader replicas when it grows to three nodes; until then
     /// `--override` can change `min.insync.replicas`.
-    pub const SINGLE_NODE: Levels = Levels { eligible_leader_replicas: 0, ..Self::LATEST };
+    pub const SINGLE_NODE: Levels = Levels { eligible_leader_replicas: 0, ..Self::DEFAULT };
 
     /// From `--release-version` and `--feature`.
     pub fn parse(release: Option<&str>, named: &[String]) -> Result<Self, Failure> {
-        let (mut levels, mut eligible_leaders) = (Self::LATEST, None);
+        let (mut levels, mut eligible_leaders) = (Self::DEFAULT, None);
         if let Some(name) = release {
             levels.metadata_version = metadata_version(name)?;
         }
@@ -110,13 +112,15 @@ impl Levels {
         let transaction_version = self.transaction_version.unwrap_or(default);
         let streams_version =
             self.streams_version.unwrap_or(i16::from(self.metadata_version.0 >= STREAMS_GROUPS_SINCE));
+        let share_version = self.share_version.unwrap_or(match self.metadata_version.0 {
+            DEAD_LETTERS_SINCE.. => 2,
+            SHARE_GROUPS_SINCE.. => 1,
+            _ => 0,
+        });
         let others = [
             (ELIGIBLE_LEADER_REPLICAS, self.eligible_leader_replicas),
             (GROUP_VERSION, self.group_version),
-            (
-                SHARE_VERSION,
-                self.share_version.unwrap_or(i16::from(self.metadata_version.0 >= SHARE_GROUPS_SINCE)),
-            ),
+            (SHARE_VERSION, share_version),
             (STREAMS_VERSION, streams_version),
             (TRANSACTION_VERSION, transaction_version),
         ];
@@ -196,7 +200,7 @@ mod tests {
         assert_eq!(parse(None, &["metadata.version=22"]), Ok((22, None)));
         let cases = [
             (&["group.version=2"][..], "No feature:group.version with feature level 2"),
-            (&["share.version=2"], "No feature:share.version with feature level 2"),
+            (&["share.version=3"], "No feature:share.version with feature level 3"),
             (&["group.version"], "Can't parse feature=level string group.version: equals sign not found."),
             (
                 &["group.version=x"],
@@ -204,7 +208,7 @@ mod tests {
             ),
             (
                 &["metadata.version=21"],
-                "No MetadataVersion with feature level 21. Valid feature levels are from 22 to 30.",
+                "No MetadataVersion with feature level 21. Valid feature levels are from 22 to 33.",
             ),
         ];
         for (named, message) in cases {

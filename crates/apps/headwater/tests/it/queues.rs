@@ -71,6 +71,10 @@ fn brokers_with_only_cluster_action_write_dead_letters_to_each_other() {
     produce(&user, 0..3);
     consume(&user, 0..3, " --reject");
     user.until(&format!("kafka-get-offsets {SERVER} --topic dlq.jobs"), "dlq.jobs:0:3");
+    user.ok(&format!("kafka-features {SERVER} upgrade --feature share.version=2"));
+    produce(&user, 3..5);
+    consume(&user, 3..5, " --reject");
+    user.until(&format!("kafka-get-offsets {SERVER} --topic dlq.jobs"), "dlq.jobs:0:5");
 }
 
 #[test]

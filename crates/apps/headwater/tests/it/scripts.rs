@@ -100,7 +100,7 @@ fn invalid_arguments_start_no_node() {
         format!("USAGE: {} [-daemon] server.properties [--override property=value]*\n", name.display())
     );
     let version = run(root, "kafka-server-start", &["--version"]);
-    assert_eq!((version.status.code(), said(&version).as_str()), (Some(0), "4.3.1\n"));
+    assert_eq!((version.status.code(), said(&version).as_str()), (Some(0), "4.4.0\n"));
     let cases: [(&[&str], &str); 5] = [
         (&["--help"], "USAGE: java [options] kafka.Kafka server.properties [--override property=value]*"),
         (&["/nowhere"], "Exiting Kafka due to fatal exception: java.nio.file.NoSuchFileException: /nowhere"),

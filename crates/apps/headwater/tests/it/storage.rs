@@ -1,4 +1,6 @@
 //! Compares `headwater storage` with Apache Kafka's kafka-storage: the same arguments must give the same output and files.
+//!
+//! The comparison is with Kafka 4.3.1, whose directory layout and default levels both 4.3 and 4.4 can open.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

@@ -19,7 +19,7 @@ fn check(name: &str) {
     config.kraft_version = 0;
     let mut world = World::new(config);
     let features = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);
-    world.activate(Bootstrap::new(MetadataVersion::LATEST, &features, &BTreeMap::new()));
+    world.activate(Bootstrap::new(MetadataVersion::DEFAULT, &features, &BTreeMap::new()));
     world.start_broker(1);
     check_recording(&folder.join(name), Format::Dashes, |command| {
         let command = &script::lines(command)[..];

@@ -45,7 +45,7 @@ fn through_bytes(record: &MetadataRecord, version: MetadataVersion) -> MetadataR
 
 /// Replaying the log or a snapshot, after encoding and decoding the records, gives the same state.
 pub fn replay(world: &World) {
-    let version = world.controller.image().features.metadata_version().unwrap_or(MetadataVersion::LATEST);
+    let version = world.controller.image().features.metadata_version().unwrap_or(MetadataVersion::DEFAULT);
     let config = world.controller.config().clone();
     let mut replayed = Controller::new(config.clone());
     for (offset, record) in (0i64..).zip(&world.log) {

@@ -16,7 +16,7 @@ use crate::world::{World, config};
 
 fn one_broker() -> World {
     let mut world = World::new(config(1, true, &[]));
-    world.activate(Bootstrap::new(MetadataVersion::LATEST, &BTreeMap::new(), &BTreeMap::new()));
+    world.activate(Bootstrap::new(MetadataVersion::DEFAULT, &BTreeMap::new(), &BTreeMap::new()));
     world.start_broker(1);
     world
 }

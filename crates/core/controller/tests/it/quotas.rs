@@ -18,7 +18,7 @@ const EXCEEDED: i16 = 89;
 
 fn world(pairs: &[(&str, &str)]) -> World {
     let mut world = World::new(config(1, true, pairs));
-    world.activate(Bootstrap::new(MetadataVersion::LATEST, &Default::default(), &Default::default()));
+    world.activate(Bootstrap::new(MetadataVersion::DEFAULT, &Default::default(), &Default::default()));
     world.start_broker(1);
     let entity = vec![EntityData { entity_type: "user".to_owned(), entity_name: Some("u".to_owned()) }];
     let ops = vec![OpData { key: "controller_mutation_rate".to_owned(), value: 1.0, remove: false }];

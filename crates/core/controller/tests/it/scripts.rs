@@ -243,7 +243,7 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
 
 /// `[level=N] [FEATURE.version=N]… [KEY=VALUE]…`
 fn bootstrap(words: &[String]) -> Bootstrap {
-    let (mut level, mut features, mut configs) = (MetadataVersion::LATEST, BTreeMap::new(), BTreeMap::new());
+    let (mut level, mut features, mut configs) = (MetadataVersion::DEFAULT, BTreeMap::new(), BTreeMap::new());
     for (key, value) in words[1..].iter().filter_map(|word| word.split_once('=')) {
         if key == "level" {
             level = MetadataVersion(number(value));

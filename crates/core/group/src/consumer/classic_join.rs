@@ -68,7 +68,7 @@ impl Work<'_> {
         } else {
             Arc::from(request.member_id.as_str())
         };
-        self.check_room(&id)?;
+        self.check_room(&id, request.group_instance_id.as_deref())?;
         let mut protocols = request.protocols.iter().map(|protocol| protocol.name.as_str());
         if !group.supports_classic(&request.protocol_type, &mut protocols) {
             return refuse(ErrorCode::InconsistentGroupProtocol, "the protocols are not supported");

@@ -62,7 +62,7 @@ impl Shard {
         caller: &Caller,
     ) -> Result<(Decision, ConsumerGroupHeartbeatResponse), Refusal> {
         let mut work = self.consumer_group_for(context, request)?;
-        work.check_room(&request.member_id)?;
+        work.check_room(&request.member_id, request.instance_id.as_deref())?;
         let id: Arc<str> = if request.member_id.is_empty() {
             let random = Uuid::from_random((context.random >> 64) as u64, context.random as u64);
             Arc::from(random.to_string())
@@ -92,9 +92,13 @@ impl Shard {
 }
 
 impl Work<'_> {
-    pub(super) fn check_room(&self, member: &str) -> Result<(), Refusal> {
+    pub(super) fn check_room(&self, member: &str, instance: Option<&str>) -> Result<(), Refusal> {
         let (group, max) = (&self.group, self.context.config.consumer.max_size);
-        if group.members.len() >= max && (member.is_empty() || !group.members.contains_key(member)) {
+        let replaces = instance.is_some_and(|instance| group.instances.contains_key(instance));
+        if !replaces
+            && group.members.len() >= max
+            && (member.is_empty() || !group.members.contains_key(member))
+        {
             let message = format!("The consumer group has reached its maximum capacity of {max} members.");
             return refuse(ErrorCode::GroupMaxSizeReached, message);
         }
@@ -114,7 +118,10 @@ impl Work<'_> {
         }
         let names_changed = updated.subscribed != member.subscribed;
         let regex = self.update_regexes(member, &updated, caller)?;
-        let bumps = names_changed || regex == RegexChange::Resolved;
+        let assignor_with = |it| super::target::assignor(self.context, &group, member, it).name;
+        let assignor_changed =
+            updated.assignor != member.assignor && assignor_with(&updated) != assignor_with(member);
+        let bumps = names_changed || regex == RegexChange::Resolved || assignor_changed;
         let why = bumps.then(|| why(&group, member, &updated));
         let subscribed = if why.is_some() || self.metadata_is_out_of_date() {
             self.update_metadata(why, member, &updated)
@@ -148,6 +155,8 @@ fn why(group: &ConsumerGroup, old: &ConsumerMember, new: &ConsumerMember) -> Str
     let (id, client) = (&new.id, &new.client_id);
     if !group.members.contains_key(id) && old.epoch == 0 {
         format!("member {id} (client {client}) joins")
+    } else if old.assignor != new.assignor {
+        format!("member {id} (client {client}) prefers another assignor")
     } else {
         format!("member {id} (client {client}) subscribes to other topics")
     }

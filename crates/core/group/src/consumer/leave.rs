@@ -91,6 +91,8 @@ impl Work<'_> {
         let epoch = group.epoch + 1;
         self.out.records.push(records::epoch(&group.id, epoch, hash));
         if group.members.len() == members.len() {
+            // The next member then gets its assignment without waiting for the assignment interval.
+            self.out.records.push(records::target_epoch(&group.id, epoch, 0));
             self.event(EventKind::Empty, epoch, "the last member is gone");
         } else {
             let ids: Vec<&str> = members.iter().map(|member| &*member.id).collect();

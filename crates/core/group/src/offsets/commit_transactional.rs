@@ -7,35 +7,45 @@ use headwater_base::{ProducerEpoch, ProducerId, Uuid};
 use headwater_coordinator::TransactionalWrite;
 use headwater_protocol::group::offset_commit_key::OffsetCommitKey;
 use headwater_protocol::group::offset_commit_value::OffsetCommitValue;
-use headwater_protocol::messages::txn_offset_commit_request::{
+use headwater_protocol::messages_4_4::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition,
 };
-use headwater_protocol::messages::txn_offset_commit_response::{
+use headwater_protocol::messages_4_4::txn_offset_commit_response::{
     TxnOffsetCommitResponse, TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
 
 use super::commit::check_length;
 use crate::classic::{ClassicGroup, ClassicState};
 use crate::consumer::ConsumerGroup;
-use crate::decide::{Context, Decision, Ticket};
+use crate::decide::{CommitTransactionalOffsets, Context, Decision, Ticket};
 use crate::event::Event;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
+
+/// The first version whose clients know GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
+const PRECISE_ERRORS_FROM: i16 = 6;
 
 impl Shard {
     pub(crate) fn commit_transactional_offsets(
         &self,
         context: &Context<'_>,
         ticket: Ticket<TxnOffsetCommitResponse>,
-        request: &TxnOffsetCommitRequest,
+        CommitTransactionalOffsets { request, version }: &CommitTransactionalOffsets,
     ) -> Decision {
-        if let Err(error) = self.check_transactional(context, request) {
+        if let Err(mut error) = self.check_transactional(context, request) {
+            let has_no_group = !self.groups.contains_key(request.group_id.as_str());
+            if *version < PRECISE_ERRORS_FROM && (has_no_group || error == ErrorCode::StaleMemberEpoch) {
+                error = ErrorCode::IllegalGeneration;
+            }
             return Decision::answer(ticket, refused(request, error));
         }
         let mut records = Vec::new();
         let mut topics = Vec::new();
         for topic in &request.topics {
-            let topic_id = context.image.topics.by_name(&topic.name).map_or(Uuid::ZERO, |known| known.id);
+            let topic_id = match context.image.topics.by_name(&topic.name) {
+                Some(known) if topic.topic_id == Uuid::ZERO => known.id,
+                _ => topic.topic_id,
+            };
             let mut partitions = Vec::new();
             for partition in &topic.partitions {
                 let error = check_length(context, partition.committed_metadata.as_deref());
@@ -49,7 +59,11 @@ impl Shard {
                 }
                 partitions.push(answer_for(partition, error));
             }
-            topics.push(TxnOffsetCommitResponseTopic { name: topic.name.clone(), partitions });
+            topics.push(TxnOffsetCommitResponseTopic {
+                name: topic.name.clone(),
+                topic_id: topic.topic_id,
+                partitions,
+            });
         }
         let events = vec![Event::OffsetsCommitted(records.len())];
         let transaction = Some(TransactionalWrite {
@@ -66,12 +80,12 @@ impl Shard {
         context: &Context<'_>,
         request: &TxnOffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
-        let is_nobody =
-            request.generation_id < 0 && request.member_id.is_empty() && request.group_instance_id.is_none();
+        let is_nobody = request.generation_id_or_member_epoch < 0
+            && request.member_id.is_empty()
+            && request.group_instance_id.is_none();
         match self.groups.get(request.group_id.as_str()) {
-            None if request.generation_id < 0 => Ok(()),
-            None => Err(ErrorCode::IllegalGeneration),
-            Some(Group::Share(_)) => Err(ErrorCode::GroupIdNotFound),
+            None if request.generation_id_or_member_epoch < 0 => Ok(()),
+            None | Some(Group::Share(_)) => Err(ErrorCode::GroupIdNotFound),
             Some(_) if is_nobody => Ok(()),
             Some(Group::Streams(group)) => group.check_transactional_commit(request),
             Some(Group::Classic(group)) => check_member(group, request),
@@ -81,11 +95,15 @@ impl Shard {
 }
 
 fn check_member(group: &ClassicGroup, request: &TxnOffsetCommitRequest) -> Result<(), ErrorCode> {
-    if request.generation_id < 0 && group.state == ClassicState::Empty {
+    if request.generation_id_or_member_epoch < 0 && group.state == ClassicState::Empty {
         return Ok(());
     }
     group.known(&request.member_id, request.group_instance_id.as_deref())?;
-    if request.generation_id == group.generation { Ok(()) } else { Err(ErrorCode::IllegalGeneration) }
+    if request.generation_id_or_member_epoch == group.generation {
+        Ok(())
+    } else {
+        Err(ErrorCode::IllegalGeneration)
+    }
 }
 
 fn check_consumer(
@@ -93,7 +111,7 @@ fn check_consumer(
     group: &ConsumerGroup,
     request: &TxnOffsetCommitRequest,
 ) -> Result<(), ErrorCode> {
-    let epoch = request.generation_id;
+    let epoch = request.generation_id_or_member_epoch;
     if epoch < 0 && group.members.is_empty() {
         return Ok(());
     }
@@ -106,7 +124,9 @@ fn check_consumer(
         request.topics.iter().flat_map(|topic| topic.partitions.iter().map(|it| (&topic.name, it)));
     let may_commit = epoch == member.epoch
         || (epoch < member.epoch && partitions.all(|(topic, it)| had_since(topic, it.partition_index)));
-    if may_commit { Ok(()) } else { Err(ErrorCode::IllegalGeneration) }
+    let stale =
+        if member.classic.is_some() { ErrorCode::IllegalGeneration } else { ErrorCode::StaleMemberEpoch };
+    if may_commit { Ok(()) } else { Err(stale) }
 }
 
 fn value(
@@ -135,6 +155,7 @@ fn answer_for(
 fn refused(request: &TxnOffsetCommitRequest, error: ErrorCode) -> TxnOffsetCommitResponse {
     let topics = request.topics.iter().map(|topic| TxnOffsetCommitResponseTopic {
         name: topic.name.clone(),
+        topic_id: topic.topic_id,
         partitions: topic.partitions.iter().map(|partition| answer_for(partition, error)).collect(),
     });
     TxnOffsetCommitResponse { topics: topics.collect(), ..TxnOffsetCommitResponse::default() }

@@ -331,6 +331,9 @@ fn remove(context: &Context<'_>, group: &ShareGroup, member: &Arc<str>, event: G
     let subscribed = names(group.subscriptions_without(member).map(|(_, topics)| topics));
     let mut records = Vec::from(group.member_tombstones(member));
     records.push(group.epoch_record(group.epoch + 1, metadata_hash(context.image, subscribed)));
+    if group.members.len() == 1 {
+        records.push(group.target_epoch_record(group.epoch + 1, 0));
+    }
     let soft = vec![Soft::Timer(TimerKey::Member(Arc::clone(&group.id), Arc::clone(member)), None)];
     Decision { records, soft, events: vec![Event::Group(event)], ..Decision::default() }
 }

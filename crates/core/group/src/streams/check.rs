@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_protocol::messages::streams_group_heartbeat_request::{
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, Subtopology, Topology,
 };
 
@@ -35,17 +35,8 @@ fn first_violated(rules: &[(bool, &str)]) -> Option<String> {
 
 fn unsupported(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
     let mut subtopologies = request.topology.iter().flat_map(|topology| &topology.subtopologies);
-    first_violated(&[
-        (request.instance_id.is_some(), "Static membership is not yet supported."),
-        (
-            request.warmup_tasks.as_ref().is_some_and(|it| !it.is_empty()),
-            "WarmupTasks are not supported yet.",
-        ),
-        (
-            subtopologies.any(|it| !it.source_topic_regex.is_empty()),
-            "Regular expressions for source topics are not supported yet.",
-        ),
-    ])
+    let has_regex = subtopologies.any(|it| !it.source_topic_regex.is_empty());
+    has_regex.then(|| "Regular expressions for source topics are not supported yet.".to_owned())
 }
 
 fn invalid(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
@@ -57,6 +48,7 @@ fn invalid(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
     let rules = [
         (is_blank(&request.member_id), "MemberId can't be empty."),
         (is_blank(&request.group_id), "GroupId can't be empty."),
+        (request.instance_id.as_deref().is_some_and(is_blank), "InstanceId can't be empty."),
         (request.rack_id.as_deref().is_some_and(is_blank), "RackId can't be empty."),
         (
             joins && request.rebalance_timeout_ms == -1,
@@ -66,7 +58,7 @@ fn invalid(request: &StreamsGroupHeartbeatRequest) -> Option<String> {
         (standby, "StandbyTasks must be empty when (re-)joining."),
         (warmup, "WarmupTasks must be empty when (re-)joining."),
         (joins && request.topology.is_none(), "Topology must be non-null when (re-)joining."),
-        (epoch == STATIC_LEAVE_EPOCH, "InstanceId can't be null."),
+        (epoch == STATIC_LEAVE_EPOCH && request.instance_id.is_none(), "InstanceId can't be null."),
         (
             lists.iter().any(|list| list.is_some() != lists[0].is_some()),
             "If one task-type is non-null, all must be non-null.",

@@ -2,7 +2,7 @@
 
 use headwater_metadata::Image;
 use headwater_protocol::group::streams_group_topology_value as stored;
-use headwater_protocol::messages::streams_group_describe_response as response;
+use headwater_protocol::messages_4_4::streams_group_describe_response as response;
 
 use super::group::StreamsGroup;
 use super::member::Member;
@@ -11,6 +11,9 @@ use super::task::{Role, TaskId, TaskOffsets, by_subtopology};
 use super::topology::Topology;
 use crate::decide::Context;
 use crate::state::Shard;
+
+/// The name of the only task assignor.
+const ASSIGNOR: &str = "sticky";
 
 /// StreamsGroupDescribe, of one group.
 #[derive(Clone, Debug)]
@@ -34,6 +37,7 @@ impl Shard {
         response::DescribedGroup {
             group_state: group.state_name().to_owned(),
             group_epoch: group.epoch(),
+            assignor_name: Some(ASSIGNOR.to_owned()),
             assignment_epoch: group.assignment_epoch,
             topology: group.topology.as_deref().map(|it| topology(it, image)),
             members: group.members.values().map(|it| member(group, it, offsets(it))).collect(),

@@ -1,7 +1,7 @@
 //! Which application endpoint serves which partitions, for interactive queries (`EndpointToPartitionsManager`).
 
 use headwater_metadata::Image;
-use headwater_protocol::messages::streams_group_heartbeat_response::{
+use headwater_protocol::messages_4_4::streams_group_heartbeat_response::{
     Endpoint, EndpointToPartitions, TopicPartition,
 };
 

@@ -30,6 +30,9 @@ pub(super) struct GroupMetadata {
     pub(super) validated_topology_epoch: i32,
     /// `None` in records of Kafka 4.1.
     pub(super) standby_replicas: Option<i32>,
+    /// The state of Kafka's topology description plugin, which is kept for Kafka's coordinators.
+    pub(super) stored_description_epoch: i32,
+    pub(super) failed_description_epoch: i32,
 }
 
 impl GroupMetadata {
@@ -42,6 +45,8 @@ impl GroupMetadata {
             standby_replicas: configs
                 .find(|it| it.key == STANDBY_REPLICAS)
                 .and_then(|it| it.value.parse().ok()),
+            stored_description_epoch: value.stored_description_topology_epoch,
+            failed_description_epoch: value.failed_description_topology_epoch,
         }
     }
 
@@ -53,6 +58,8 @@ impl GroupMetadata {
             metadata_hash: self.metadata_hash,
             validated_topology_epoch: self.validated_topology_epoch,
             last_assignment_configs: Some(self.standby_replicas.map(config).into_iter().collect()),
+            stored_description_topology_epoch: self.stored_description_epoch,
+            failed_description_topology_epoch: self.failed_description_epoch,
         }
     }
 }
@@ -80,6 +87,8 @@ impl StreamsGroup {
             metadata_hash: 0,
             validated_topology_epoch: 0,
             standby_replicas: None,
+            stored_description_epoch: -1,
+            failed_description_epoch: -1,
         };
         Self {
             id,

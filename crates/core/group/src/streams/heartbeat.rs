@@ -10,19 +10,20 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::group::streams_group_member_metadata_value::{Endpoint, KeyValue};
 use headwater_protocol::messages::create_topics_request::CreatableTopic;
-use headwater_protocol::messages::streams_group_heartbeat_request::{
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, TaskOffset,
 };
-use headwater_protocol::messages::streams_group_heartbeat_response::{
+use headwater_protocol::messages_4_4::streams_group_heartbeat_response::{
     Status, StreamsGroupHeartbeatResponse, TaskIds,
 };
 
 use super::group::{GroupMetadata, NOT_VALIDATED, StreamsGroup};
-use super::member::{JOIN_EPOCH, LEAVE_EPOCH, Member, MemberState};
+use super::member::{JOIN_EPOCH, Member, MemberState};
 use super::partition_counts::{ConfiguredTopology, configure};
 use super::reconcile::next_assignment;
 use super::record::StreamsRecord;
 use super::soft::{ReportedOffsets, SoftChange};
+use super::static_members::needs_rebalance;
 use super::target::{Sender, Target};
 use super::task::{Role, TaskId, TaskOffsets, Tasks, by_subtopology, expand};
 use super::topology::{self, Topology};
@@ -33,7 +34,7 @@ use crate::event::EventKind;
 use crate::state::{Group, Shard};
 use crate::timers::TimerKey;
 
-/// How often a member that reports task offsets is asked to do so. All others get 0, also after a change of the coordinator.
+/// In version 0, the task offset interval of a member that has reported offsets. All others get 0, also after a change of the coordinator.
 const TASK_OFFSET_INTERVAL_MS: i32 = 10_000;
 /// The heartbeat interval of a member that is about to get tasks.
 const WAITING_HEARTBEAT_INTERVAL_MS: i32 = 500;
@@ -43,6 +44,8 @@ const WAITING_HEARTBEAT_INTERVAL_MS: i32 = 500;
 pub struct StreamsGroupHeartbeat {
     pub request: StreamsGroupHeartbeatRequest,
     pub caller: Caller,
+    /// The request's version.
+    pub version: i16,
 }
 
 /// The result of a heartbeat.
@@ -78,6 +81,8 @@ pub enum StatusCode {
     ShutdownApplication = 4,
     /// The target assignment is computed later.
     AssignmentDelayed = 5,
+    /// The member lacks a client tag of `streams.rack.aware.assignment.tags`. Since version 1.
+    MissingClientTags = 6,
 }
 
 impl StatusCode {
@@ -104,7 +109,7 @@ impl Shard {
     fn try_streams_heartbeat(
         &self,
         context: &Context<'_>,
-        StreamsGroupHeartbeat { request, caller }: &StreamsGroupHeartbeat,
+        StreamsGroupHeartbeat { request, caller, version }: &StreamsGroupHeartbeat,
     ) -> Result<(Decision, HeartbeatResult), Refusal> {
         let (id, epoch) = (request.group_id.as_str(), request.member_epoch);
         let existing = self.groups.get(id);
@@ -114,7 +119,7 @@ impl Shard {
             .then(|| StreamsGroup::new(Arc::from(id)));
         let group = match &created {
             Some(group) => group,
-            None if existing.is_none() && epoch != LEAVE_EPOCH => {
+            None if existing.is_none() && epoch > JOIN_EPOCH => {
                 return refuse(ErrorCode::GroupIdNotFound, format!("Streams group {id} not found."));
             }
             None => self.streams_group(id)?,
@@ -124,8 +129,14 @@ impl Shard {
             update.decision.records = self.group_tombstones(id);
             update.event(EventKind::Migrated, "the empty classic group becomes a streams group");
         }
-        let result =
-            if epoch == LEAVE_EPOCH { update.leave(request)? } else { update.heartbeat(request, caller)? };
+        let previous = group.check_instance(request)?;
+        let replaced = previous.map(|it| update.replace(it, &request.member_id)).transpose()?;
+        update.group = replaced.as_ref().unwrap_or(group);
+        let result = if epoch < JOIN_EPOCH {
+            update.leave(request)?
+        } else {
+            update.heartbeat(request, caller, *version)?
+        };
         Ok((update.decision, result))
     }
 }
@@ -135,19 +146,19 @@ impl Update<'_> {
         &mut self,
         request: &StreamsGroupHeartbeatRequest,
         caller: &Caller,
+        version: i16,
     ) -> Result<HeartbeatResult, Refusal> {
         let owned = owned_tasks(request);
         let before = self.find_or_create_member(request, owned.as_ref())?;
         let mut member = updated_member(&before, request, caller);
-        let member_changed = member.metadata != before.metadata;
-        if member_changed {
+        if member.metadata != before.metadata {
             self.write(StreamsRecord::Member(member.id.to_string(), Some(member.metadata.clone())));
         }
         let (topology, configured) = self.update_topology(request)?;
         if configured.problem.is_none() {
             check_tasks_exist(&configured, owned.iter().flatten().map(|(_, task)| task))?;
         }
-        self.update_epoch(member_changed.then_some(&member), &topology, &configured);
+        self.update_epoch(needs_rebalance(&before, &member).then_some(&member), &topology, &configured);
         let offsets = self.update_offsets(&member.id, request, &topology);
         let (target, delay) = self.update_target(
             &topology,
@@ -163,7 +174,9 @@ impl Update<'_> {
         let is_out_of_step =
             delay.is_none() && owned.is_some_and(|owned| !owned.iter().eq(member.assignment.assigned.keys()));
         let mut response = self.response(request, &before, &member, &topology, is_out_of_step);
-        if offsets.is_some() {
+        if version >= 1 {
+            response.task_offset_interval_ms = self.settings.task_offset_interval_ms;
+        } else if offsets.is_some() {
             response.task_offset_interval_ms = TASK_OFFSET_INTERVAL_MS;
         }
         let creates_topics =
@@ -180,6 +193,7 @@ impl Update<'_> {
             }),
             configured.problem.as_ref().map(|(code, detail)| code.with(detail)),
             self.shutdown_status(request),
+            missing_tags(&member, &self.settings.rack_aware_tags).filter(|_| version >= 1),
         ];
         response.status = Some(statuses.into_iter().flatten().collect());
         Ok(HeartbeatResult { response, missing_topics: configured.missing_internal_topics.clone() })
@@ -260,7 +274,6 @@ impl Update<'_> {
     ) {
         let before = self.group.metadata;
         let metadata = GroupMetadata {
-            epoch: before.epoch,
             metadata_hash: configured.metadata_hash,
             validated_topology_epoch: if configured.problem.is_none() {
                 topology.epoch
@@ -268,6 +281,7 @@ impl Update<'_> {
                 NOT_VALIDATED
             },
             standby_replicas: Some(self.settings.standby_replicas),
+            ..before
         };
         let mut reason = match changed {
             Some(Member { id, metadata, .. }) => {
@@ -391,6 +405,7 @@ impl Update<'_> {
             member_id: member.id.to_string(),
             member_epoch: member.assignment.epoch,
             heartbeat_interval_ms: self.settings.heartbeat_interval_ms,
+            acceptable_recovery_lag: self.settings.acceptable_recovery_lag,
             active_tasks: tasks(Role::Active),
             standby_tasks: tasks(Role::Standby),
             warmup_tasks: tasks(Role::Warmup),
@@ -411,8 +426,11 @@ impl Update<'_> {
 }
 
 fn owned_tasks(request: &StreamsGroupHeartbeatRequest) -> Option<Tasks> {
-    let lists =
-        [(Role::Active, request.active_tasks.as_ref()?), (Role::Standby, request.standby_tasks.as_ref()?)];
+    let lists = [
+        (Role::Active, request.active_tasks.as_ref()?),
+        (Role::Standby, request.standby_tasks.as_ref()?),
+        (Role::Warmup, request.warmup_tasks.as_ref()?),
+    ];
     let entries = lists.into_iter().flat_map(|(role, list)| list.iter().map(move |entry| (role, entry)));
     Some(entries.flat_map(|(role, it)| expand(role, &it.subtopology_id, &it.partitions)).collect())
 }
@@ -423,6 +441,9 @@ fn updated_member(member: &Member, request: &StreamsGroupHeartbeatRequest, calle
     let metadata = &mut member.metadata;
     metadata.client_id.clone_from(&caller.client_id);
     metadata.client_host.clone_from(&caller.client_host);
+    if request.instance_id.is_some() {
+        metadata.instance_id.clone_from(&request.instance_id);
+    }
     if request.rack_id.is_some() {
         metadata.rack_id.clone_from(&request.rack_id);
     }
@@ -437,6 +458,8 @@ fn updated_member(member: &Member, request: &StreamsGroupHeartbeatRequest, calle
     }
     if let Some(endpoint) = &request.user_endpoint {
         metadata.user_endpoint = Some(Endpoint { host: endpoint.host.clone(), port: endpoint.port });
+    } else if request.member_epoch == JOIN_EPOCH {
+        metadata.user_endpoint = None;
     }
     if let Some(tags) = &request.client_tags {
         metadata.client_tags =
@@ -468,4 +491,16 @@ fn stale_topology(member: &Member, topology: &Topology) -> Option<Status> {
     let detail =
         || format!("The member's topology epoch {own} is behind the group's topology epoch {group}.");
     (own < group).then(|| StatusCode::StaleTopology.with(detail()))
+}
+
+fn missing_tags(member: &Member, required: &[String]) -> Option<Status> {
+    let is_missing = |tag: &&str| member.metadata.client_tags.iter().all(|it| it.key != *tag);
+    let missing: Vec<&str> = required.iter().map(String::as_str).filter(is_missing).collect();
+    (!missing.is_empty()).then(|| {
+        StatusCode::MissingClientTags.with(format!(
+            "Missing required client tags for rack-aware standby assignment: [{}]. Configure them via \
+             'client.tag.<tagKey>' in your Streams config.",
+            missing.join(", ")
+        ))
+    })
 }

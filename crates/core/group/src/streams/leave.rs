@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use headwater_protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
-use headwater_protocol::messages::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
+use headwater_protocol::group::streams_group_target_assignment_metadata_value::StreamsGroupTargetAssignmentMetadataValue;
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
+use headwater_protocol::messages_4_4::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
 
 use super::group::StreamsGroup;
 use super::heartbeat::HeartbeatResult;
-use super::member::Member;
+use super::member::{Member, STATIC_LEAVE_EPOCH};
 use super::record::StreamsRecord;
 use super::soft::SoftChange;
 use super::update::Update;
@@ -41,11 +42,15 @@ impl Update<'_> {
     ) -> Result<HeartbeatResult, Refusal> {
         let member = self.group.member(&request.member_id)?;
         self.update_shutdown(request);
-        self.event(
-            EventKind::Left,
-            format!("member {} (client {}) left", member.id, member.metadata.client_id),
-        );
-        self.remove(member);
+        if request.member_epoch == STATIC_LEAVE_EPOCH {
+            self.leave_temporarily(member);
+        } else {
+            self.event(
+                EventKind::Left,
+                format!("member {} (client {}) left", member.id, member.metadata.client_id),
+            );
+            self.remove(member);
+        }
         let response = StreamsGroupHeartbeatResponse {
             member_id: request.member_id.clone(),
             member_epoch: request.member_epoch,
@@ -99,7 +104,8 @@ impl Update<'_> {
         self.remove(member);
     }
 
-    fn remove(&mut self, member: &Member) {
+    /// Deletes the records, timers and task offsets of a member.
+    pub(super) fn delete_member(&mut self, member: &Member) {
         // Apache Kafka's replay requires this order.
         self.write(StreamsRecord::Current(member.id.to_string(), None));
         self.write(StreamsRecord::Target(member.id.to_string(), None));
@@ -108,10 +114,18 @@ impl Update<'_> {
             self.timer(key, None);
         }
         self.change(SoftChange::Offsets(Arc::clone(&member.id), None));
+    }
+
+    fn remove(&mut self, member: &Member) {
+        self.delete_member(member);
         self.endpoint_epoch(member.metadata.user_endpoint.is_some());
         if self.group.members.len() == 1 {
             self.change(SoftChange::Shutdown(None));
             self.bump_epoch(self.metadata, EventKind::Empty, "the last member was removed".to_owned());
+            self.write(StreamsRecord::TargetMetadata(Some(StreamsGroupTargetAssignmentMetadataValue {
+                assignment_epoch: self.metadata.epoch,
+                assignment_timestamp: 0,
+            })));
         } else {
             self.bump_epoch(self.metadata, EventKind::Rebalance, format!("member {} was removed", member.id));
         }

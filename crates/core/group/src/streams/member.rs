@@ -13,7 +13,7 @@ use super::task::{Role, TaskEpochs, TaskId, by_subtopology, expand};
 pub(super) const JOIN_EPOCH: i32 = 0;
 /// The member epoch with which a member leaves.
 pub(super) const LEAVE_EPOCH: i32 = -1;
-/// The member epoch with which a static member would leave.
+/// The member epoch with which a static member leaves and keeps its tasks.
 pub(super) const STATIC_LEAVE_EPOCH: i32 = -2;
 
 /// How far a member has reconciled its assignment. The numbers are those of the record.

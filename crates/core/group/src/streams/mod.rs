@@ -11,9 +11,8 @@
 //! A task is one partition of a subtopology. Epochs and reconciliation work as in consumer groups. Invariants: an active task has
 //! one owner, and a process never has a task twice, in whatever role.
 //!
-//! Beyond Apache Kafka 4.3.1, with the same records: members may report task offsets, which the assignor uses to place tasks on
-//! the processes that have their state; a member that joins an empty group may bring a new topology; and a member that waits for
-//! tasks gets a shorter heartbeat interval.
+//! Beyond Apache Kafka 4.4.0, with the same records: a member that joins an empty group may bring a new topology, and a member that
+//! waits for tasks gets a shorter heartbeat interval.
 
 pub mod assignor;
 mod check;
@@ -30,6 +29,7 @@ mod reconcile;
 mod record;
 mod replay;
 mod soft;
+mod static_members;
 mod target;
 mod task;
 mod topology;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::offset_commit_request::OffsetCommitRequest;
 use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
-use headwater_protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
+use headwater_protocol::messages_4_4::txn_offset_commit_request::TxnOffsetCommitRequest;
 
 use super::group::StreamsGroup;
 use super::member::Member;
@@ -31,11 +31,11 @@ impl StreamsGroup {
         &self,
         request: &TxnOffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
-        let epoch = request.generation_id;
+        let epoch = request.generation_id_or_member_epoch;
         let Some(member) = self.committer(&request.member_id, epoch)? else { return Ok(()) };
         let partitions = (request.topics.iter())
             .flat_map(|topic| topic.partitions.iter().map(|it| (topic.name.as_str(), it.partition_index)));
-        if self.may_commit(member, epoch, partitions) { Ok(()) } else { Err(ErrorCode::IllegalGeneration) }
+        if self.may_commit(member, epoch, partitions) { Ok(()) } else { Err(ErrorCode::StaleMemberEpoch) }
     }
 
     pub(crate) fn check_fetch(&self, request: &OffsetFetchRequestGroup) -> Result<(), ErrorCode> {

@@ -44,7 +44,7 @@ fn is_tombstone(record: &StreamsRecord) -> bool {
 }
 
 impl StreamsGroup {
-    fn apply(&mut self, record: &StreamsRecord) {
+    pub(super) fn apply(&mut self, record: &StreamsRecord) {
         match record {
             StreamsRecord::Metadata(value) => {
                 self.metadata = value.as_ref().map_or(self.metadata, GroupMetadata::from_record);

@@ -89,7 +89,7 @@ impl Update<'_> {
     }
 }
 
-fn to_record(tasks: &Tasks) -> StreamsGroupTargetAssignmentMemberValue {
+pub(super) fn to_record(tasks: &Tasks) -> StreamsGroupTargetAssignmentMemberValue {
     let list = |role| {
         by_subtopology(tasks, role, |subtopology_id, partitions| TaskIds { subtopology_id, partitions })
     };

@@ -8,7 +8,6 @@ use headwater_group::{
 use headwater_protocol::messages::consumer_group_describe_response::DescribedGroup as DescribedConsumerGroup;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
-use headwater_protocol::messages::delete_groups_response::DeletableGroupResult;
 use headwater_protocol::messages::describe_groups_response::DescribedGroup;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
@@ -25,8 +24,9 @@ use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponseGroup;
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
-use headwater_protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
-use headwater_protocol::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
+use headwater_protocol::messages_4_4::delete_groups_response::DeletableGroupResult;
+use headwater_protocol::messages_4_4::txn_offset_commit_request::TxnOffsetCommitRequest;
+use headwater_protocol::messages_4_4::txn_offset_commit_response::TxnOffsetCommitResponse;
 
 use crate::world::{Outcome, World};
 
@@ -79,7 +79,11 @@ impl World {
             Input::CommitOffsets(request, version) => {
                 self.operate(client, CommitOffsets { request, version }, Answer::CommitOffsets)
             }
-            Input::TxnOffsetCommit(request) => self.operate(client, request, Answer::TxnOffsetCommit),
+            Input::TxnOffsetCommit(request) => self.operate(
+                client,
+                headwater_group::CommitTransactionalOffsets { request, version: 5 },
+                Answer::TxnOffsetCommit,
+            ),
             Input::FetchOffsets(request, stable) => {
                 self.operate(client, FetchOffsets { request, stable }, Answer::FetchOffsets)
             }

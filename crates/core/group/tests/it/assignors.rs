@@ -318,7 +318,7 @@ pub fn jars() -> Option<PathBuf> {
         Some(cache) => PathBuf::from(cache),
         None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
     };
-    let libs = cache.join("kafka-4.3.1/libs");
+    let libs = cache.join("kafka-4.4.0/libs");
     if libs.is_dir() {
         return Some(libs);
     }

@@ -34,7 +34,7 @@ use headwater_protocol::messages::offset_delete_request::{
 };
 use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequestGroup, OffsetFetchRequestTopics};
 use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
-use headwater_protocol::messages::txn_offset_commit_request::{
+use headwater_protocol::messages_4_4::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 use headwater_testkit::script::{self, Format};
@@ -206,11 +206,15 @@ impl Player {
                         committed_offset: offset.parse().expect("an offset"),
                         ..TxnOffsetCommitRequestPartition::default()
                     };
-                    TxnOffsetCommitRequestTopic { name: topic.to_owned(), partitions: vec![partition] }
+                    TxnOffsetCommitRequestTopic {
+                        name: topic.to_owned(),
+                        partitions: vec![partition],
+                        ..Default::default()
+                    }
                 });
                 Input::TxnOffsetCommit(TxnOffsetCommitRequest {
                     producer_id: given.plain[1].parse().expect("a producer's id"),
-                    generation_id: generation(),
+                    generation_id_or_member_epoch: generation(),
                     topics: topics.collect(),
                     group_id,
                     member_id,

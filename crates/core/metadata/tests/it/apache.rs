@@ -98,7 +98,7 @@ fn nothing_in_the_log_is_unknown() {
             kinds.insert(record.name());
             // Written in the version that we would choose, byte for byte.
             let mut writer = Writer::new();
-            let version = MetadataVersion::LATEST.record_version(&record);
+            let version = MetadataVersion::DEFAULT.record_version(&record);
             record.encode_value(&mut writer, version).expect("can be encoded");
             assert_eq!(writer.into_bytes(), bytes, "{record:?}");
         }
@@ -156,7 +156,7 @@ fn sorted(record: &MetadataRecord) -> MetadataRecord {
 #[test]
 fn the_image_holds_what_the_clients_did() {
     let image = loaded(None);
-    assert_eq!(image.features.metadata_version(), Some(MetadataVersion::LATEST));
+    assert_eq!(image.features.metadata_version(), Some(MetadataVersion::DEFAULT));
     assert_eq!(image.features.level("group.version"), 1);
     assert_eq!(image.features.level("eligible.leader.replicas.version"), 1);
     let names: Vec<&str> = image.topics.iter().map(|topic| &*topic.name).collect();

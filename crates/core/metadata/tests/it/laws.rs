@@ -42,7 +42,9 @@ fn image_of(records: &[MetadataRecord]) -> Image {
 
 fn through_bytes(record: &MetadataRecord) -> MetadataRecord {
     let mut writer = Writer::new();
-    record.encode_value(&mut writer, MetadataVersion::LATEST.record_version(record)).expect("can be encoded");
+    record
+        .encode_value(&mut writer, MetadataVersion::DEFAULT.record_version(record))
+        .expect("can be encoded");
     MetadataRecord::decode_value(&writer.into_bytes()).expect("can be decoded")
 }
 
@@ -173,8 +175,8 @@ fn transactions_are_published_whole_or_not_at_all() {
 
 #[test]
 fn u3_unknown_records_are_refused() {
-    // Frame 1, kinds that 4.3 does not know, version 0; and a version that a known kind does not have.
-    for bytes in [&[1, 29, 0][..], &[1, 6, 0], &[1, 13, 0], &[1, 16, 0], &[1, 20, 1, 0], &[2, 20, 0, 0]] {
+    // Frame 1, kinds that 4.4 does not know, version 0; and a version that a known kind does not have.
+    for bytes in [&[1, 30, 0][..], &[1, 6, 0], &[1, 13, 0], &[1, 16, 0], &[1, 20, 1, 0], &[2, 20, 0, 0]] {
         assert!(MetadataRecord::decode_value(bytes).is_err(), "{bytes:?}");
     }
     assert!(MetadataRecord::decode_value(&[1, 20, 0, 0]).is_ok());
@@ -221,7 +223,7 @@ fn u3_records_that_do_not_fit_are_refused() {
         change(2, 5, 1),
         change(1, 6, 1),
         change(1, 5, 2),
-        level("metadata.version", 31),
+        level("metadata.version", 34),
         level("metadata.version", 6),
         EndTransactionRecord {}.into(),
     ];

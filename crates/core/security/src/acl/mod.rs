@@ -148,7 +148,8 @@ fn matches_client(acl: &AclBinding, client: Client<'_>) -> bool {
         (kind == client.principal.kind && name == client.principal.name)
             || (kind == "User" && name == WILDCARD)
     });
-    is_named && (acl.entry.host == WILDCARD || acl.entry.host == client.host)
+    let host = &acl.entry.host;
+    is_named && (host == WILDCARD || host == client.host || crate::cidr::is_in_range(client.host, host))
 }
 
 /// Whether an ACL covers an operation. An ALLOW ACL can imply Describe or DescribeConfigs; a DENY ACL covers only the operation that it

@@ -45,7 +45,7 @@ pub fn check_signed(token: &Jwt<'_>, rules: &SignedClaims, wall_clock_ms: i64) -
 
 /// Checks the audience. A token with an audience is rejected if the listener has no expected audience.
 fn check_audience(named: Option<Vec<&str>>, expected: &[String]) -> Result<()> {
-    if named.is_none() && expected.is_empty() {
+    if (named.is_none() && expected.is_empty()) || expected == [SignedClaims::ANY_AUDIENCE] {
         return Ok(());
     }
     let named = named.unwrap_or_default();

@@ -50,6 +50,16 @@ fn s4_times_audience_and_issuer_are_checked() {
 }
 
 #[test]
+fn the_audience_check_can_be_disabled() {
+    let accepts = |audiences| {
+        let rules = SignedClaims { audiences, ..rules() };
+        check_signed(&Jwt::parse(&token(r#""aud":"other""#)).expect("a token"), &rules, NOW_MS).is_ok()
+    };
+    assert!(!accepts(Vec::new()));
+    assert!(accepts(vec![SignedClaims::ANY_AUDIENCE.to_owned()]));
+}
+
+#[test]
 fn corrupt_and_truncated_messages_do_not_panic() {
     let good = format!("n,a=alice,\x01auth=Bearer {}\x01k=v\x01\x01", token(r#""scope":["a"]"#)).into_bytes();
     let unsecured = UnsecuredClaims { subject_claim: "sub".to_owned(), ..UnsecuredClaims::default() };

@@ -7,6 +7,7 @@
 //! | `compact OFFSET`, `retain OFFSET` | removes the batch at an offset; moves the log start |
 //! | `MEMBER fetches MAX [exactly]`, `MEMBER accepts 0-2 releases 3`, `MEMBER leaves` | requests |
 //! | `writes ok/fail/wait`, `letters ok/fail/wait` | how writes complete from now on |
+//! | `archiving OFFSET` | stores the state of a record whose dead letter Kafka 4.4 is writing |
 //! | `pass MS`, `failover`, `stats`, `stored` | |
 
 use std::path::Path;
@@ -62,6 +63,22 @@ impl Player {
             ["writes", how] => self.writes = outcome(how),
             ["letters", how] => self.letters = outcome(how),
             ["pass", ms] => world.pass(ms.parse().unwrap()),
+            ["archiving", offset] => {
+                let offset = Offset(offset.parse().unwrap());
+                let batch = StateBatch {
+                    first_offset: offset,
+                    last_offset: offset,
+                    delivery_state: 3,
+                    delivery_count: 1,
+                };
+                world
+                    .store(StateWrite {
+                        start_offset: Offset::ZERO,
+                        delivery_complete_count: 0,
+                        batches: vec![batch],
+                    })
+                    .unwrap();
+            }
             ["failover"] => world.fail_over(),
             ["stats"] => output.push(format!("{:?}", world.partition.stats()).replace("PartitionStats ", "")),
             ["stored"] => {

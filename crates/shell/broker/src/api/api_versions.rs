@@ -1,6 +1,7 @@
-//! ApiVersions (key 18), versions 0–4: the supported API versions and the finalized features.
+//! ApiVersions (key 18), versions 0–5: the supported API versions and the finalized features.
 //!
-//! v3 client software, features; flexible, except for the response header · v4 feature ranges may begin at 0.
+//! v3 client software, features; flexible, except for the response header · v4 feature ranges may begin at 0 · v5 the cluster
+//! and node that the client expects (KIP-1242).
 //!
 //! An unsupported version gets a version 0 response with UNSUPPORTED_VERSION and the version range of ApiVersions, so that the client
 //! can retry.
@@ -9,8 +10,8 @@ use headwater_base::error_code::ErrorCode;
 use headwater_controller::features;
 use headwater_metadata::Image;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::api_versions_request::ApiVersionsRequest;
-use headwater_protocol::messages::api_versions_response::{
+use headwater_protocol::messages_4_4::api_versions_request::ApiVersionsRequest;
+use headwater_protocol::messages_4_4::api_versions_response::{
     ApiVersion, ApiVersionsResponse, FinalizedFeatureKey, SupportedFeatureKey,
 };
 
@@ -20,9 +21,8 @@ pub const ROW: Row = Row { key: ApiKey::ApiVersions, decides: ApiHandler::Both(h
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ApiVersionsRequest = request.decode(body)?;
-    let named = |name: &str| request.version < 3 || is_software_name(name);
-    if !named(&message.client_software_name) || !named(&message.client_software_version) {
-        let error_code = ErrorCode::InvalidRequest.code();
+    if let Err(error) = check(request, &message) {
+        let error_code = error.code();
         return Ok(request
             .answerer
             .now(&ApiVersionsResponse { error_code, ..ApiVersionsResponse::default() }));
@@ -34,10 +34,33 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
         for key in forwarded.map(|row| row.key) {
             if let Some(offered) = controller.offered(key) {
                 limit(&mut answer.api_keys, key, offered);
+            } else if key == ApiKey::UnregisterController && controller.offered(ApiKey::ApiVersions).is_some()
+            {
+                // The controller is older than this API.
+                answer.api_keys.retain(|api| api.api_key != key.code());
             }
         }
     }
     Ok(request.answerer.now(&answer))
+}
+
+fn check(request: &ControllerRequest<'_>, message: &ApiVersionsRequest) -> Result<(), ErrorCode> {
+    let named = |name: &str| request.version < 3 || is_software_name(name);
+    if !named(&message.client_software_name)
+        || !named(&message.client_software_version)
+        || message.cluster_id.is_some() != (message.node_id != -1)
+    {
+        return Err(ErrorCode::InvalidRequest);
+    }
+    let is_misrouted = message.cluster_id.as_ref().is_some_and(|cluster_id| {
+        *cluster_id != request.server.cluster_id || message.node_id != request.server.node_id.0
+    });
+    // Kafka's controllers do not check this.
+    if is_misrouted && request.peer.scope == Scope::Broker {
+        Err(ErrorCode::RebootstrapRequired)
+    } else {
+        Ok(())
+    }
 }
 
 /// Limits a forwarded API to the versions that the controller also supports (`DefaultApiVersionManager`).

@@ -1,4 +1,6 @@
-//! DeleteGroups (key 42), versions 0–2: groups without members, with their offsets or their share state.
+//! DeleteGroups (key 42), versions 0–3: groups without members, with their offsets or their share state.
+//!
+//! v3 an error message, which Kafka sets for failures of its topology description plugin.
 
 use std::sync::Arc;
 
@@ -6,8 +8,8 @@ use headwater_base::{AclOperation, ErrorCode, Resource};
 use headwater_group::DeleteGroup;
 use headwater_group::share::BeginStateDeletion;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
-use headwater_protocol::messages::delete_groups_response::{DeletableGroupResult, DeleteGroupsResponse};
+use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
+use headwater_protocol::messages_4_4::delete_groups_response::{DeletableGroupResult, DeleteGroupsResponse};
 
 use super::share::group_state::delete_state;
 use super::{ApiHandler, Close, Reply, Request, Row};
@@ -30,7 +32,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.later(async move {
         let mut results = join_all(deletions).await;
         let error_code = ErrorCode::GroupAuthorizationFailed.code();
-        results.extend(denied.into_iter().map(|group_id| DeletableGroupResult { group_id, error_code }));
+        results.extend(denied.into_iter().map(|group_id| DeletableGroupResult {
+            group_id,
+            error_code,
+            error_message: None,
+        }));
         DeleteGroupsResponse { results, ..DeleteGroupsResponse::default() }
     }))
 }
@@ -49,6 +55,10 @@ fn delete(broker: &Arc<Broker>, group: String) -> impl Future<Output = Deletable
             broker.groups.ask(DeleteGroup { group: group.clone() }).await
         };
         let outcome = outcome.await;
-        outcome.unwrap_or_else(|error| DeletableGroupResult { group_id: group, error_code: error.code() })
+        outcome.unwrap_or_else(|error| DeletableGroupResult {
+            group_id: group,
+            error_code: error.code(),
+            error_message: None,
+        })
     }
 }

@@ -80,6 +80,7 @@ mod sasl_handshake;
 mod share;
 mod streams_group_describe;
 mod streams_group_heartbeat;
+mod streams_group_topology_description_update;
 mod sync_group;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -87,6 +88,7 @@ mod topic_names;
 mod transactional_appends;
 mod txn_offset_commit;
 mod unregister_broker;
+mod unregister_controller;
 mod update_features;
 mod write_txn_markers;
 
@@ -264,6 +266,8 @@ pub const ROWS: &[Row] = &[
     share::describe_offsets::ROW,
     share::alter_offsets::ROW,
     share::delete_offsets::ROW,
+    streams_group_topology_description_update::ROW,
+    unregister_controller::ROW,
 ];
 
 impl Row {

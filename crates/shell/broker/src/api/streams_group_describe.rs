@@ -1,4 +1,6 @@
-//! StreamsGroupDescribe (key 89), version 0: streams groups with their topologies, members and tasks (KIP-1071).
+//! StreamsGroupDescribe (key 89), versions 0–1: streams groups with their topologies, members and tasks (KIP-1071).
+//!
+//! v1 the assignor, and the topology description (KIP-1331). None is stored, as in Kafka without a plugin.
 
 use std::rc::Rc;
 
@@ -6,8 +8,8 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, Resource};
 use headwater_group::streams::DescribeStreamsGroup;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
-use headwater_protocol::messages::streams_group_describe_response::{
+use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
+use headwater_protocol::messages_4_4::streams_group_describe_response::{
     DescribedGroup, StreamsGroupDescribeResponse,
 };
 
@@ -17,10 +19,16 @@ use crate::request::Peer;
 
 pub const ROW: Row = Row { key: ApiKey::StreamsGroupDescribe, decides: ApiHandler::Broker(handle) };
 
+/// The status of a topology description that was requested and does not exist.
+const NOT_STORED: i8 = 1;
 const HIDDEN_TOPIC: &str = "The described group uses topics that the client is not authorized to describe.";
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
-    let StreamsGroupDescribeRequest { group_ids, include_authorized_operations } = request.decode(body)?;
+    let StreamsGroupDescribeRequest {
+        group_ids,
+        include_authorized_operations,
+        include_topology_description,
+    } = request.decode(body)?;
     if !is_enabled(request.broker) {
         let groups = group_ids.into_iter().map(|id| failed(id, ErrorCode::UnsupportedVersion, None));
         return Ok(request
@@ -52,6 +60,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 },
                 Ok(group) => group,
             });
+        }
+        if include_topology_description {
+            for group in groups.iter_mut().filter(|group| group.error_code == 0) {
+                group.topology_description_status = NOT_STORED;
+            }
         }
         StreamsGroupDescribeResponse { groups, throttle_time_ms: 0 }
     }))

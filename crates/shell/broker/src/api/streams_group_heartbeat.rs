@@ -1,4 +1,6 @@
-//! StreamsGroupHeartbeat (key 88), version 0: a member of a streams group joins, reconciles its tasks or leaves (KIP-1071).
+//! StreamsGroupHeartbeat (key 88), versions 0–1: a member of a streams group joins, reconciles its tasks or leaves (KIP-1071).
+//!
+//! v1 the acceptable recovery lag, and the status MISSING_CLIENT_TAGS.
 //!
 //! UNSUPPORTED_VERSION while `streams.version` is 0 or `group.coordinator.rebalance.protocols` omits `streams`.
 //!
@@ -19,7 +21,9 @@ use headwater_protocol::api::ApiKey;
 use headwater_protocol::header::read_response_header;
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use headwater_protocol::messages::create_topics_response::{CreatableTopicResult, CreateTopicsResponse};
-use headwater_protocol::messages::streams_group_heartbeat_request::{StreamsGroupHeartbeatRequest, Topology};
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
+    StreamsGroupHeartbeatRequest, Topology,
+};
 use headwater_protocol::{Message, Reader, Writer};
 use headwater_runtime::LineLimit;
 
@@ -63,7 +67,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         client_host: format!("/{}", request.peer.host),
         principal: request.peer.principal.clone(),
     };
-    let decided = request.broker.groups.ask(StreamsGroupHeartbeat { request: message, caller });
+    let decided = request.broker.groups.ask(StreamsGroupHeartbeat {
+        request: message,
+        caller,
+        version: request.version,
+    });
     let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
     let client_id = request.client_id.clone();
     Ok(request.answerer.later(async move {

@@ -1,6 +1,7 @@
-//! TxnOffsetCommit (key 28), versions 0–5: stores offsets that take effect when the transaction commits.
+//! TxnOffsetCommit (key 28), versions 0–6: stores offsets that take effect when the transaction commits.
 //!
-//! v3 member id and generation (KIP-447) · v4 TRANSACTION_ABORTABLE · v5 adds the offsets to the transaction (KIP-890).
+//! v3 member id and generation (KIP-447) · v4 TRANSACTION_ABORTABLE · v5 adds the offsets to the transaction (KIP-890) ·
+//! v6 topic ids, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
 //!
 //! They are transactional records in the group's partition of `__consumer_offsets`, so the transaction's coordinator is asked
 //! first, as for the records of a producer.
@@ -9,11 +10,12 @@ use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{AclOperation, ProducerEpoch, ProducerId, Resource};
+use headwater_group::CommitTransactionalOffsets;
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::messages::txn_offset_commit_request::{
+use headwater_protocol::messages_4_4::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestTopic,
 };
-use headwater_protocol::messages::txn_offset_commit_response::{
+use headwater_protocol::messages_4_4::txn_offset_commit_response::{
     TxnOffsetCommitResponse, TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic,
 };
 use headwater_storage::partition::TransactionalBatch;
@@ -32,6 +34,8 @@ const LOADING_FROM: i16 = 2;
 const ABORTABLE_FROM: i16 = 4;
 /// The first version that adds the offsets to the transaction.
 const ADDS_FROM: i16 = 5;
+/// The first version that has topic ids instead of names.
+const TOPIC_IDS_FROM: i16 = 6;
 
 fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let mut message: TxnOffsetCommitRequest = request.decode(body)?;
@@ -109,7 +113,8 @@ async fn commit(
         }
     }
     let patience = broker.config.groups().commit_timeout;
-    let asked = broker.groups.ask_confirmed(message, verification);
+    let asked =
+        broker.groups.ask_confirmed(CommitTransactionalOffsets { request: message, version }, verification);
     broker.runtime.timeout(patience, asked).await.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable))
 }
 
@@ -121,6 +126,13 @@ fn take_refused(
     let image = request.broker.image();
     let mut out = Vec::new();
     message.topics.retain_mut(|topic| {
+        if request.version >= TOPIC_IDS_FROM {
+            let Some(known) = image.topics.by_id(topic.topic_id) else {
+                out.extend(refused(std::slice::from_ref(topic), ErrorCode::UnknownTopicId));
+                return false;
+            };
+            topic.name = known.name.to_string();
+        }
         if !request.allows(AclOperation::Read, Resource::Topic(&topic.name)) {
             out.extend(refused(std::slice::from_ref(topic), ErrorCode::TopicAuthorizationFailed));
             return false;
@@ -144,7 +156,11 @@ fn refused(topics: &[TxnOffsetCommitRequestTopic], error: ErrorCode) -> Vec<TxnO
             partition_index: partition.partition_index,
             error_code: error.code(),
         });
-        TxnOffsetCommitResponseTopic { name: topic.name.clone(), partitions: partitions.collect() }
+        TxnOffsetCommitResponseTopic {
+            name: topic.name.clone(),
+            topic_id: topic.topic_id,
+            partitions: partitions.collect(),
+        }
     };
     topics.iter().map(refuse).collect()
 }

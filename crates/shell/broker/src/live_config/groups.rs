@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use headwater_base::config::node::{
     BoundedValue, ConsumerGroupValues, NodeConfig, ShareCoordinatorValues, ShareGroupValues,
-    StreamsGroupValues,
 };
 use headwater_group::share::ShareConfig;
 use headwater_group::streams::StreamsConfig;
@@ -65,7 +64,7 @@ fn machine(config: &NodeConfig) -> GroupConfig {
         offsets_retention_check_interval_ms: i64::try_from(values.offsets_retention_check_interval_ms)
             .unwrap_or(i64::MAX),
         consumer: consumer_config(config.consumer_groups()),
-        streams: streams_config(config.streams_groups()),
+        streams: streams_config(config),
     }
 }
 
@@ -73,13 +72,17 @@ fn bounded(value: BoundedValue) -> Bounded {
     Bounded { default: value.default, min: value.min, max: value.max }
 }
 
-fn streams_config(values: StreamsGroupValues) -> StreamsConfig {
+fn streams_config(config: &NodeConfig) -> StreamsConfig {
+    let values = config.streams_groups();
     StreamsConfig {
         session_timeout_ms: bounded(values.session_timeout_ms),
         heartbeat_interval_ms: bounded(values.heartbeat_interval_ms),
         assignment_interval_ms: bounded(values.assignment_interval_ms),
         initial_rebalance_delay_ms: bounded(values.initial_rebalance_delay_ms),
         standby_replicas: bounded(values.standby_replicas),
+        task_offset_interval_ms: bounded(config.streams_task_offset_interval_ms()),
+        acceptable_recovery_lag: config.streams_acceptable_recovery_lag(),
+        rack_aware_tags: config.streams_rack_aware_tags(),
         max_size: values.max_size,
     }
 }

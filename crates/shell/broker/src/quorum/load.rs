@@ -148,10 +148,16 @@ fn bootstrap(disk: &dyn Disk, config: &QuorumConfig, image: &Image) -> Result<Bo
     if !config.raft.is_controller || image.features.metadata_version().is_some() {
         return Ok(config.default_bootstrap.clone());
     }
-    let failed = |why: &str| QuorumError::Activation(format!("{BOOTSTRAP_FILE_NAME}: {why}"));
-    match storage::read_checkpoint(disk, BOOTSTRAP_FILE_NAME).map_err(|why| failed(&why))? {
-        None => Ok(config.default_bootstrap.clone()),
-        Some(stored) => Bootstrap::from_records(stored.records)
-            .ok_or_else(|| failed("it holds no level of metadata.version that is known")),
+    // Kafka 4.4 writes these records to the first snapshot instead (KIP-1170). Earlier releases write only the voters there.
+    let first_snapshot = format!("{}/{}", headwater_raft::METADATA_DIR, SnapshotId::BOOTSTRAP.file_name());
+    for path in [BOOTSTRAP_FILE_NAME, first_snapshot.as_str()] {
+        let failed = |why: &str| QuorumError::Activation(format!("{path}: {why}"));
+        if let Some(stored) = storage::read_checkpoint(disk, path).map_err(|why| failed(&why))?
+            && (path == BOOTSTRAP_FILE_NAME || !stored.records.is_empty())
+        {
+            return Bootstrap::from_records(stored.records)
+                .ok_or_else(|| failed("it holds no level of metadata.version that is known"));
+        }
     }
+    Ok(config.default_bootstrap.clone())
 }

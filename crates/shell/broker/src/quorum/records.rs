@@ -128,10 +128,10 @@ mod tests {
     #[test]
     fn an_atomic_batch_has_a_limit() {
         let large: Vec<_> = (0..300).map(|i| config(i, 30_000)).collect();
-        let error = encode(large.clone(), MetadataVersion::LATEST, true, 7).expect_err("too large");
+        let error = encode(large.clone(), MetadataVersion::DEFAULT, true, 7).expect_err("too large");
         assert!(error.0.starts_with("300 records take 90"), "{error:?}");
         assert_eq!(
-            encode(large, MetadataVersion::LATEST, false, 7).expect("several").len(),
+            encode(large, MetadataVersion::DEFAULT, false, 7).expect("several").len(),
             9,
             "about a megabyte each"
         );

@@ -21,6 +21,7 @@ use headwater_protocol::messages::describe_quorum_response::{DescribeQuorumRespo
 use headwater_protocol::messages::metadata_response::{MetadataResponse, MetadataResponseBroker};
 use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
+use headwater_protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use headwater_protocol::messages::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
 use headwater_protocol::{ApiKey, Message};
 use headwater_runtime::Tick;
@@ -230,6 +231,21 @@ impl Admin {
         let deadline = self.api_deadline();
         self.of_quorum("unregisterBroker", deadline, async |link| {
             let response = self.cluster.ask(&link, &UnregisterBrokerRequest { broker_id }, deadline).await?;
+            check_with(response.error_code, response.error_message.as_deref())
+        })
+        .await
+    }
+
+    /// Removes the registration of a controller that has left the quorum. The cluster needs `metadata.version` 4.4-IV2.
+    ///
+    /// # Errors
+    /// The controller's error.
+    #[boxed]
+    pub async fn unregister_controller(&self, controller_id: i32) -> Result<()> {
+        let deadline = self.api_deadline();
+        self.of_quorum("unregisterController", deadline, async |link| {
+            let request = UnregisterControllerRequest { controller_id };
+            let response = self.cluster.ask(&link, &request, deadline).await?;
             check_with(response.error_code, response.error_message.as_deref())
         })
         .await

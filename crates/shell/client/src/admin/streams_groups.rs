@@ -4,14 +4,19 @@ use headwater_macros::boxed;
 use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
 use headwater_protocol::messages::streams_group_describe_response::DescribedGroup;
 use headwater_protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
+use headwater_protocol::messages_4_4::streams_group_describe_request as extended;
+use headwater_protocol::messages_4_4::streams_group_describe_response::TopologyDescription;
 
 use super::groups::no_answer;
 use super::{Admin, Each};
-use crate::error::check_with;
+use crate::ErrorCode;
+use crate::error::{Result, check_with};
 use crate::net::together::together;
 
 /// The member epoch with which a member leaves.
 const LEAVE_EPOCH: i32 = -1;
+/// The status of a topology description that the broker could not read.
+const DESCRIPTION_ERROR: i8 = 2;
 
 impl Admin {
     /// Describes streams groups: state, topology, members and their tasks. A group that does not exist, or is of another type,
@@ -31,6 +36,29 @@ impl Admin {
                 .await;
             (group.clone(), result)
         }))
+        .await
+    }
+
+    /// The description of a streams group's processors, if the broker's topology description plugin has stored one (KIP-1331).
+    ///
+    /// # Errors
+    /// If the group does not exist, the plugin fails, or the broker is older than Kafka 4.4.
+    #[boxed]
+    pub async fn describe_streams_topology(&self, group: &str) -> Result<Option<TopologyDescription>> {
+        let request = || extended::StreamsGroupDescribeRequest {
+            group_ids: vec![group.to_owned()],
+            include_authorized_operations: false,
+            include_topology_description: true,
+        };
+        self.of_group("describeStreamsGroups", group, request, |response| {
+            let described = response.groups.into_iter().next().ok_or_else(no_answer)?;
+            check_with(described.error_code, described.error_message.as_deref())?;
+            if described.topology_description_status == DESCRIPTION_ERROR {
+                let message = "The broker failed to fetch the topology description. See its log.";
+                check_with(ErrorCode::UnknownServerError.code(), Some(message))?;
+            }
+            Ok(described.topology_description)
+        })
         .await
     }
 

@@ -48,7 +48,7 @@ impl Cluster {
         request: &R,
         deadline: Tick,
     ) -> Result<R::Response> {
-        let version = link.ready().await?.pick(R::API, 0, i16::MAX)?;
+        let version = link.ready().await?.pick(R::API, 0, R::MAX_VERSION)?;
         self.exchange(link, version, request, deadline).await
     }
 

@@ -209,8 +209,10 @@ impl Partition {
         let settings = self.settings.load();
         let now_ms = runtime.wall_clock_ms();
         let rules = settings.rules(&self.name, version, now_ms);
-        let checked =
-            SCRATCH.with_borrow_mut(|scratch| validate::validate_in_place(request, &rules, scratch));
+        let checked = SCRATCH.with_borrow_mut(|scratch| {
+            validate::record_size::check_record_sizes(request, settings.max_record_bytes, &rules, scratch)?;
+            validate::validate_in_place(request, &rules, scratch)
+        });
         match checked {
             Ok(mut validated) => {
                 let stamped = validated.header.timestamp_type() == TimestampType::LogAppendTime;

@@ -35,6 +35,7 @@ pub fn settings(overrides: &[(&str, &str)]) -> PartitionSettings {
     let overrides = overrides.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     let (config, _) = NodeConfig::parse(&BTreeMap::from(texts)).expect("a node's configuration");
     PartitionSettings {
+        max_record_bytes: usize::MAX,
         topic: config.topic_values(&overrides),
         producer_id_expiration_ms: 1_000,
         replica_lag_time_max_ms: 1_000,

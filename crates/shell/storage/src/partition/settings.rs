@@ -15,6 +15,8 @@ const RESERVE_BYTES: u32 = 32 << 20;
 pub struct PartitionSettings {
     /// The topic's effective configuration.
     pub topic: TopicConfigValues,
+    /// `max.decompressed.message.bytes` of the topic.
+    pub max_record_bytes: usize,
     /// `producer.id.expiration.ms` of the node.
     pub producer_id_expiration_ms: i64,
     /// `replica.lag.time.max.ms` of the node.

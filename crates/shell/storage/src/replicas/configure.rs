@@ -42,6 +42,7 @@ impl Replicas {
         let node = self.storage.config();
         PartitionSettings {
             topic: node.topic_values(&overrides),
+            max_record_bytes: node.max_decompressed_message_bytes(&overrides),
             producer_id_expiration_ms: node.producer_id_expiration_ms(),
             replica_lag_time_max_ms: node.replica_lag_time_max_ms(),
             planted: self.storage.runtime.planted(),

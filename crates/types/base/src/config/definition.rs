@@ -144,7 +144,7 @@ pub struct Definition {
     pub scope: Scope,
     /// Kafka hides it from documentation.
     pub internal: bool,
-    /// Apache Kafka 4.3.1 does not have the setting. It is documented, but DescribeConfigs lists it only where it is set.
+    /// Apache Kafka 4.4.0 does not have the setting. It is documented, but DescribeConfigs lists it only where it is set.
     pub extension: bool,
     /// The setting can only be set dynamically, and is not listed until it is set (`QuotaConfig`).
     pub dynamic_only: bool,

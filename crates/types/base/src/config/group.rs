@@ -1,6 +1,6 @@
 //! Configuration of groups (`org.apache.kafka.coordinator.group.GroupConfig`).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::definition::Definition;
 use super::node;
@@ -8,6 +8,9 @@ use super::rows;
 use super::value::Value;
 
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+const ASSIGNOR: &str = "streams.assignor.name";
+const ASSIGNORS: &str = "group.streams.assignors";
+const RACK_AWARE_TAGS: &str = "streams.rack.aware.assignment.tags";
 
 /// All group settings.
 pub fn definitions() -> impl Iterator<Item = &'static Definition> {
@@ -23,6 +26,9 @@ pub fn definition(name: &str) -> Option<&'static Definition> {
 /// The node setting that provides a group setting's default, if any.
 #[must_use]
 pub fn synonym(name: &str) -> Option<&'static Definition> {
+    if name == ASSIGNOR {
+        return node::definition(ASSIGNORS);
+    }
     node::definitions().find(|row| row.name.strip_prefix("group.") == Some(name))
 }
 
@@ -48,6 +54,8 @@ const BOUNDED: &[(&str, &str, &str)] = &[
     ("streams", "session.timeout.ms", "session.timeout.ms"),
     ("streams", "num.standby.replicas", "standby.replicas"),
     ("streams", "assignment.interval.ms", "assignment.interval.ms"),
+    ("streams", "task.offset.interval.ms", "task.offset.interval.ms"),
+    ("streams", "num.warmup.replicas", "warmup.replicas"),
 ];
 
 /// Validates a group's configuration. `node` returns the effective value of a node setting.
@@ -57,6 +65,10 @@ const BOUNDED: &[(&str, &str, &str)] = &[
 pub fn validate_all(configs: &BTreeMap<String, String>, node: &dyn Fn(&str) -> Value) -> Result<(), String> {
     if let Some(name) = configs.keys().find(|name| definition(name).is_none()) {
         return Err(format!("Unknown group config name: {name}"));
+    }
+    let mut seen = BTreeSet::new();
+    if configs.get(RACK_AWARE_TAGS).is_some_and(|tags| !tags.split(',').all(|tag| seen.insert(tag.trim()))) {
+        return Err(format!("{RACK_AWARE_TAGS} must not contain duplicate tag keys."));
     }
     let mut values = BTreeMap::new();
     for row in definitions() {
@@ -72,19 +84,20 @@ pub fn validate_all(configs: &BTreeMap<String, String>, node: &dyn Fn(&str) -> V
     };
     for (kind, key, bound) in BOUNDED {
         let name = format!("{kind}.{key}");
-        // An interval that the group does not set follows the node's, whatever its bounds.
-        if *key == "assignment.interval.ms" && !configs.contains_key(&name) {
-            continue;
-        }
-        let (least, most) = (format!("group.{kind}.min.{bound}"), format!("group.{kind}.max.{bound}"));
-        if matches!(node(&least), Value::Integer(least) if number(&name) < least) {
-            return Err(format!("{name} must be greater than or equal to {least}"));
-        }
-        if matches!(node(&most), Value::Integer(most) if number(&name) > most) {
-            return Err(format!("{name} must be less than or equal to {most}"));
+        if configs.contains_key(&name) {
+            let [min, max] = ["min", "max"].map(|end| node(&format!("group.{kind}.{end}.{bound}")));
+            check_bounds(&name, number(&name), &min, &max)?;
         }
     }
-    check_dead_letter_topic(&values[DEAD_LETTER_TOPIC].to_string(), node)?;
+    if let Some(assignor) = configs.get(ASSIGNOR).map(|name| name.trim())
+        && let Value::List(registered) = node(ASSIGNORS)
+        && !registered.iter().any(|name| name == assignor)
+    {
+        let registered = registered.join(", ");
+        return Err(format!(
+            "{ASSIGNOR} '{assignor}' is not a registered task assignor. Registered assignors are: [{registered}]."
+        ));
+    }
     for kind in ["consumer", "share", "streams"] {
         let (session, heartbeat) =
             (format!("{kind}.session.timeout.ms"), format!("{kind}.heartbeat.interval.ms"));
@@ -92,7 +105,23 @@ pub fn validate_all(configs: &BTreeMap<String, String>, node: &dyn Fn(&str) -> V
             return Err(format!("{session} must be greater than {heartbeat}"));
         }
     }
-    Ok(())
+    check_dead_letter_topic(&values[DEAD_LETTER_TOPIC].to_string(), node)
+}
+
+/// A bound is null if the node has no such setting.
+fn check_bounds(name: &str, value: i64, min: &Value, max: &Value) -> Result<(), String> {
+    match (min, max) {
+        (Value::Integer(min), Value::Integer(max)) if !(*min..=*max).contains(&value) => {
+            Err(format!("{name} must be in the range {min} to {max} inclusive."))
+        }
+        (Value::Integer(min), _) if value < *min => {
+            Err(format!("{name} must be greater than or equal to {min}"))
+        }
+        (_, Value::Integer(max)) if value > *max => {
+            Err(format!("{name} must be less than or equal to {max}"))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// The broker writes dead letters with its own rights, so a group must not name an arbitrary topic.
@@ -100,9 +129,7 @@ fn check_dead_letter_topic(topic: &str, node: &dyn Fn(&str) -> Value) -> Result<
     const PREFIX: &str = "errors.deadletterqueue.topic.name.prefix";
     let prefix = node(PREFIX).to_string();
     if topic.starts_with("__") {
-        return Err(format!(
-            "{DEAD_LETTER_TOPIC} must not start with __, which is reserved for internal topics"
-        ));
+        return Err(format!("{DEAD_LETTER_TOPIC}: DLQ topic name must not start with '__'"));
     }
     if !topic.is_empty() && !topic.starts_with(&prefix) {
         return Err(format!("{DEAD_LETTER_TOPIC} must start with \"{prefix}\", the value of {PREFIX}"));
@@ -126,7 +153,8 @@ mod tests {
         let message = refusal(&[(DEAD_LETTER_TOPIC, "orders")]).expect("no prefix");
         assert!(message.contains("must start with \"dlq.\""), "{message}");
         assert!(
-            refusal(&[(DEAD_LETTER_TOPIC, "__consumer_offsets")]).is_some_and(|it| it.contains("internal"))
+            refusal(&[(DEAD_LETTER_TOPIC, "__consumer_offsets")])
+                .is_some_and(|it| it.contains("must not start with '__'"))
         );
     }
 
@@ -137,31 +165,11 @@ mod tests {
         let said = |text: &str| Some(text.to_owned());
         assert_eq!(refusal(&[("nope", "1")]), said("Unknown group config name: nope"));
         for (name, value, message) in [
-            (
-                "consumer.session.timeout.ms",
-                "5",
-                "must be greater than or equal to group.consumer.min.session.timeout.ms",
-            ),
-            (
-                "share.session.timeout.ms",
-                "5000000",
-                "must be less than or equal to group.share.max.session.timeout.ms",
-            ),
-            (
-                "consumer.heartbeat.interval.ms",
-                "5",
-                "must be greater than or equal to group.consumer.min.heartbeat.interval.ms",
-            ),
-            (
-                "streams.num.standby.replicas",
-                "7",
-                "must be less than or equal to group.streams.max.standby.replicas",
-            ),
-            (
-                "consumer.assignment.interval.ms",
-                "20000",
-                "must be less than or equal to group.consumer.max.assignment.interval.ms",
-            ),
+            ("consumer.session.timeout.ms", "5", "must be in the range 45000 to 60000 inclusive."),
+            ("share.session.timeout.ms", "5000000", "must be in the range 45000 to 60000 inclusive."),
+            ("consumer.heartbeat.interval.ms", "5", "must be in the range 5000 to 15000 inclusive."),
+            ("streams.num.standby.replicas", "7", "must be less than or equal to 2"),
+            ("consumer.assignment.interval.ms", "20000", "must be in the range 0 to 15000 inclusive."),
         ] {
             assert_eq!(refusal(&[(name, value)]), Some(format!("{name} {message}")));
         }
@@ -176,8 +184,8 @@ mod tests {
     fn every_bound_is_a_node_setting() {
         for (kind, key, bound) in BOUNDED {
             assert!(definition(&format!("{kind}.{key}")).is_some(), "{kind}.{key}");
-            let most = format!("group.{kind}.max.{bound}");
-            assert!(node::definition(&most).is_some(), "{most}");
+            let bounds = ["min", "max"].map(|end| format!("group.{kind}.{end}.{bound}"));
+            assert!(bounds.iter().any(|name| node::definition(name).is_some()), "{bounds:?}");
         }
     }
 }

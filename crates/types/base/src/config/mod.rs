@@ -1,4 +1,4 @@
-//! Kafka's configuration: a table of every 4.3.1 setting, with values parsed, validated and formatted as in Kafka.
+//! Kafka's configuration: a table of every 4.4.0 setting, with values parsed, validated and formatted as in Kafka.
 //!
 //! A new setting is one row in `rows/`. [`node`] has the static and dynamic node settings; [`topic`], [`group`] and [`client_metrics`]
 //! have those of their resources. Nothing here reads files: [`crate::properties`] parses the caller's text.

@@ -179,6 +179,15 @@ impl TopicConfigValues {
     }
 }
 
+impl super::node::NodeConfig {
+    /// `max.decompressed.message.bytes` of a topic with `overrides`.
+    #[must_use]
+    pub fn max_decompressed_message_bytes(&self, overrides: &BTreeMap<String, String>) -> usize {
+        let effective = Effective { overrides, node: &|name| self.value(name) };
+        usize::try_from(effective.int("max.decompressed.message.bytes")).unwrap_or(usize::MAX)
+    }
+}
+
 struct Effective<'a> {
     overrides: &'a BTreeMap<String, String>,
     node: &'a dyn Fn(&str) -> Value,

@@ -12,6 +12,8 @@ pub struct StreamsGroupMetadataValue {
     pub metadata_hash: i64,
     pub validated_topology_epoch: i32,
     pub last_assignment_configs: Option<Vec<LastAssignmentConfig>>,
+    pub stored_description_topology_epoch: i32,
+    pub failed_description_topology_epoch: i32,
 }
 
 impl Default for StreamsGroupMetadataValue {
@@ -21,6 +23,8 @@ impl Default for StreamsGroupMetadataValue {
             metadata_hash: 0,
             validated_topology_epoch: -1,
             last_assignment_configs: Some(Vec::new()),
+            stored_description_topology_epoch: -1,
+            failed_description_topology_epoch: -1,
         }
     }
 }
@@ -32,6 +36,8 @@ impl StreamsGroupMetadataValue {
             metadata_hash: r.i64(),
             validated_topology_epoch: -1,
             last_assignment_configs: Some(Vec::new()),
+            stored_description_topology_epoch: -1,
+            failed_description_topology_epoch: -1,
         };
         let mut tags = r.tags();
         while let Some(tag) = tags.next(r) {
@@ -40,6 +46,8 @@ impl StreamsGroupMetadataValue {
                 1 => {
                     m.last_assignment_configs = r.nullable_array(true, true, 3, v, LastAssignmentConfig::get)
                 }
+                2 => m.stored_description_topology_epoch = r.i32(),
+                3 => m.failed_description_topology_epoch = r.i32(),
                 _ => tags.skip(r),
             }
         }
@@ -64,6 +72,16 @@ impl StreamsGroupMetadataValue {
                 v,
                 LastAssignmentConfig::put,
             );
+            tags.close(w);
+        }
+        if self.stored_description_topology_epoch != -1 {
+            tags.open(w, 2);
+            w.i32(self.stored_description_topology_epoch);
+            tags.close(w);
+        }
+        if self.failed_description_topology_epoch != -1 {
+            tags.open(w, 3);
+            w.i32(self.failed_description_topology_epoch);
             tags.close(w);
         }
         tags.finish(w);

@@ -26,6 +26,7 @@ use super::remove_user_scram_credential_record::RemoveUserScramCredentialRecord;
 use super::topic_record::TopicRecord;
 use super::unfence_broker_record::UnfenceBrokerRecord;
 use super::unregister_broker_record::UnregisterBrokerRecord;
+use super::unregister_controller_record::UnregisterControllerRecord;
 use super::user_scram_credential_record::UserScramCredentialRecord;
 use super::zk_migration_state_record::ZkMigrationStateRecord;
 
@@ -57,4 +58,5 @@ crate::framed_records! {
     26 => RemoveDelegationToken(RemoveDelegationTokenRecord),
     27 => RegisterController(RegisterControllerRecord),
     28 => ClearElr(ClearElrRecord),
+    29 => UnregisterController(UnregisterControllerRecord),
 }

@@ -22,7 +22,7 @@ const ORACLE: &str = "../../../conformance/oracles/codec/CodecOracle.java";
 fn jars() -> Option<PathBuf> {
     let cache = std::env::var_os("HEADWATER_CACHE").map(PathBuf::from);
     let cache = cache.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater")));
-    let jars = cache.map(|cache| cache.join("kafka-4.3.1/libs")).filter(|jars| jars.is_dir());
+    let jars = cache.map(|cache| cache.join("kafka-4.4.0/libs")).filter(|jars| jars.is_dir());
     let required = std::env::var("HEADWATER_REQUIRE_REFERENCE").is_ok_and(|required| required == "1");
     assert!(jars.is_some() || !required, "the reference is required, but its jars are not in the cache");
     jars

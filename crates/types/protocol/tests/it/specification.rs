@@ -42,8 +42,10 @@ pub fn for_every_version(mut check: impl FnMut(&Entry, &Message, i16)) {
 #[test]
 fn every_message_is_generated() {
     let messages = messages();
-    assert_eq!(messages.len(), registry::ALL.len());
-    for entry in registry::ALL {
+    // The entries of `messages_4_4` come last, and replace those of the same name.
+    let complete: BTreeMap<&str, &Entry> = registry::ALL.iter().map(|entry| (entry.name, entry)).collect();
+    assert_eq!(messages.len(), complete.len());
+    for entry in complete.values() {
         let valid = messages[entry.name].valid;
         assert_eq!((entry.min_version, entry.max_version), (valid.first, valid.last), "{}", entry.name);
     }

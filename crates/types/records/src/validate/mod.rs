@@ -16,6 +16,7 @@
 //! What it does not know: producers' sequences and transactions, offsets, segments. Those are the log's.
 
 mod frame;
+pub mod record_size;
 mod refusal;
 mod walk;
 

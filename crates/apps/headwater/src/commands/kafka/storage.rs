@@ -28,7 +28,8 @@ fn format_options(parser: Parser) -> Parser {
                  'SCRAM-SHA-512=[name=alice,iterations=8192,salt=\"N3E=\",saltedpassword=\"YCE=\"]'";
     let ignore = "When this option is passed, the format command will skip over already formatted directories rather than failing.";
     let release = format!(
-        "The release version to use for the initial feature settings. The minimum is {OLDEST}; the default is {LATEST}"
+        "The release version to use for the initial feature settings. The minimum is {OLDEST}; the default is {}",
+        headwater_metadata::MetadataVersion::DEFAULT
     );
     let feature =
         "The setting to use for a specific feature, in feature=level format. For example: `kraft.version=1`.";

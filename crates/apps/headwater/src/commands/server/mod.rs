@@ -51,7 +51,7 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     let config = settings::check(&texts)?;
     let services = settings::services(&texts)?.beside(&config, Demand::None)?;
     if let Some(cluster_id) = &cluster_id {
-        first_format::if_new(&config, cluster_id, Levels::LATEST, BTreeMap::new())?;
+        first_format::if_new(&config, cluster_id, Levels::DEFAULT, BTreeMap::new())?;
     }
     let ready = Ready {
         command: "server",

@@ -84,7 +84,13 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
         member.node_id = claim_id(&session, &view).await?;
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         member.save(folder)?;
-        first_format::with_voters(&config, &view.cluster_id, None, storage::Levels::LATEST, Properties::new())
+        first_format::with_voters(
+            &config,
+            &view.cluster_id,
+            None,
+            storage::Levels::DEFAULT,
+            Properties::new(),
+        )
     })
 }
 

@@ -156,7 +156,7 @@ fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArgument
         voters.iter().map(|it| HostPort { host: it.host.clone(), port: it.port }.to_string()).collect();
     let cluster_id = storage::random_uuid()?.to_string();
     // Without eligible leader replicas, partitions wait for the node that stopped last.
-    let levels = Levels { eligible_leader_replicas: i16::from(folders.len() > 1), ..Levels::LATEST };
+    let levels = Levels { eligible_leader_replicas: i16::from(folders.len() > 1), ..Levels::DEFAULT };
     for (id, (member, folder)) in (1..).zip(members.iter_mut().zip(folders)) {
         (member.node_id, member.controllers) = (id, controllers.join(","));
         let config = configuration(folder, member, arguments, Secured::of(folder, arguments)?.as_ref())?;

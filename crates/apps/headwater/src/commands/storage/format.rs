@@ -27,7 +27,7 @@ pub struct FormatArguments {
     /// Skip directories that are formatted already instead of failing.
     #[arg(long, short = 'g')]
     pub ignore_formatted: bool,
-    /// The release that sets the initial feature levels: 4.0-IV0 to 4.3-IV0, or 4.0 to 4.3.
+    /// The release that sets the initial feature levels: 4.0-IV0 to 4.4-IV2, or 4.0 to 4.4. The default is 4.3.
     #[arg(long, short)]
     pub release_version: Option<String>,
     /// The level of one feature, as feature=level; can be repeated.

@@ -2,6 +2,8 @@
 
 use headwater_protocol::messages as m;
 use headwater_protocol::messages::metadata_response::MetadataResponse;
+use headwater_protocol::messages::streams_group_topology_description_update_response::StreamsGroupTopologyDescriptionUpdateResponse;
+use headwater_protocol::messages_4_4 as extended;
 use headwater_protocol::{ApiKey, Message, Reader, Records};
 use headwater_records::batches;
 
@@ -47,6 +49,12 @@ pub fn read(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result<Vec<St
         ApiKey::UpdateFeatures => {
             lines::<m::update_features_response::UpdateFeaturesResponse>(reader, version)
         }
+        ApiKey::UnregisterController => {
+            lines::<m::unregister_controller_response::UnregisterControllerResponse>(reader, version)
+        }
+        ApiKey::StreamsGroupTopologyDescriptionUpdate => {
+            lines::<StreamsGroupTopologyDescriptionUpdateResponse>(reader, version)
+        }
         ApiKey::UnregisterBroker => {
             lines::<m::unregister_broker_response::UnregisterBrokerResponse>(reader, version)
         }
@@ -82,16 +90,18 @@ pub fn read(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result<Vec<St
         ApiKey::ConsumerGroupHeartbeat => {
             lines::<m::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse>(reader, version)
         }
-        ApiKey::StreamsGroupHeartbeat => {
-            lines::<m::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse>(reader, version)
-        }
+        ApiKey::StreamsGroupHeartbeat => lines::<
+            extended::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse,
+        >(reader, version),
         ApiKey::StreamsGroupDescribe => {
-            lines::<m::streams_group_describe_response::StreamsGroupDescribeResponse>(reader, version)
+            lines::<extended::streams_group_describe_response::StreamsGroupDescribeResponse>(reader, version)
         }
         ApiKey::ConsumerGroupDescribe => {
             lines::<m::consumer_group_describe_response::ConsumerGroupDescribeResponse>(reader, version)
         }
-        ApiKey::DeleteGroups => lines::<m::delete_groups_response::DeleteGroupsResponse>(reader, version),
+        ApiKey::DeleteGroups => {
+            lines::<extended::delete_groups_response::DeleteGroupsResponse>(reader, version)
+        }
         ApiKey::AddPartitionsToTxn => {
             lines::<m::add_partitions_to_txn_response::AddPartitionsToTxnResponse>(reader, version)
         }
@@ -100,7 +110,7 @@ pub fn read(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result<Vec<St
         }
         ApiKey::EndTxn => lines::<m::end_txn_response::EndTxnResponse>(reader, version),
         ApiKey::TxnOffsetCommit => {
-            lines::<m::txn_offset_commit_response::TxnOffsetCommitResponse>(reader, version)
+            lines::<extended::txn_offset_commit_response::TxnOffsetCommitResponse>(reader, version)
         }
         ApiKey::WriteTxnMarkers => {
             lines::<m::write_txn_markers_response::WriteTxnMarkersResponse>(reader, version)
@@ -256,7 +266,7 @@ fn describe_producers_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec
 
 /// Lists the entries by API key, because the two nodes support different sets.
 fn api_versions_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
-    let mut message = m::api_versions_response::ApiVersionsResponse::decode(reader, version)
+    let mut message = extended::api_versions_response::ApiVersionsResponse::decode(reader, version)
         .map_err(|error| error.to_string())?;
     let keys = std::mem::take(&mut message.api_keys);
     let features = std::mem::take(&mut message.supported_features);

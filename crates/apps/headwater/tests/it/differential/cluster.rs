@@ -67,7 +67,7 @@ fn features(target: &mut Target) {
         ("metadata.version as it is", &[("metadata.version", 30, UPGRADE)]),
         ("metadata.version as it is, down", &[("metadata.version", 30, SAFE)]),
         ("metadata.version as it is, down by force", &[("metadata.version", 30, UNSAFE)]),
-        ("metadata.version up", &[("metadata.version", 31, UPGRADE)]),
+        ("metadata.version up", &[("metadata.version", 34, UPGRADE)]),
         ("metadata.version down as an upgrade", &[("metadata.version", 29, UPGRADE)]),
         ("metadata.version down", &[("metadata.version", 29, SAFE)]),
         ("metadata.version down by force", &[("metadata.version", 25, UNSAFE)]),

@@ -17,6 +17,7 @@ const ELSEWHERE: &[(ApiKey, &str)] = &[
     (ApiKey::ListGroups, "groups"),
     (ApiKey::DeleteGroups, "groups"),
     (ApiKey::OffsetDelete, "groups"),
+    (ApiKey::UnregisterController, "levels"),
     // The request would leave a nonexistent controller registered.
     (ApiKey::ControllerRegistration, "the scripts of `core/controller`"),
 ];

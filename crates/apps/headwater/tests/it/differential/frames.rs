@@ -13,6 +13,7 @@ fn software(name: &str, version: &str) -> ApiVersionsRequest {
 
 pub fn chapter(target: &mut Target) {
     api_versions(target);
+    expected_node(target);
     foreign_versions(target);
     cut_and_trailing(target);
     tagged_fields(target);
@@ -45,10 +46,36 @@ fn api_versions(target: &mut Target) {
         }
     }
     // The response to an unsupported version uses version 0.
-    for version in [5, 100, i16::MAX, -1] {
+    for version in [6, 100, i16::MAX, -1] {
         let frame =
             raw_frame(target, ApiKey::ApiVersions.code(), version, &body(&software("corpus", "1"), 3));
         target.send(&format!("ApiVersions in version {version}"), ApiKey::ApiVersions, 0, &frame);
+    }
+}
+
+/// In version 5 a client may name the cluster and the node that it expects.
+fn expected_node(target: &mut Target) {
+    use headwater_protocol::messages::{describe_cluster_request, describe_cluster_response};
+    use headwater_protocol::messages_4_4::api_versions_request::ApiVersionsRequest;
+    let cluster: describe_cluster_response::DescribeClusterResponse =
+        target.call(ApiKey::DescribeCluster, 0, &describe_cluster_request::DescribeClusterRequest::default());
+    for (name, cluster_id) in
+        [("no", None), ("this", Some(cluster.cluster_id)), ("another", Some("x".to_owned()))]
+    {
+        for node_id in [-1, 1, 2] {
+            let request = ApiVersionsRequest {
+                client_software_name: "corpus".to_owned(),
+                client_software_version: "1".to_owned(),
+                cluster_id: cluster_id.clone(),
+                node_id,
+            };
+            target.ask_raw(
+                &format!("ApiVersions for {name} cluster, node {node_id}"),
+                ApiKey::ApiVersions,
+                5,
+                &body(&request, 5),
+            );
+        }
     }
 }
 

@@ -26,12 +26,14 @@ mod group_migrations;
 mod group_offsets;
 mod groups;
 mod idempotence;
+mod levels;
 mod logs;
 mod metadata;
 mod offsets;
 mod partitions;
 mod produce;
 mod quotas;
+mod record_sizes;
 mod reference_node;
 mod sessions;
 mod share_groups;
@@ -87,6 +89,7 @@ const CORPUS: &[(&str, Chapter)] = &[
     ("tokens", tokens::chapter),
     ("acls", acls::chapter),
     ("quotas", quotas::chapter),
+    ("record sizes", record_sizes::chapter),
 ];
 
 /// The minimum number of compared responses. Fewer means that part of the corpus did not run.

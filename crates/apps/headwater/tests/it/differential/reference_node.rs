@@ -20,7 +20,7 @@ fn jars() -> Option<PathBuf> {
         Some(cache) => PathBuf::from(cache),
         None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
     };
-    let libs = cache.join("kafka-4.3.1/libs");
+    let libs = cache.join("kafka-4.4.0/libs");
     libs.is_dir().then_some(libs)
 }
 
@@ -34,7 +34,7 @@ impl ReferenceNode {
             return None;
         }
         let folder = Folder::new();
-        let start = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/reference/start");
+        let start = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/lib/start-kafka-4.4");
         // The port is not reserved until the broker binds it. If another process takes it, the test fails with a clear error.
         let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
         let address = free.expect("a free port");

@@ -5,18 +5,19 @@ use std::time::Duration;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::CreateTopicsRequest;
 use headwater_protocol::messages::create_topics_response::CreateTopicsResponse;
-use headwater_protocol::messages::delete_groups_request::DeleteGroupsRequest;
 use headwater_protocol::messages::describe_groups_request::DescribeGroupsRequest;
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
-use headwater_protocol::messages::streams_group_heartbeat_request::{
+use headwater_protocol::messages::streams_group_topology_description_update_request::StreamsGroupTopologyDescriptionUpdateRequest as DescriptionUpdate;
+use headwater_protocol::messages_4_4::delete_groups_request::DeleteGroupsRequest;
+use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
     CopartitionGroup, Endpoint, KeyValue, StreamsGroupHeartbeatRequest as Request, Subtopology, TaskIds,
     TopicInfo, Topology,
 };
-use headwater_protocol::messages::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse as Response;
+use headwater_protocol::messages_4_4::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse as Response;
 
 use super::consumer_groups;
 use super::state::creatable;
@@ -38,6 +39,7 @@ pub fn chapter(target: &mut Target) {
     second_member(target);
     other_apis(target);
     end(target);
+    static_members(target);
 }
 
 fn topic(name: &str, partitions: i32) -> TopicInfo {
@@ -79,13 +81,19 @@ fn subtopology(request: &mut Request) -> &mut Subtopology {
 }
 
 fn beat(target: &mut Target, name: &str, request: &Request) {
-    target.ask_raw(&format!("heartbeat: {name}"), ApiKey::StreamsGroupHeartbeat, 0, &body(request, 0));
+    target.ask_raw(&format!("heartbeat: {name}"), ApiKey::StreamsGroupHeartbeat, 1, &body(request, 1));
 }
 
 fn describe(target: &mut Target, name: &str, groups: &[&str]) {
     let group_ids = groups.iter().map(|group| (*group).to_owned()).collect();
-    let request = StreamsGroupDescribeRequest { group_ids, include_authorized_operations: true };
+    let request = StreamsGroupDescribeRequest {
+        group_ids,
+        include_authorized_operations: true,
+        include_topology_description: false,
+    };
     target.ask_raw(&format!("describe: {name}"), ApiKey::StreamsGroupDescribe, 0, &body(&request, 0));
+    let request = StreamsGroupDescribeRequest { include_topology_description: true, ..request };
+    target.ask_raw(&format!("describe: {name}"), ApiKey::StreamsGroupDescribe, 1, &body(&request, 1));
 }
 
 type Change = (&'static str, fn(&mut Request));
@@ -95,7 +103,7 @@ fn refused(target: &mut Target) {
         ("no member id", |it| it.member_id.clear()),
         ("no group id", |it| it.group_id = " ".to_owned()),
         ("an empty rack", |it| it.rack_id = Some(String::new())),
-        ("a static member", |it| it.instance_id = Some("i".to_owned())),
+        ("an empty instance id", |it| it.instance_id = Some(String::new())),
         ("no rebalance timeout", |it| it.rebalance_timeout_ms = -1),
         ("no topology", |it| it.topology = None),
         ("no active tasks", |it| it.active_tasks = None),
@@ -165,6 +173,20 @@ fn first_member(target: &mut Target) {
     }
     describe(target, "one member", &[GROUP]);
     beat(target, "nothing new", &owning("a", 3, &[0, 1]));
+    target.ask::<Response>(
+        "heartbeat: nothing new",
+        ApiKey::StreamsGroupHeartbeat,
+        0,
+        &owning("a", 3, &[0, 1]),
+    );
+    let description =
+        DescriptionUpdate { group_id: GROUP.to_owned(), member_id: "a".to_owned(), ..Default::default() };
+    target.ask_raw(
+        "a topology description",
+        ApiKey::StreamsGroupTopologyDescriptionUpdate,
+        0,
+        &body(&description, 0),
+    );
     beat(target, "a task that does not exist", &owning("a", 3, &[2]));
     beat(target, "a later epoch", &owning("a", 4, &[0, 1]));
     beat(target, "a much earlier epoch", &owning("a", 1, &[0, 1]));
@@ -233,4 +255,24 @@ fn end(target: &mut Target) {
     describe(target, "empty", &[GROUP]);
     target.ask_raw("delete", ApiKey::DeleteGroups, 2, &delete);
     describe(target, "deleted", &[GROUP]);
+}
+
+fn static_members(target: &mut Target) {
+    let restarted = || Request { process_id: Some("process-a".to_owned()), ..joining(GROUP, "b") };
+    for (name, instance, request) in [
+        ("joins", "i", joining(GROUP, "a")),
+        ("the instance id is in use", "i", restarted()),
+        ("an unknown instance id", "j", owning("a", 2, &[0, 1])),
+        ("leaves and keeps its tasks", "i", owning("a", -2, &[])),
+        ("restarts", "i", restarted()),
+        ("the replaced member", "i", owning("a", 2, &[0, 1])),
+        ("the replaced member leaves", "i", owning("a", -1, &[])),
+        ("leaves again", "i", owning("b", -2, &[])),
+        ("restarts with another process id", "i", joining(GROUP, "c")),
+        ("leaves permanently", "i", owning("c", -1, &[])),
+    ] {
+        let name = format!("static: {name}");
+        beat(target, &name, &Request { instance_id: Some(instance.to_owned()), ..request });
+        describe(target, &name, &[GROUP]);
+    }
 }

@@ -5,8 +5,12 @@
 
 use std::time::Duration;
 
+use headwater_base::Uuid;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages as m;
+use headwater_protocol::messages_4_4::txn_offset_commit_request::{
+    TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
+};
 use headwater_protocol::{ApiKey, Message};
 use m::add_offsets_to_txn_request::AddOffsetsToTxnRequest;
 use m::add_partitions_to_txn_request::{
@@ -19,11 +23,9 @@ use m::end_txn_response::EndTxnResponse;
 use m::init_producer_id_request::InitProducerIdRequest;
 use m::init_producer_id_response::InitProducerIdResponse;
 use m::list_transactions_request::ListTransactionsRequest;
-use m::txn_offset_commit_request::{
-    TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
-};
 use m::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic, WriteTxnMarkersRequest};
 
+use super::consumer_groups;
 use super::state::versions;
 use super::target::{Target, body};
 
@@ -170,7 +172,7 @@ impl Producer {
         }
     }
 
-    fn offsets(&self) -> TxnOffsetCommitRequest {
+    fn offsets(&self, topic_id: Uuid) -> TxnOffsetCommitRequest {
         let partition = |partition_index| TxnOffsetCommitRequestPartition {
             partition_index,
             committed_offset: 3,
@@ -182,7 +184,7 @@ impl Producer {
             group_id: "of transactions".to_owned(),
             producer_id: self.id,
             producer_epoch: self.epoch,
-            topics: vec![TxnOffsetCommitRequestTopic { name: "plain".to_owned(), partitions }],
+            topics: vec![TxnOffsetCommitRequestTopic { name: "plain".to_owned(), topic_id, partitions }],
             ..TxnOffsetCommitRequest::default()
         }
     }
@@ -207,6 +209,31 @@ fn ask_all<M: Message>(target: &mut Target, what: &str, key: ApiKey, message: im
                 target.ask_raw(&name, key, version, &body(&message, version));
             }
         }
+    }
+}
+
+/// The errors that differ between versions 5 and 6 of TxnOffsetCommit.
+fn offsets_of_members(target: &mut Target) {
+    const GROUP: &str = "transactional consumers";
+    consumer_groups::beat(target, "a consumer joins", &consumer_groups::joining(GROUP, "c", &["plain"]));
+    let producer = Producer::prepare(target, "offsets of members", State::Empty);
+    let known = target.topic_id("plain");
+    for (name, group, epoch, topic_id) in [
+        ("no such group", "no such group", 1, known),
+        ("a stale epoch", GROUP, 0, known),
+        ("the current epoch", GROUP, 2, known),
+        ("a later epoch", GROUP, 9, known),
+        ("an unknown topic id", GROUP, 2, Uuid::ZERO),
+    ] {
+        let request = TxnOffsetCommitRequest {
+            group_id: group.to_owned(),
+            member_id: "c".to_owned(),
+            generation_id_or_member_epoch: epoch,
+            ..producer.offsets(topic_id)
+        };
+        target.ask_each(&format!("offsets of a member: {name}"), ApiKey::TxnOffsetCommit, 5..=6, |version| {
+            body(&request, version)
+        });
     }
 }
 
@@ -278,7 +305,9 @@ pub fn chapter(target: &mut Target) {
     });
     ask_all(target, VERIFY, ApiKey::AddPartitionsToTxn, |it, version| it.add_partitions(version, true));
     ask_all(target, "add offsets", ApiKey::AddOffsetsToTxn, |producer, _| producer.add_offsets());
-    ask_all(target, "write offsets", ApiKey::TxnOffsetCommit, |producer, _| producer.offsets());
+    offsets_of_members(target);
+    let topic_id = target.topic_id("plain");
+    ask_all(target, "write offsets", ApiKey::TxnOffsetCommit, |producer, _| producer.offsets(topic_id));
     ask_all(target, "commit", ApiKey::EndTxn, |producer, _| producer.end(true));
     ask_all(target, "abort", ApiKey::EndTxn, |producer, _| producer.end(false));
     ask_all(target, "begin", ApiKey::InitProducerId, |producer, version| producer.init(version >= 3));

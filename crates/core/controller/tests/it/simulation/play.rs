@@ -81,7 +81,8 @@ impl Play {
     pub fn run(seed: u64, planted: PlantedBug) -> Checked {
         let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), i16::from(seed % 4 != 3))]);
         let configs = BTreeMap::from([(MIN_ISR.to_owned(), "2".to_owned())]);
-        let quorum = Quorum::new(seed, planted, Bootstrap::new(MetadataVersion::LATEST, &features, &configs));
+        let quorum =
+            Quorum::new(seed, planted, Bootstrap::new(MetadataVersion::DEFAULT, &features, &configs));
         let (processes, partitions, crashed) = Default::default();
         let mut play = Self { quorum, random: Random::new(seed), processes, partitions, crashed };
         brokers().try_for_each(|id| play.live(id))?;

@@ -6,8 +6,8 @@ use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGro
 use headwater_protocol::messages::offset_commit_request::{
     OffsetCommitRequest, OffsetCommitRequestPartition, OffsetCommitRequestTopic,
 };
-use headwater_protocol::messages::streams_group_heartbeat_request::Endpoint;
-use headwater_protocol::messages::txn_offset_commit_request::{
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::Endpoint;
+use headwater_protocol::messages_4_4::txn_offset_commit_request::{
     TxnOffsetCommitRequest, TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
 };
 
@@ -32,13 +32,18 @@ impl App {
 
     fn commit_in_transaction(&mut self, member: &str, epoch: i32, partition_index: i32) -> ErrorCode {
         let partitions = vec![TxnOffsetCommitRequestPartition { partition_index, ..Default::default() }];
-        let response = self.run(TxnOffsetCommitRequest {
+        let request = TxnOffsetCommitRequest {
             group_id: GROUP.to_owned(),
             member_id: member.to_owned(),
-            generation_id: epoch,
-            topics: vec![TxnOffsetCommitRequestTopic { name: "in".to_owned(), partitions }],
+            generation_id_or_member_epoch: epoch,
+            topics: vec![TxnOffsetCommitRequestTopic {
+                name: "in".to_owned(),
+                partitions,
+                ..Default::default()
+            }],
             ..Default::default()
-        });
+        };
+        let response = self.run(headwater_group::CommitTransactionalOffsets { request, version: 5 });
         ErrorCode::from_code(response.topics[0].partitions[0].error_code)
     }
 

@@ -3,6 +3,7 @@
 mod assignor;
 mod membership;
 mod seeded;
+mod static_members;
 mod topics;
 
 use std::collections::BTreeMap;
@@ -13,11 +14,11 @@ use headwater_group::streams::{
     DescribeStreamsGroup, HeartbeatResult, StreamsGroupHeartbeat, check_heartbeat,
 };
 use headwater_group::{Caller, Shard};
-use headwater_protocol::messages::streams_group_describe_response::DescribedGroup;
-use headwater_protocol::messages::streams_group_heartbeat_request::{
+use headwater_protocol::messages_4_4::streams_group_describe_response::DescribedGroup;
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest as Request, Subtopology, TaskIds, TaskOffset, TopicInfo, Topology,
 };
-use headwater_protocol::messages::streams_group_heartbeat_response as response;
+use headwater_protocol::messages_4_4::streams_group_heartbeat_response as response;
 
 use crate::world::World;
 
@@ -118,7 +119,7 @@ impl App {
     /// Sends a heartbeat whose response does not reach the member.
     fn send_only(&mut self, request: Request) -> HeartbeatResult {
         match check_heartbeat(&request) {
-            Ok(()) => self.run(StreamsGroupHeartbeat { request, caller: Caller::default() }),
+            Ok(()) => self.run(StreamsGroupHeartbeat { request, caller: Caller::default(), version: 0 }),
             Err((error, message)) => HeartbeatResult::error(error, Some(message)),
         }
     }

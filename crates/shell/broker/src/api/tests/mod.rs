@@ -91,6 +91,7 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         | ApiKey::DeleteGroups
         | ApiKey::OffsetDelete
         | ApiKey::StreamsGroupHeartbeat
+        | ApiKey::StreamsGroupTopologyDescriptionUpdate
         | ApiKey::StreamsGroupDescribe
         | ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ConsumerGroupDescribe => "GROUP_AUTHORIZATION_FAILED",
@@ -240,6 +241,7 @@ fn questions(key: ApiKey) -> &'static [&'static str] {
         | ApiKey::LeaveGroup
         | ApiKey::SyncGroup
         | ApiKey::StreamsGroupHeartbeat
+        | ApiKey::StreamsGroupTopologyDescriptionUpdate
         | ApiKey::ConsumerGroupHeartbeat => &["READ group"],
         ApiKey::DeleteGroups => &["DELETE group"],
         ApiKey::CreateTopics => &["DESCRIBE_CONFIGS topic", "CREATE cluster"],

@@ -114,7 +114,7 @@ pub(crate) fn format(disk: &headwater_log::disk::MemDisk) {
     let features = BTreeMap::from(
         ["group.version", "share.version", "streams.version"].map(|name| (name.to_owned(), 1)),
     );
-    let bootstrap = Bootstrap::new(MetadataVersion::LATEST, &features, &BTreeMap::new());
+    let bootstrap = Bootstrap::new(MetadataVersion::DEFAULT, &features, &BTreeMap::new());
     let records: Vec<Vec<u8>> =
         bootstrap.records().iter().map(|record| record.to_value().expect("encodes")).collect();
     let format = Format {

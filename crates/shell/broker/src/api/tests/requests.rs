@@ -2,25 +2,23 @@
 
 use headwater_base::Uuid;
 use headwater_metadata::ResourceType;
-use headwater_protocol::messages::streams_group_describe_request::StreamsGroupDescribeRequest;
-use headwater_protocol::messages::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
 use headwater_protocol::messages::{
     add_offsets_to_txn_request as add_offsets, add_partitions_to_txn_request as add_partitions,
     allocate_producer_ids_request as producer_ids, alter_client_quotas_request as alter_quotas,
     alter_configs_request as alter_configs, alter_partition_reassignments_request as reassign,
     alter_partition_request as alter_partition, alter_replica_log_dirs_request as move_replicas,
-    alter_user_scram_credentials_request as alter_scram, api_versions_request as api_versions,
-    assign_replicas_to_dirs_request as assign, broker_heartbeat_request as broker_heartbeat,
-    broker_registration_request as registration, consumer_group_describe_request as consumer_describe,
+    alter_user_scram_credentials_request as alter_scram, assign_replicas_to_dirs_request as assign,
+    broker_heartbeat_request as broker_heartbeat, broker_registration_request as registration,
+    consumer_group_describe_request as consumer_describe,
     consumer_group_heartbeat_request as consumer_heartbeat, controller_registration_request as controller,
     create_acls_request as create_acls, create_partitions_request as create_partitions,
     create_topics_request as create_topics, delete_acls_request as delete_acls,
-    delete_groups_request as delete_groups, delete_records_request as delete_records,
-    delete_topics_request as delete_topics, describe_acls_request as describe_acls,
-    describe_client_quotas_request as describe_quotas, describe_cluster_request as describe_cluster,
-    describe_configs_request as describe_configs, describe_groups_request as describe_groups,
-    describe_log_dirs_request as log_dirs, describe_producers_request as producers,
-    describe_quorum_request as quorum, describe_topic_partitions_request as topic_partitions,
+    delete_records_request as delete_records, delete_topics_request as delete_topics,
+    describe_acls_request as describe_acls, describe_client_quotas_request as describe_quotas,
+    describe_cluster_request as describe_cluster, describe_configs_request as describe_configs,
+    describe_groups_request as describe_groups, describe_log_dirs_request as log_dirs,
+    describe_producers_request as producers, describe_quorum_request as quorum,
+    describe_topic_partitions_request as topic_partitions,
     describe_transactions_request as describe_transactions,
     describe_user_scram_credentials_request as describe_scram, elect_leaders_request as elect,
     end_txn_request as end, envelope_request as envelope, fetch_request as fetch,
@@ -33,9 +31,16 @@ use headwater_protocol::messages::{
     offset_commit_request as commit, offset_delete_request as offset_delete,
     offset_fetch_request as offset_fetch, offset_for_leader_epoch_request as epochs,
     produce_request as produce, sasl_authenticate_request as sasl_authenticate,
-    sasl_handshake_request as sasl_handshake, sync_group_request as sync,
-    txn_offset_commit_request as txn_commit, unregister_broker_request as unregister,
+    sasl_handshake_request as sasl_handshake,
+    streams_group_topology_description_update_request as description, sync_group_request as sync,
+    unregister_broker_request as unregister, unregister_controller_request as unregister_controller,
     update_features_request as features, write_txn_markers_request as markers,
+};
+use headwater_protocol::messages_4_4::streams_group_describe_request::StreamsGroupDescribeRequest;
+use headwater_protocol::messages_4_4::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
+use headwater_protocol::messages_4_4::{
+    api_versions_request as api_versions, delete_groups_request as delete_groups,
+    txn_offset_commit_request as txn_commit,
 };
 use headwater_protocol::{ApiKey, Records};
 use headwater_records::{BatchBuilder, BatchOptions};
@@ -151,6 +156,10 @@ async fn ask_group(client: &Client, key: ApiKey, version: i16, named: Named) -> 
         }
         ApiKey::StreamsGroupHeartbeat => {
             client.answer(version, &message!(StreamsGroupHeartbeatRequest { group_id, member_id })).await
+        }
+        ApiKey::StreamsGroupTopologyDescriptionUpdate => {
+            let request = message!(description::StreamsGroupTopologyDescriptionUpdateRequest { group_id });
+            client.answer(version, &request).await
         }
         ApiKey::StreamsGroupDescribe => {
             client.answer(version, &message!(StreamsGroupDescribeRequest { group_ids: groups })).await
@@ -330,7 +339,8 @@ async fn ask_transaction(client: &Client, key: ApiKey, version: i16, named: Name
         ApiKey::EndTxn => client.answer(version, &message!(end::EndTxnRequest { transactional_id })).await,
         ApiKey::TxnOffsetCommit => {
             let partitions = vec![txn_commit::TxnOffsetCommitRequestPartition::default()];
-            let topics = vec![txn_commit::TxnOffsetCommitRequestTopic { name, partitions }];
+            let topics =
+                vec![txn_commit::TxnOffsetCommitRequestTopic { name, topic_id: named.topic_id, partitions }];
             let request = message!(txn_commit::TxnOffsetCommitRequest { transactional_id, group_id, topics });
             client.answer(version, &request).await
         }
@@ -391,6 +401,9 @@ async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: Named) -
             let request =
                 message!(describe_cluster::DescribeClusterRequest { include_cluster_authorized_operations });
             client.answer(version, &request).await
+        }
+        ApiKey::UnregisterController => {
+            client.answer(version, &unregister_controller::UnregisterControllerRequest::default()).await
         }
         ApiKey::UnregisterBroker => {
             client.answer(version, &unregister::UnregisterBrokerRequest { broker_id: 99 }).await

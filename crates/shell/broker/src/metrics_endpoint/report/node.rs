@@ -40,7 +40,7 @@ fn identity(text: &mut Text, broker: &Broker) {
     text.family("headwater_info", Kind::Gauge, "Who this is.");
     let labels = [
         ("version", env!("CARGO_PKG_VERSION")),
-        ("kafka_version", "4.3.1"),
+        ("kafka_version", "4.4.0"),
         ("node_id", &node),
         ("cluster_id", &broker.cluster_id),
         ("roles", roles),

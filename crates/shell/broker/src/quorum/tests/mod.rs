@@ -197,7 +197,7 @@ fn the_first_start_writes_the_bootstrap_and_the_second_continues() {
     let first = life(&sim, node, |runtime| async move {
         let quorum = open_with(&runtime, config(), seen).await.expect("starts");
         let image = quorum.handle.image();
-        assert_eq!(image.features.metadata_version(), Some(MetadataVersion::LATEST));
+        assert_eq!(image.features.metadata_version(), Some(MetadataVersion::DEFAULT));
         assert_eq!(image.provenance.epoch, LeaderEpoch(1));
         set_config(&quorum.handle, "log.retention.ms", "5000").await.expect("answered");
         assert_eq!(configured(&quorum.handle.image(), "log.retention.ms").as_deref(), Some("5000"));
@@ -354,7 +354,7 @@ fn a_large_bootstrap_is_all_or_nothing() {
             let mut config = config();
             config.static_voters =
                 VoterSet::new([VoterNode { key: ReplicaKey::new(NodeId(1), Uuid::ZERO), ..local() }]);
-            config.default_bootstrap = Bootstrap::new(MetadataVersion::LATEST, &BTreeMap::new(), &configs);
+            config.default_bootstrap = Bootstrap::new(MetadataVersion::DEFAULT, &BTreeMap::new(), &configs);
             config
         };
         let first = life(&sim, node, move |runtime| async move { open(&runtime, large()).await.err() });
@@ -457,12 +457,12 @@ fn a_directory_without_voters_is_refused() {
             VoterSet::new([VoterNode { key: ReplicaKey::new(NodeId(1), Uuid::ZERO), ..local() }]);
         open(&runtime, config).await.expect("static voters").handle.image()
     });
-    assert_eq!(image.features.metadata_version(), Some(MetadataVersion::LATEST));
+    assert_eq!(image.features.metadata_version(), Some(MetadataVersion::DEFAULT));
     assert_eq!(image.provenance.offset, Offset(3));
 }
 
 fn levels_of_a_later_release() -> BTreeMap<String, i16> {
-    let levels = [("eligible.leader.replicas.version", 1), ("share.version", 2), ("streams.version", 2)];
+    let levels = [("eligible.leader.replicas.version", 1), ("share.version", 3), ("streams.version", 2)];
     levels.map(|(name, level)| (name.to_owned(), level)).into()
 }
 
@@ -476,12 +476,12 @@ fn levels_that_are_not_implemented_are_all_named_and_nothing_is_written() {
     let before = names(&disk);
     let mut with_levels = config();
     with_levels.default_bootstrap =
-        Bootstrap::new(MetadataVersion::LATEST, &levels_of_a_later_release(), &BTreeMap::new());
+        Bootstrap::new(MetadataVersion::DEFAULT, &levels_of_a_later_release(), &BTreeMap::new());
     let refused = life(&sim, node, |runtime| async move {
         open(&runtime, with_levels).await.map(drop).map_err(|error| error.to_string())
     });
     let said = refused.expect_err("starts");
-    for named in ["share.version 2", "streams.version 2"] {
+    for named in ["share.version 3", "streams.version 2"] {
         assert!(said.contains(named), "{said}");
     }
     assert!(!said.contains("eligible"), "{said}");
@@ -490,7 +490,7 @@ fn levels_that_are_not_implemented_are_all_named_and_nothing_is_written() {
     // Once the log has feature levels, those in the bootstrap file are ignored.
     life(&sim, node, |runtime| async move { open(&runtime, config()).await.map(drop).expect("starts") });
     let records: Vec<Vec<u8>> =
-        Bootstrap::new(MetadataVersion::LATEST, &levels_of_a_later_release(), &BTreeMap::new())
+        Bootstrap::new(MetadataVersion::DEFAULT, &levels_of_a_later_release(), &BTreeMap::new())
             .records()
             .iter()
             .map(|record| record.to_value().expect("encodes"))
@@ -507,6 +507,32 @@ fn levels_that_are_not_implemented_are_all_named_and_nothing_is_written() {
     let file = format.files(DIRECTORY, true).into_iter().find(|file| file.path == bootstrap).expect("file");
     disk.open(bootstrap, OpenMode::Create).expect("file").write_at(&file.content, 0).expect("written");
     life(&sim, node, |runtime| async move { open(&runtime, config()).await.map(drop).expect("starts") });
+}
+
+#[test]
+fn the_bootstrap_records_of_kafka_4_4_are_read_from_the_first_snapshot() {
+    use headwater_raft::snapshot::{BOOTSTRAP_FILE_NAME, SnapshotId, SnapshotOptions, SnapshotWriter};
+    let (sim, node, disk) = world(9);
+    disk.remove_file(BOOTSTRAP_FILE_NAME).expect("removed");
+    let mut writer = SnapshotWriter::new(&SnapshotOptions {
+        id: SnapshotId::BOOTSTRAP,
+        last_contained_log_timestamp_ms: 0,
+        kraft_version: headwater_raft::KRaftVersion::V1,
+        voters: Some(&VoterSet::new([local()])),
+        now_ms: 0,
+    });
+    for record in Bootstrap::new(MetadataVersion::LATEST, &BTreeMap::new(), &BTreeMap::new()).records() {
+        writer.append(&record.to_value().expect("encodes"));
+    }
+    let path = format!("{METADATA_DIR}/{}", SnapshotId::BOOTSTRAP.file_name());
+    disk.open(&path, OpenMode::Existing).expect("file").write_at(&writer.finish(), 0).expect("written");
+    let image =
+        life(
+            &sim,
+            node,
+            |runtime| async move { open(&runtime, config()).await.expect("starts").handle.image() },
+        );
+    assert_eq!(image.features.metadata_version(), Some(MetadataVersion::LATEST));
 }
 
 #[test]

@@ -101,7 +101,7 @@ fn jars() -> Option<PathBuf> {
         Some(cache) => PathBuf::from(cache),
         None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
     };
-    let libs = cache.join("kafka-4.3.1/libs");
+    let libs = cache.join("kafka-4.4.0/libs");
     libs.is_dir().then_some(libs)
 }
 

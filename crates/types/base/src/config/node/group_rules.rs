@@ -3,21 +3,23 @@
 use super::Values;
 use crate::config::value::ConfigError;
 
-/// The built-in consumer group assignors. Custom Java classes are not supported.
-const CONSUMER_ASSIGNORS: [&str; 2] = ["uniform", "range"];
+/// The built-in assignors, by setting. Custom Java classes are not supported.
+const ASSIGNORS: [(&str, &[&str]); 2] =
+    [("group.consumer.assignors", &["uniform", "range"]), ("group.streams.assignors", &["sticky"])];
 
 /// Validates the group settings.
 pub(super) fn check(values: &Values) -> Result<(), ConfigError> {
-    if let Some(other) = values
-        .list("group.consumer.assignors")
-        .iter()
-        .find(|name| !CONSUMER_ASSIGNORS.contains(&name.as_str()))
-    {
-        return Err(ConfigError(format!("Class {other} cannot be found")));
+    for (setting, built_in) in ASSIGNORS {
+        if let Some(other) = values.list(setting).iter().find(|name| !built_in.contains(&name.as_str())) {
+            return Err(ConfigError(format!(
+                "Invalid value {other} for configuration {setting}: Class cannot be found"
+            )));
+        }
     }
     ["consumer", "share", "streams"].iter().try_for_each(|kind| bounds(values, kind))?;
-    let (standby, most) = ("group.streams.num.standby.replicas", "group.streams.max.standby.replicas");
-    at_most(values, standby, most)
+    at_most(values, "group.streams.num.standby.replicas", "group.streams.max.standby.replicas")?;
+    at_least(values, "group.streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms")?;
+    at_most(values, "group.streams.num.warmup.replicas", "group.streams.max.warmup.replicas")
 }
 
 /// Checks one group protocol's intervals and timeouts against their bounds.

@@ -153,6 +153,28 @@ impl NodeConfig {
         }
     }
 
+    /// `group.streams.task.offset.interval.ms`, with its minimum.
+    #[must_use]
+    pub fn streams_task_offset_interval_ms(&self) -> BoundedValue {
+        BoundedValue {
+            default: self.values.int("group.streams.task.offset.interval.ms"),
+            min: self.values.int("group.streams.min.task.offset.interval.ms"),
+            max: i32::MAX,
+        }
+    }
+
+    /// `group.streams.acceptable.recovery.lag`.
+    #[must_use]
+    pub fn streams_acceptable_recovery_lag(&self) -> i64 {
+        self.values.long("group.streams.acceptable.recovery.lag")
+    }
+
+    /// `group.streams.rack.aware.assignment.tags`.
+    #[must_use]
+    pub fn streams_rack_aware_tags(&self) -> Vec<String> {
+        self.values.list("group.streams.rack.aware.assignment.tags")
+    }
+
     /// The settings for creating `__consumer_offsets`.
     #[must_use]
     pub fn offsets_topic(&self) -> OffsetsTopic {

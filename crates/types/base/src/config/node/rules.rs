@@ -39,7 +39,10 @@ fn require(holds: bool, text: impl Into<String>) -> Result<(), ConfigError> {
 /// `node.id` and `broker.id` name the same thing; one that is not set takes the other's value.
 pub(super) fn node_id(values: &Values) -> Result<NodeId, ConfigError> {
     let id = values.int("node.id");
-    require(values.int("broker.id") == id, "You must set `node.id` to the same value as `broker.id`.")?;
+    require(
+        values.int("broker.id") == id,
+        "`node.id` and `broker.id` must be set to the same value. `broker.id` is deprecated, please use `node.id` instead.",
+    )?;
     Ok(NodeId(id))
 }
 

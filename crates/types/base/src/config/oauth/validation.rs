@@ -40,6 +40,11 @@ pub struct SignedClaims {
     pub issuer: Option<String>,
 }
 
+impl SignedClaims {
+    /// The only entry of `audiences` if `sasl.oauthbearer.allow.unverified.audience` applies. No entry of a comma-separated list equals it.
+    pub const ANY_AUDIENCE: &str = ",";
+}
+
 /// The requirements for an unsigned token's claims.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UnsecuredClaims {
@@ -77,7 +82,12 @@ impl Validation {
             scope_claim: settings.required("sasl.oauthbearer.scope.claim.name")?,
             clock_skew_ms: settings.unsigned("sasl.oauthbearer.clock.skew.seconds")?.cast_signed() * 1_000,
             audiences: match settings.value("sasl.oauthbearer.expected.audience")? {
-                Value::List(audiences) => audiences,
+                Value::List(audiences) if !audiences.is_empty() => audiences,
+                _ if settings.value("sasl.oauthbearer.allow.unverified.audience")?
+                    == Value::Boolean(true) =>
+                {
+                    vec![SignedClaims::ANY_AUDIENCE.to_owned()]
+                }
                 _ => Vec::new(),
             },
             issuer: settings.text("sasl.oauthbearer.expected.issuer")?,

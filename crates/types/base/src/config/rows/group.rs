@@ -1,12 +1,14 @@
 //! Consumer groups and their offsets.
 
 use crate::config::definition::Check::OneOfAnyCase;
-use crate::config::definition::{Definition, int, is, list, long, short, text};
+use crate::config::definition::{Definition, NULL, boolean, class, int, is, list, long, short, text};
 
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     int("group.consumer.assignment.interval.ms", is("1000")).at_least(0.0).cluster_wide().used()
         .doc("Shortest time between two assignments of a group."),
+    boolean("group.consumer.assignor.offload.enable", is("true")).cluster_wide().internal()
+        .doc("Whether assignments are computed on a background thread."),
     list("group.consumer.assignors", is("uniform,range")).list_of(&[]).used()
         .doc("Assignors that the broker offers, best first."),
     int("group.consumer.heartbeat.interval.ms", is("5000")).at_least(1.0).used()
@@ -49,8 +51,14 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Maximum members of a classic group."),
     int("group.min.session.timeout.ms", is("6000")).used()
         .doc("Smallest session timeout of a classic member."),
+    long("group.streams.acceptable.recovery.lag", is("10000")).at_least(0.0).internal().used()
+        .doc("Lag up to which a warm-up task counts as caught up; it is sent to the members."),
     int("group.streams.assignment.interval.ms", is("1000")).at_least(0.0).cluster_wide().used()
         .doc("Shortest time between two assignments of a streams group."),
+    boolean("group.streams.assignor.offload.enable", is("true")).cluster_wide().internal()
+        .doc("Whether assignments are computed on a background thread."),
+    list("group.streams.assignors", is("sticky")).list_of(&[]).used()
+        .doc("Task assignors of streams groups. Only sticky exists; Java classes cannot be loaded."),
     int("group.streams.heartbeat.interval.ms", is("5000")).at_least(1.0).used()
         .doc("Interval between heartbeats of a streams member."),
     int("group.streams.initial.rebalance.delay.ms", is("3000")).at_least(0.0).used()
@@ -65,16 +73,28 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Maximum members of a streams group."),
     int("group.streams.max.standby.replicas", is("2")).at_least(0.0).used()
         .doc("Maximum standby copies a streams group may set."),
+    int("group.streams.max.warmup.replicas", is("20")).at_least(0.0).internal()
+        .doc("Maximum warm-up tasks a streams group may set."),
     int("group.streams.min.assignment.interval.ms", is("0")).at_least(0.0).used()
         .doc("Smallest assignment interval a streams group may set."),
     int("group.streams.min.heartbeat.interval.ms", is("5000")).at_least(1.0).used()
         .doc("Smallest heartbeat interval a streams group may set."),
     int("group.streams.min.session.timeout.ms", is("45000")).at_least(1.0).used()
         .doc("Smallest session timeout a streams group may set."),
+    int("group.streams.min.task.offset.interval.ms", is("15000")).at_least(1.0).internal().used()
+        .doc("Smallest task offset interval a streams group may set."),
     int("group.streams.num.standby.replicas", is("0")).at_least(0.0).used()
         .doc("Standby copies of each stateful task."),
+    int("group.streams.num.warmup.replicas", is("2")).at_least(0.0).internal()
+        .doc("Maximum warm-up tasks of a streams group."),
+    list("group.streams.rack.aware.assignment.tags", is("")).maybe_empty_list_of(&[]).low().used()
+        .doc("Client tags that the members of a streams group should have; a member that lacks one gets a warning."),
     int("group.streams.session.timeout.ms", is("45000")).at_least(1.0).used()
         .doc("Time without a heartbeat after which a streams member is removed."),
+    int("group.streams.task.offset.interval.ms", is("60000")).at_least(1.0).internal().used()
+        .doc("Interval at which a streams member reports its task offsets."),
+    class("group.streams.topology.description.plugin.class", NULL)
+        .doc("Java class that stores the topology descriptions of streams groups."),
     int("offset.metadata.max.bytes", is("4096")).high().used()
         .doc("Maximum size of the metadata of a committed offset."),
     int("offsets.commit.timeout.ms", is("5000")).at_least(1.0).high().used()

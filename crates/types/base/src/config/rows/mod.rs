@@ -1,6 +1,6 @@
 //! The setting definitions: one file per area, one row per setting.
 //!
-//! Names, types, defaults, validators and scopes are those of Apache Kafka 4.3.1; a test compares each with Kafka's (`xtask`, module
+//! Names, types, defaults, validators and scopes are those of Apache Kafka 4.4.0; a test compares each with Kafka's (`xtask`, module
 //! `config`). The descriptions are our own.
 
 mod cleaner;

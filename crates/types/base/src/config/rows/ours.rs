@@ -1,4 +1,4 @@
-//! Headwater's own settings. All begin with `headwater.`, except one that has its name from Kafka 4.4.
+//! Headwater's own settings. All begin with `headwater.`.
 
 use crate::config::definition::Check::OneOf;
 use crate::config::definition::{Definition, NULL, boolean, int, is, list, long, password, text};
@@ -45,8 +45,6 @@ pub(in crate::config) const NODE: &[Definition] = &[
 /// Topic settings.
 #[rustfmt::skip]
 pub(in crate::config) const TOPIC: &[Definition] = &[
-    boolean("errors.deadletterqueue.group.enable", is("false")).topic().extension().used()
-        .doc("Whether share groups may use the topic as their dead-letter topic."),
     text("headwater.acks.all", is("disk")).check(OneOf(&["disk", "memory"])).topic().used()
         .doc("What acks=all waits for: disk (synced on every in-sync replica) or memory (Kafka's promise)."),
     text("headwater.schema.validation", is("none")).check(OneOf(&["none", "reject"])).topic().extension().used()

@@ -11,6 +11,10 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Size that stays on local disks; -2 takes the whole limit."),
     long("log.local.retention.ms", is("-2")).at_least(-2.0).cluster_wide()
         .doc("Age up to which segments stay on local disks; -2 takes the whole limit."),
+    long("log.remote.copy.lag.bytes", is("-1")).at_least(-1.0).cluster_wide()
+        .doc("Bytes of newer data after which a segment is copied to remote storage; -1 takes the local retention size."),
+    long("log.remote.copy.lag.ms", is("0")).at_least(-1.0).cluster_wide()
+        .doc("Age at which a segment is copied to remote storage; -1 takes the local retention time."),
     int("remote.fetch.max.wait.ms", is("500")).at_least(1.0).cluster_wide()
         .doc("Wait of a fetch for remote storage."),
     long("remote.list.offsets.request.timeout.ms", is("30000")).at_least(1.0).cluster_wide()

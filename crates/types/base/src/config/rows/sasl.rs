@@ -17,6 +17,10 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Login modules in JAAS notation."),
     class("sasl.client.callback.handler.class", NULL).restricts()
         .doc("Java class for the client side of SASL authentication."),
+    boolean("sasl.oauthbearer.allow.unverified.audience", is("false")).used()
+        .doc("Whether tokens for any audience are accepted if no audience is expected."),
+    boolean("sasl.oauthbearer.allow.unverified.issuer", is("false"))
+        .doc("Lets Kafka start without sasl.oauthbearer.expected.issuer. Headwater always does, and then accepts any issuer."),
     class("sasl.server.callback.handler.class", NULL).restricts()
         .doc("Java class for the server side of SASL authentication; those of Kafka for PLAIN, SCRAM and OAUTHBEARER can be named for a listener."),
     class("sasl.login.callback.handler.class", NULL).restricts()

@@ -4,16 +4,20 @@ use crate::config::definition::{Definition, boolean, int, is, list, short, text}
 
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
-    boolean("errors.deadletterqueue.auto.create.topics.enable", is("false")).cluster_wide().extension().used()
+    boolean("errors.deadletterqueue.auto.create.topics.enable", is("false")).cluster_wide().used()
         .doc("Whether a broker creates the dead-letter topic of a share group if it does not exist."),
-    text("errors.deadletterqueue.topic.name.prefix", is("dlq.")).cluster_wide().extension().used()
+    text("errors.deadletterqueue.topic.name.prefix", is("dlq.")).cluster_wide().used()
         .doc("Prefix that the name of a dead-letter topic must have; empty allows any name."),
     int("group.share.assignment.interval.ms", is("1000")).at_least(0.0).cluster_wide().used()
         .doc("Shortest time between two assignments of a share group."),
+    boolean("group.share.assignor.offload.enable", is("true")).cluster_wide().internal()
+        .doc("Whether assignments are computed on a background thread."),
     list("group.share.assignors", is("simple")).list_of(&[])
         .doc("Assignors of share groups."),
     int("group.share.delivery.count.limit", is("5")).between(2.0, 10.0).used()
         .doc("How often a record is delivered before it is given up."),
+    text("group.share.dlq.manager.class.name", is("org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager")).internal()
+        .doc("Java class that writes dead letters."),
     int("group.share.heartbeat.interval.ms", is("5000")).at_least(1.0).used()
         .doc("Interval between heartbeats of a share member."),
     int("group.share.initialize.retry.interval.ms", is("30000")).at_least(1.0).low().internal().used()

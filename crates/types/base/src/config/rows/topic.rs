@@ -17,6 +17,8 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Level for zstd, when compression.type is zstd."),
     long("delete.retention.ms", is("86400000")).at_least(0.0).topic().used()
         .doc("How long a tombstone is kept after compaction."),
+    boolean("errors.deadletterqueue.group.enable", is("false")).topic().used()
+        .doc("Whether share groups may use the topic as their dead-letter topic."),
     long("file.delete.delay.ms", is("60000")).at_least(0.0).topic().used()
         .doc("Delay between renaming a file for deletion and deleting it."),
     long("flush.messages", is("9223372036854775807")).at_least(1.0).topic().used()
@@ -37,6 +39,8 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Age up to which segments stay on local disks; -2 takes retention.ms."),
     long("max.compaction.lag.ms", is("9223372036854775807")).at_least(1.0).topic().used()
         .doc("Age by which a record is compacted."),
+    int("max.decompressed.message.bytes", is("2147483639")).between(1.0, 2147483639.0).topic().used()
+        .doc("Largest decompressed record that a producer may send in a compressed batch."),
     int("max.message.bytes", is("1048588")).at_least(0.0).topic().used()
         .doc("Largest record batch."),
     long("message.timestamp.after.max.ms", is("3600000")).at_least(0.0).topic().used()
@@ -53,6 +57,10 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Replicas that must be in sync for a write with acks=all."),
     boolean("preallocate", is("false")).topic().used()
         .doc("Allocates the whole segment when it is created."),
+    long("remote.copy.lag.bytes", is("-1")).at_least(-1.0).topic()
+        .doc("Bytes of newer data after which a segment is copied to remote storage; -1 takes the local retention size."),
+    long("remote.copy.lag.ms", is("0")).at_least(-1.0).topic()
+        .doc("Age at which a segment is copied to remote storage; -1 takes the local retention time."),
     boolean("remote.log.copy.disable", is("false")).topic()
         .doc("Stops copying to remote storage and keeps what is there."),
     boolean("remote.log.delete.on.disable", is("false")).topic()

@@ -9,6 +9,8 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Creates a topic when a client asks for its metadata."),
     boolean("delete.topic.enable", is("true")).high().used()
         .doc("Allows topics to be deleted."),
+    int("max.decompressed.message.bytes", is("2147483639")).between(1.0, 2147483639.0).cluster_wide().used()
+        .doc("Largest decompressed record that a producer may send in a compressed batch."),
     int("num.partitions", is("1")).at_least(1.0).used()
         .doc("Default number of partitions of new topics."),
     int("default.replication.factor", is("1")).used()
