@@ -60,9 +60,20 @@ async fn show(admin: &Admin, bootstrap: &str, format: Format, console: &mut Cons
         }
         Err(error) => return Err(error.into()),
     };
+    show_nodes(admin, hash_order(brokers, node_hash), format, console).await;
+    Ok(())
+}
+
+/// Prints the API versions of each node.
+pub(crate) async fn show_nodes(
+    admin: &Admin,
+    nodes: Vec<DescribeClusterBroker>,
+    format: Format,
+    console: &mut Console,
+) {
     let mut table = Table::new(&["API", "KEY", "MIN", "MAX", "USABLE"]);
     let mut all = Vec::new();
-    for broker in hash_order(brokers, node_hash) {
+    for broker in nodes {
         let found = admin.api_versions(&Target::Node(broker.broker_id)).await.map_err(Thrown::from);
         let found = found.map(|versions| apis(&versions));
         match format {
@@ -85,7 +96,6 @@ async fn show(admin: &Admin, bootstrap: &str, format: Format, console: &mut Cons
         Format::Json => console.line(Json::Array(all).to_string()),
         Format::Table => table.show(console),
     }
-    Ok(())
 }
 
 fn node(broker: &DescribeClusterBroker) -> String {

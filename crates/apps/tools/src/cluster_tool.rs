@@ -1,4 +1,4 @@
-//! `kafka-cluster`: prints the cluster id, lists nodes and unregisters brokers (`org.apache.kafka.tools.ClusterTool`).
+//! `kafka-cluster`: prints the cluster id, and lists and unregisters nodes (`org.apache.kafka.tools.ClusterTool`).
 
 use headwater_client::{Admin, Error, ErrorKind};
 use headwater_protocol::messages::describe_cluster_response::DescribeClusterBroker;
@@ -26,18 +26,26 @@ fn connection(parser: Parser) -> Parser {
         .argument(option(&["--command-config", "-c"], "Config properties file for the Admin client."))
 }
 
-fn broker_id() -> Argument {
-    option(&["--id", "-i"], "The ID of the broker to unregister.").kind(Kind::Integer).required()
+fn node_id(kind: &str) -> Argument {
+    option(&["--id", "-i"], format!("The ID of the {kind} to unregister.")).kind(Kind::Integer).required()
 }
 
 fn options() -> Parser {
     let fenced = "Whether to include fenced brokers when listing broker endpoints";
     Parser::new("kafka-cluster", "The Kafka cluster tool.")
         .command("cluster-id", "Get information about the ID of a cluster.", connection)
-        .command("unregister", "Unregister a broker.", |it| connection(it).argument(broker_id()))
+        .command("unregister", "Unregister a broker.", |it| connection(it).argument(node_id("broker")))
+        .command("unregister-controller", "Unregister a controller.", |it| {
+            connection(it).argument(node_id("controller"))
+        })
         .command("list-endpoints", "List endpoints", |it| {
             connection(it).argument(option(&["--include-fenced-brokers"], fenced).flag())
         })
+        .command(
+            "api-versions",
+            "Get information about the api versions of the brokers or controllers.",
+            connection,
+        )
 }
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
@@ -116,6 +124,19 @@ async fn obey(
                 return Err(failed(error).into());
             }
             console.line(format!("Broker {id} is no longer registered."));
+            Ok(())
+        }
+        "unregister-controller" => {
+            let id = values.integer("id").unwrap_or_default();
+            // Kafka's tool exits with 0 if the cluster is too old for this.
+            admin.unregister_controller(id).await.map_err(failed)?;
+            console.line(format!("Controller {id} is no longer registered."));
+            Ok(())
+        }
+        "api-versions" => {
+            let mut nodes = nodes(admin, false, console).await?;
+            nodes.sort_by_key(|node| node.broker_id);
+            crate::api_versions::show_nodes(admin, nodes, format, console).await;
             Ok(())
         }
         _ => {

@@ -6,9 +6,9 @@ use crate::console::{Console, Stop, Thrown};
 use crate::jopt::{OptionSet, Row, flag, help};
 
 /// The Kafka version that these tools are compatible with.
-pub const VERSION: &str = "4.3.1";
+pub const VERSION: &str = "4.4.0";
 /// The commit id in that Kafka version's `kafka-version.properties`.
-pub const COMMIT: &str = "26b251a451ce941d";
+pub const COMMIT: &str = "1156b2752aaa28ea";
 
 /// `--help` of every tool.
 pub const HELP: Row = flag(&["help"], "Print usage information.").for_help();

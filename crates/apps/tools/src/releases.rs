@@ -1,18 +1,19 @@
-//! Releases of Kafka and the levels of features that belong to them (`MetadataVersion`, `Feature`), as far as 4.3.1 knows them.
+//! Releases of Kafka and the levels of features that belong to them (`MetadataVersion`, `Feature`), as far as 4.4.0 knows them.
 
 /// The feature that versions the metadata log's records.
 pub const METADATA_VERSION: &str = "metadata.version";
 /// The oldest level of `metadata.version` that the tools know.
 const OLDEST_LEVEL: i16 = 7;
 /// The latest production-ready `metadata.version`.
-pub const LATEST: &str = "4.3-IV0";
+pub const LATEST: &str = "4.4-IV2";
 /// The oldest supported `metadata.version`.
 pub const OLDEST: &str = "3.3-IV3";
 
-const NAMES: [&str; 25] = [
+const NAMES: [&str; 28] = [
     "3.3-IV3", "3.4-IV0", "3.5-IV0", "3.5-IV1", "3.5-IV2", "3.6-IV0", "3.6-IV1", "3.6-IV2", "3.7-IV0",
     "3.7-IV1", "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2",
-    "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0",
+    "4.0-IV3", "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2",
+    "4.5-IV0",
 ];
 
 /// A feature level: the `metadata.version` from which it is a new cluster's default, and its dependencies.
@@ -40,7 +41,7 @@ pub const FEATURES: &[Feature] = &[
         name: "eligible.leader.replicas.version",
         levels: &[since(7), Level { since: 26, needs: &[(METADATA_VERSION, 23)] }],
     },
-    Feature { name: "share.version", levels: &[since(7), since(28)] },
+    Feature { name: "share.version", levels: &[since(7), since(28), since(31)] },
     Feature { name: "streams.version", levels: &[since(7), since(29)] },
 ];
 
@@ -70,7 +71,7 @@ pub fn metadata_version(text: &str) -> Result<i16, String> {
         None => text.split('.').take(2).collect::<Vec<_>>().join("."),
     };
     let release = |name: &str| name.split_once("-IV").is_some_and(|(release, _)| release == wanted);
-    let found = NAMES.iter().rposition(|name| *name == wanted || (*name != "4.4-IV0" && release(name)));
+    let found = NAMES.iter().rposition(|name| *name == wanted || (*name != "4.5-IV0" && release(name)));
     match found.and_then(|index| i16::try_from(index).ok()) {
         Some(index) => Ok(index + OLDEST_LEVEL),
         None => {
@@ -103,12 +104,12 @@ mod tests {
         {
             assert_eq!(metadata_version(text), Ok(level), "{text}");
         }
-        for text in ["4.4", "x", "", "4", "4.3-IV1", " 4.0", "4.2-IV1-x"] {
+        for text in ["4.5", "x", "", "4", "4.3-IV1", " 4.0", "4.2-IV1-x"] {
             assert!(metadata_version(text).is_err(), "{text}");
         }
         assert_eq!(
-            (release_name(30), release_name(31), release_name(32)),
-            (Some(LATEST), Some("4.4-IV0"), None)
+            (release_name(33), release_name(34), release_name(35)),
+            (Some(LATEST), Some("4.5-IV0"), None)
         );
         assert_eq!(release_name(OLDEST_LEVEL), Some(OLDEST));
         let defaults = |level| FEATURES.iter().map(|it| it.default_level(level)).collect::<Vec<_>>();

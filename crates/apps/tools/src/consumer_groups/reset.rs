@@ -281,7 +281,7 @@ fn once(partitions: &[TopicPartition], class: &str) -> Result<(), Thrown> {
 }
 
 /// A group's offsets from `--from-file`.
-async fn from_file(
+pub(crate) async fn from_file(
     admin: &Admin,
     options: &OptionSet<'_>,
     group: &str,
@@ -298,7 +298,7 @@ async fn from_file(
             warn_if_missing(admin, &partitions, admin.clamp_offsets(wanted.clone())).await.map_err(failed)
         }
         None => {
-            print_error(console, &format!("No reset plan for group {group} found"));
+            print_error(console, &format!("No reset plan for group {group} found."));
             Ok(Offsets::new())
         }
     }

@@ -3,7 +3,7 @@
 mod controller;
 mod describe;
 
-use headwater_client::Admin;
+use headwater_client::{Admin, Error, ErrorCode};
 use headwater_runtime::Runtime;
 
 use crate::argparse::{Group, Kind, Parser, Values, option, parse};
@@ -27,7 +27,10 @@ fn options() -> Parser {
             let id = option(&["--controller-id", "-i"], "The id of the controller to remove.");
             let directory =
                 option(&["--controller-directory-id", "-d"], "The directory ID of the controller to remove.");
+            let unregister =
+                "If set, also unregister the controller after successfully removing it from the voter set.";
             dry_run(it.argument(id.kind(Kind::Integer).required()).argument(directory.required()))
+                .argument(option(&["--unregister"], unregister).flag())
         })
 }
 
@@ -63,7 +66,7 @@ fn terse(message: impl Into<String>) -> Stop {
     Thrown::new("org.apache.kafka.server.common.TerseException", message).into()
 }
 
-fn failed(error: headwater_client::Error) -> Thrown {
+fn failed(error: Error) -> Thrown {
     Thrown::from(error).wrapped("java.util.concurrent.ExecutionException")
 }
 
@@ -73,7 +76,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     let values = parse(&parser, &arguments).map_err(|halt| Stop::Exit(halt.show(console)))?;
     let file = values.text("command_config");
     if let Some(file) = file.as_ref().filter(|file| !std::path::Path::new(file).exists()) {
-        return Err(terse(format!("Properties file {file} does not exists!")));
+        return Err(terse(format!("Properties file {file} does not exist.")));
     }
     let properties = bootstrap_properties(
         file.as_deref(),
@@ -127,12 +130,34 @@ async fn remove(admin: &Admin, values: &Values, console: &mut Console) -> Result
     }
     let directory = parse_uuid(&values.text("controller_directory_id").unwrap_or_default())
         .map_err(|why| terse(format!("Failed to parse --controller-directory-id: {why}")))?;
+    let unregisters = values.flag("unregister");
+    let with_advice = |step: &str, error: &Error| {
+        terse(format!(
+            "Failed to {step} {id}: {}. To unregister the controller from the cluster, run \
+             `kafka-cluster.sh unregister-controller --id {id}`.",
+            error.message()
+        ))
+    };
     let done = if values.flag("dry_run") {
         "DRY RUN of removing "
     } else {
-        admin.remove_raft_voter(None, id, directory).await.map_err(failed)?;
+        admin.remove_raft_voter(None, id, directory).await.map_err(|error| match error.code() {
+            Some(ErrorCode::UnsupportedVersion | ErrorCode::VoterNotFound) if unregisters => {
+                with_advice("remove KRaft voter", &error)
+            }
+            _ => failed(error).into(),
+        })?;
         "Removed "
     };
     console.line(format!("{done} KRaft controller {id} with directory id {directory}"));
+    if unregisters && values.flag("dry_run") {
+        console.line(format!("DRY RUN of unregistering KRaft controller {id}"));
+    } else if unregisters {
+        admin
+            .unregister_controller(id)
+            .await
+            .map_err(|error| with_advice("unregister controller", &error))?;
+        console.line(format!("Unregistered KRaft controller {id}"));
+    }
     Ok(())
 }

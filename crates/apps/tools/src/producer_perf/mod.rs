@@ -117,6 +117,9 @@ struct Load<'a> {
     warmup: u64,
     interval_ms: i64,
     sent: u64,
+    /// The number of distinct keys, if records have keys.
+    key_range: Option<u32>,
+    has_random_keys: bool,
     random: Random,
     throttle: Throttle,
     progress: Rc<RefCell<Progress>>,
@@ -146,7 +149,9 @@ impl<'a> Load<'a> {
             warmup,
             interval_ms,
             sent: 0,
-            random: Random::new(0),
+            key_range: values.integer("record_key_range").map(i32::cast_unsigned),
+            has_random_keys: values.text("key_distribution").is_some_and(|it| it == "random"),
+            random: Random::new(values.long("random_seed").unwrap_or(0).cast_unsigned()),
             throttle: Throttle::new(values.double("throughput").unwrap_or(-1.0), runtime),
             progress: Rc::new(RefCell::new(progress)),
         }
@@ -173,6 +178,10 @@ impl<'a> Load<'a> {
         while self.sent < self.records {
             let number = self.sent;
             let value = self.payload.next(number, &mut self.random);
+            let key = self.key_range.map(|range| match self.has_random_keys {
+                true => self.random.below(range).to_string(),
+                false => (number % u64::from(range)).to_string(),
+            });
             let sent_ms = self.runtime.wall_clock_ms();
             if self.warmup > 0 && number == self.warmup {
                 let mut progress = self.progress.borrow_mut();
@@ -182,7 +191,8 @@ impl<'a> Load<'a> {
             }
             // Warm-up records do not count towards the steady state.
             let steady = self.warmup > 0 && number >= self.warmup;
-            self.send_one(writer, Record::new(&self.topic, value), steady, sent_ms).await;
+            let record = Record { key: key.map(String::into_bytes), ..Record::new(&self.topic, value) };
+            self.send_one(writer, record, steady, sent_ms).await;
             self.sent += 1;
             tell(&self.progress, console);
             self.throttle.after(number, self.runtime).await;

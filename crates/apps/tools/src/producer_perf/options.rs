@@ -57,7 +57,41 @@ pub fn options() -> Parser {
                 .default(Value::Text("\\n".to_owned())),
         )
         .argument(option(&["--throughput"], throughput).kind(Kind::Double).required().metavar("THROUGHPUT"));
-    rest(parser)
+    keys(rest(parser))
+}
+
+fn keys(parser: Parser) -> Parser {
+    let range = "The range of keys to use when --key-distribution is 'range' or 'random'. Keys will be integers in [0, KEY-RANGE). \
+                 Required for range and random distributions.";
+    let distribution = "The key distribution to use: 'none' for null keys, 'range' for round-robin keys in [0, KEY-RANGE), or \
+                        'random' for random keys in [0, KEY-RANGE). Requires --record-key-range when set to 'range' or 'random'.";
+    let seed = "Seed for the pseudo-random number generator used by --key-distribution random and random payload generation. The \
+                default value of 0 ensures deterministic, reproducible benchmark runs. Set to a different value when \
+                non-repeating sequences are required.";
+    parser
+        .argument(option(&["--record-key-range"], range).kind(Kind::Integer).metavar("KEY-RANGE"))
+        .argument(
+            option(&["--key-distribution"], distribution)
+                .metavar("KEY-DISTRIBUTION")
+                .default(Value::Text("none".to_owned())),
+        )
+        .argument(
+            option(&["--random-seed"], seed).kind(Kind::Long).metavar("RANDOM-SEED").default(Value::Long(0)),
+        )
+}
+
+fn key_refusal(values: &Values) -> Option<&'static str> {
+    match (values.text("key_distribution")?.as_str(), values.integer("record_key_range")) {
+        (_, Some(..=0)) => Some("--record-key-range should be greater than zero."),
+        ("none", None) | ("range" | "random", Some(_)) => None,
+        ("none", _) => {
+            Some("--key-distribution must be 'range' or 'random' when --record-key-range is specified.")
+        }
+        ("range" | "random", _) => {
+            Some("--record-key-range is required when --key-distribution is 'range' or 'random'.")
+        }
+        _ => Some("argument --key-distribution: invalid choice (choose from {none,range,random})"),
+    }
 }
 
 fn rest(parser: Parser) -> Parser {
@@ -120,9 +154,11 @@ fn rest(parser: Parser) -> Parser {
 /// Parses the options and rejects invalid combinations.
 pub fn read(arguments: &[String], console: &mut Console) -> Result<Values, Stop> {
     let parser = options();
-    let values = parse(&parser, arguments).and_then(|values| match refusal(&values) {
-        Some(message) => Err(Halt::refused(&parser, message)),
-        None => Ok(values),
+    let values = parse(&parser, arguments).and_then(|values| {
+        match refusal(&values).or_else(|| key_refusal(&values)) {
+            Some(message) => Err(Halt::refused(&parser, message)),
+            None => Ok(values),
+        }
     });
     values.map_err(|halt| {
         if arguments.is_empty() {

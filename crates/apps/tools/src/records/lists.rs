@@ -36,6 +36,7 @@ const METADATA: &[&str] = &[
     spec!("metadata/26_remove_delegation_token_record.txt"),
     spec!("metadata/27_register_controller_record.txt"),
     spec!("metadata/28_clear_elr_record.txt"),
+    spec!("metadata/29_unregister_controller_record.txt"),
 ];
 
 /// Keys and values in `__consumer_offsets`.

@@ -8,6 +8,7 @@ use headwater_client::{Admin, Error};
 
 use super::{describe, share_groups};
 use crate::console::{Console, Stop, Thrown};
+use crate::consumer_groups::plan::Offsets;
 use crate::consumer_groups::{print_error, reset, targets};
 use crate::format::Format;
 use crate::java::{hash_order, hash_order_sized, partition_hash, string_hash};
@@ -34,7 +35,10 @@ pub(super) async fn delete_groups(
                 empty.push(group);
                 continue;
             }
-            None => ("java.lang.IllegalArgumentException", format!("Group '{group}' is not a share group.")),
+            None => (
+                "org.apache.kafka.common.errors.GroupIdNotFoundException",
+                format!("Group '{group}' is not a share group."),
+            ),
             Some("Dead") => {
                 ("java.lang.IllegalStateException", format!("Share group '{group}' group state is DEAD."))
             }
@@ -133,19 +137,7 @@ pub(super) async fn reset_offsets(
         console.error_line(refusal);
         return Err(Stop::Exit(1));
     }
-    let partitions = match options.has("topic") {
-        true => targets::parse(admin, &options.values("topic")?).await?,
-        false => {
-            describe::offsets(admin, &group).await?.into_iter().map(|(partition, _)| partition).collect()
-        }
-    };
-    targets::check(admin, &partitions).await?;
-    let target = match options.value("to-datetime")? {
-        Some(text) => reset::to_datetime(&text)?,
-        None if options.has("to-earliest") => OffsetReset::Earliest,
-        None => OffsetReset::Latest,
-    };
-    let offsets = Vec::from_iter(reset::resolve(admin, &group, &partitions, target, console).await?);
+    let offsets = Vec::from_iter(new_offsets(admin, options, &group, console).await?);
     if options.has("execute") {
         for (_, result) in admin.alter_share_group_offsets(&group, offsets.clone()).await? {
             result?;
@@ -154,9 +146,44 @@ pub(super) async fn reset_offsets(
     }
     let plan = vec![(group, hash_order(offsets, |(partition, _)| partition_hash(partition)))];
     match format {
+        Format::Kafka | Format::Table if options.has("export") => reset::export(options, &plan, console)?,
         Format::Kafka => reset::print(&plan, console),
         Format::Table => reset::table(&plan).show(console),
         Format::Json => console.line(reset::json(&plan).to_string()),
     }
     Ok(())
+}
+
+async fn new_offsets(
+    admin: &Admin,
+    options: &OptionSet<'_>,
+    group: &str,
+    console: &mut Console,
+) -> Result<Offsets, Stop> {
+    if let Some(file) = options.value("from-file")? {
+        return reset::from_file(admin, options, group, &file, console).await;
+    }
+    let partitions = match options.has("topic") {
+        true => targets::parse(admin, &options.values("topic")?).await?,
+        false => describe::offsets(admin, group).await?.into_iter().map(|(partition, _)| partition).collect(),
+    };
+    targets::check(admin, &partitions).await?;
+    let target = match (options.value("to-datetime")?, options.long("to-offset")?) {
+        (Some(text), _) => reset::to_datetime(&text)?,
+        (_, Some(offset)) => OffsetReset::Offset(offset),
+        _ if options.has("to-earliest") => OffsetReset::Earliest,
+        _ => OffsetReset::Latest,
+    };
+    let mut offsets = reset::resolve(admin, group, &partitions, target, console).await?;
+    if options.has("to-current") {
+        // Only a partition without a start offset keeps the latest offset. If the lookup failed, that would skip records.
+        for (partition, current) in admin.list_share_group_offsets(group, None).await? {
+            if let Some(offset) = offsets.get_mut(&partition)
+                && let Some(current) = current?
+            {
+                *offset = current.start_offset;
+            }
+        }
+    }
+    Ok(offsets)
 }

@@ -6,6 +6,7 @@ mod describe;
 pub(crate) mod internal_topics;
 mod options;
 mod reset;
+mod topology;
 
 use std::collections::BTreeMap;
 
@@ -60,6 +61,8 @@ fn connect(options: &OptionSet<'_>, format: Format, console: &mut Console) -> Re
     with_admin(&properties, async |admin| {
         if options.has("list") {
             list(admin, options, format, console).await
+        } else if options.has("topology") {
+            topology::describe(admin, options, format, console).await
         } else if options.has("describe") {
             describe::describe(admin, options, format, console).await
         } else if options.has("reset-offsets") {

@@ -77,7 +77,7 @@ async fn reset_group(
         return Err(usage(
             console,
             options.rows(),
-            "One of the reset scopes should be defined: --all-topics, --topic.",
+            "One of the reset scopes should be defined: --all-input-topics, --input-topic.",
         ));
     };
     let offsets = prepare(admin, options, id, partitions, console).await?;

@@ -24,8 +24,6 @@ use options::{Fault, properties};
 
 /// The timeout of each poll; the consumer polls again when it expires.
 const LONG: Duration = Duration::from_secs(3600);
-/// The timeout for closing the consumer (`Consumer.close`).
-const CLOSE: Duration = Duration::from_secs(30);
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
@@ -65,7 +63,8 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
             verbose: values.flag("verbose"),
         };
         let signal = work.run(&runtime, &values, console).await;
-        let closed = runtime.timeout(CLOSE, consumer.close()).await;
+        let close_ms = values.integer("closeTimeout").and_then(|ms| u64::try_from(ms).ok()).unwrap_or(0);
+        let closed = runtime.timeout(Duration::from_millis(close_ms), consumer.close()).await;
         if let Ok(Err(error)) = closed {
             failed(console, &error.into());
         }

@@ -54,6 +54,7 @@ fn reading(parser: Parser) -> Parser {
     let most = "Consume this many messages. If -1 (the default), the consumer will consume until the process is killed externally";
     let session = "Set the consumer's session timeout, note that this configuration is not supported when group protocol is \
                    consumer";
+    let close = "Timeout in milliseconds for closing the consumer (default: 30000)";
     let commits = "Enable offset auto-commit on consumer";
     let reset = "Set reset policy (must be either 'earliest', 'latest', or 'none')";
     let strategy = "Set assignment strategy (e.g. org.apache.kafka.clients.consumer.RoundRobinAssignor); only used if the group \
@@ -72,6 +73,11 @@ fn reading(parser: Parser) -> Parser {
             option(&["--verbose"], "Enable to log individual consumed records").flag().metavar("VERBOSE"),
         )
         .argument(named("--enable-autocommit", "useAutoCommit", "ENABLE-AUTOCOMMIT", commits).flag())
+        .argument(
+            named("--close-timeout", "closeTimeout", "CLOSE-TIMEOUT-MS", close)
+                .kind(Kind::Integer)
+                .default(Value::Integer(30_000)),
+        )
         .argument(reset.default(text("earliest")))
         .argument(strategy.default(text(RANGE)))
         .argument(option(&["--consumer.config"], old).metavar("CONFIG-FILE"))
