@@ -107,6 +107,7 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["base", "runtime", "link"],
         others: &[
             "aes",
+            "base64",
             "cbc",
             "des",
             "hmac",
@@ -167,10 +168,24 @@ pub(super) const LAYERS: &[Row] = &[
         others: &["rusqlite", "tokio", "tracing"],
     },
     Row { folder: "crates/services/idempotent", ours: &["client"], others: &["tokio-postgres"] },
+    Row {
+        folder: "crates/services/http",
+        ours: &["macros"],
+        others: &[
+            "http-body-util",
+            "hyper",
+            "hyper-util",
+            "percent-encoding",
+            "thiserror",
+            "tokio",
+            "tokio-rustls",
+            "tokio-util",
+        ],
+    },
     // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process. `ring` makes session tokens.
     Row {
         folder: "crates/services/host",
-        ours: &["macros", "base", "login", "runtime", "tls", "client"],
+        ours: &["macros", "base", "login", "runtime", "tls", "client", "http"],
         others: &[
             "axum",
             "base64",
@@ -197,13 +212,11 @@ pub(super) const LAYERS: &[Row] = &[
     // Each format's usual crate maps it to Rust types. The registry client is hyper.
     Row {
         folder: "crates/services/serdes",
-        ours: &["base", "schema", "runtime", "tls", "client"],
+        ours: &["base", "schema", "runtime", "tls", "client", "http"],
         others: &[
             "apache-avro",
             "base64",
-            "http-body-util",
             "hyper",
-            "hyper-util",
             "num-bigint",
             "prost",
             "prost-reflect",
@@ -295,8 +308,8 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-files",
-        ours: &["connect-data", "connector-api"],
-        others: &["csv-core", "regex", "tokio"],
+        ours: &["connect-data", "connector-api", "import"],
+        others: &["encoding_rs", "regex", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/change-events",
@@ -325,7 +338,7 @@ pub(super) const LAYERS: &[Row] = &[
     // The shared HTTP client is built on hyper and reqwest.
     Row {
         folder: "crates/services/http-client",
-        ours: &["macros", "base", "connect-data", "connector-api", "tls"],
+        ours: &["macros", "base", "connect-data", "connector-api", "tls", "http"],
         others: &["http-body-util", "httpdate", "hyper", "hyper-util", "reqwest", "serde_json", "tokio"],
     },
     // `ring` computes the digest of a sent batch.
@@ -337,7 +350,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/connectors/aws",
         ours: &["connect-data", "connector-api", "http-client"],
-        others: &["jiff", "object_store", "serde_json", "tokio"],
+        others: &["base64", "jiff", "object_store", "ring", "serde_json", "thiserror", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-mysql",
@@ -346,18 +359,28 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-mongodb",
-        ours: &["change-events", "connect-data", "connector-api"],
-        others: &["base64", "futures-util", "jiff", "mongodb", "regex", "serde_json", "tokio"],
+        ours: &["change-events", "connect-data", "connector-api", "tls"],
+        others: &[
+            "base64",
+            "futures-util",
+            "jiff",
+            "mongodb",
+            "regex",
+            "serde_json",
+            "tempfile",
+            "tokio",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/connectors/connector-redis",
-        ours: &["connect-data", "connector-api"],
-        others: &["redis", "tokio"],
+        ours: &["connect-data", "connector-api", "tls"],
+        others: &["redis", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-search",
         ours: &["connect-data", "connector-api", "http-client"],
-        others: &["serde_json"],
+        others: &["serde_json", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-s3",
@@ -370,10 +393,12 @@ pub(super) const LAYERS: &[Row] = &[
             "jiff",
             "object_store",
             "parquet",
+            "regex",
             "serde",
             "serde_json",
             "snap",
             "tokio",
+            "tracing",
             "zstd",
         ],
     },
@@ -385,7 +410,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-http",
         ours: &["connect-data", "connector-api", "http-client"],
-        others: &["serde_json", "tokio"],
+        others: &["serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-lambda",
@@ -394,17 +419,26 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-mirror",
-        ours: &["connect-data", "connector-api", "client"],
+        ours: &["connect-data", "connector-api", "client", "aws", "base"],
         others: &["tokio"],
     },
     Row {
         folder: "crates/connectors/connector-salesforce",
         ours: &["connect-data", "connector-api", "http-client", "tls"],
-        others: &["base64", "rustls", "serde", "serde_json", "tokio"],
+        others: &["base64", "rustls", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/services/connect",
-        ours: &["base", "connect-data", "connector-api", "client", "host", "registry-converters", "serdes"],
+        ours: &[
+            "base",
+            "connect-data",
+            "connector-api",
+            "client",
+            "host",
+            "registry-converters",
+            "serdes",
+            "http",
+        ],
         others: &["axum", "base64", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {
@@ -435,7 +469,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/services/query",
-        ours: &["schema", "sql", "client", "host", "serdes", "streams"],
+        ours: &["schema", "sql", "client", "host", "serdes", "streams", "http"],
         others: &[
             "axum",
             "base64",

@@ -7,14 +7,9 @@ use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, Request, Response, StatusCode, Uri, header};
 use headwater_base::config::stores::{Store, trust_store};
 use headwater_client::config::Properties;
+use headwater_http::{Connection, read_body};
 use headwater_macros::boxed;
-use http_body_util::{BodyExt as _, Full, Limited};
-use hyper_util::rt::TokioIo;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::pki_types::ServerName;
-use tokio_util::task::AbortOnDropHandle;
 
 use crate::clients::Lazy;
 use crate::config::Config;
@@ -22,9 +17,8 @@ use crate::error::{HttpError, StartError};
 use crate::tls;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
-type Outcome<T = Body> = Result<Response<T>, Box<dyn Error + Send + Sync>>;
+type Outcome<T = headwater_http::Body> = Result<Response<T>, Box<dyn Error + Send + Sync>>;
 
 /// An HTTP and HTTPS client. Each request has a connection of its own, so none fails on a connection that went stale.
 pub struct Peers {
@@ -74,13 +68,7 @@ impl Peers {
     /// 502 if the exchange fails, 504 after `request.timeout.ms`. An instance with HTTPS refuses `http` URLs.
     pub async fn send(&self, request: Request<Bytes>) -> Result<Response<Bytes>, HttpError> {
         let url = request.uri().clone();
-        let whole = async {
-            let (parts, body) = self.connect_and_send(request).await?.into_parts();
-            Ok(Response::from_parts(
-                parts,
-                Limited::new(body, MAX_RESPONSE_BYTES).collect().await?.to_bytes(),
-            ))
-        };
+        let whole = async { Ok(read_body(self.connect_and_send(request).await?).await?) };
         self.within_timeout(&url, whole).await
     }
 
@@ -90,7 +78,7 @@ impl Peers {
     /// As [`Peers::send`], until the response's headers have arrived.
     pub async fn stream(&self, request: Request<Bytes>) -> Result<Response<Body>, HttpError> {
         let url = request.uri().clone();
-        self.within_timeout(&url, self.connect_and_send(request)).await
+        Ok(self.within_timeout(&url, self.connect_and_send(request)).await?.map(Body::new))
     }
 
     async fn within_timeout<T>(
@@ -127,29 +115,13 @@ impl Peers {
         request.headers_mut().insert(header::HOST, HeaderValue::from_str(authority.as_str())?);
         let host = authority.host().trim_matches(['[', ']']);
         let port = authority.port_u16().unwrap_or(if is_encrypted { 443 } else { 80 });
-        let stream = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect((host, port))).await??;
-        stream.set_nodelay(true)?;
-        if !is_encrypted {
-            return exchange(stream, request).await;
-        }
-        let connector = self.connector.get(|| tls::connector(self.trust_store.as_ref()))?;
-        exchange(connector.connect(ServerName::try_from(host.to_owned())?, stream).await?, request).await
+        let connection = Connection::open(host, port, CONNECT_TIMEOUT).await?;
+        let connector = || self.connector.get(|| tls::connector(self.trust_store.as_ref()));
+        let mut response =
+            connection.send(is_encrypted.then(connector).transpose()?.as_ref(), request).await?;
+        remove_connection_headers(response.headers_mut());
+        Ok(response)
     }
-}
-
-async fn exchange(
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    request: Request<Bytes>,
-) -> Outcome {
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-    let connection = AbortOnDropHandle::new(tokio::spawn(connection));
-    let (mut parts, body) = sender.send_request(request.map(Full::new)).await?.into_parts();
-    remove_connection_headers(&mut parts.headers);
-    let hold_connection = move |frame| {
-        let _connection = &connection;
-        frame
-    };
-    Ok(Response::from_parts(parts, Body::new(body.map_frame(hold_connection))))
 }
 
 fn remove_connection_headers(headers: &mut header::HeaderMap) {

@@ -48,11 +48,7 @@ pub fn delete_state(directory: &Path) -> io::Result<()> {
 
 /// A cluster id is any text that `storage format` was given, so it is percent-encoded.
 fn file_name(cluster_id: &str) -> String {
-    let encode = |byte: u8| match byte {
-        b'-' | b'_' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    format!("cluster-{}", cluster_id.bytes().map(encode).collect::<String>())
+    format!("cluster-{}", headwater_http::percent_encode_name(cluster_id))
 }
 
 #[cfg(test)]

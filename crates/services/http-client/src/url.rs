@@ -1,7 +1,5 @@
 //! URLs from settings, and text inside URLs.
 
-use std::fmt::Write as _;
-
 use headwater_connect_data::{ConnectError, Result};
 use reqwest::Url;
 
@@ -32,11 +30,5 @@ pub fn origin(url: &Url) -> String {
 
 /// Appends `text` with everything but RFC 3986's unreserved characters percent-encoded, for a path segment or a query value.
 pub fn push_encoded(url: &mut String, text: &str) {
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            url.push(byte.into());
-        } else {
-            write!(url, "%{byte:02X}").expect("a string accepts any text");
-        }
-    }
+    url.extend(headwater_http::percent_encode(text));
 }

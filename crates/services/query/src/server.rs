@@ -232,11 +232,7 @@ impl Call {
 
 /// A name as one segment of a URL's path.
 pub(crate) fn path_segment(name: &str) -> String {
-    let encode = |byte: u8| match byte {
-        b'-' | b'_' | b'0'..=b'9' | b'A'..=b'Z' | b'a'..=b'z' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    name.bytes().map(encode).collect()
+    headwater_http::percent_encode_name(name).to_string()
 }
 
 /// These locks guard maps that stay consistent after a panic.

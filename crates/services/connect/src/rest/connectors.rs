@@ -187,15 +187,7 @@ async fn configured(worker: &Worker, name: &str) -> Option<StoredConnector> {
 }
 
 pub(super) fn location(instance: &Instance, name: &str) -> String {
-    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
-    };
-    format!(
-        "{}/connectors/{}",
-        instance.context.advertised_url(),
-        name.bytes().map(encode).collect::<String>()
-    )
+    format!("{}/connectors/{}", instance.context.advertised_url(), headwater_http::percent_encode(name))
 }
 
 pub(super) async fn delete(instance: State, Path(name): Path<String>) -> Result<StatusCode> {

@@ -1,7 +1,5 @@
 //! The JSON and the paths of the REST API.
 
-use std::fmt::Write as _;
-
 use headwater_schema::SchemaType;
 use serde::Deserialize;
 use serde_json::json;
@@ -83,13 +81,5 @@ pub(super) fn request(schema: &SchemaText) -> String {
 }
 
 pub(super) fn path_segment(text: &str) -> String {
-    let mut encoded = String::new();
-    for byte in text.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            encoded.push(byte.into());
-        } else {
-            let _ = write!(encoded, "%{byte:02X}");
-        }
-    }
-    encoded
+    headwater_http::percent_encode(text).to_string()
 }

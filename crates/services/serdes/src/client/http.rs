@@ -5,21 +5,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use http_body_util::{BodyExt as _, Full, Limited};
+use headwater_http::{Connection, read_body};
 use hyper::body::Bytes;
 use hyper::{Method, Request, Response, header};
-use hyper_util::rt::TokioIo;
 use serde::Deserialize;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
-use tokio_rustls::rustls::pki_types::ServerName;
 
 use crate::{Error, Result};
 
-const MAX_RESPONSE_BYTES: usize = 64 << 20;
 const MAX_RETRY_WAIT: Duration = Duration::from_secs(20);
 
 /// The kind of server, for headers and messages.
@@ -141,30 +136,12 @@ impl Http {
         for (name, value) in &self.headers {
             request = request.header(*name, value);
         }
-        let request = request.body(Full::new(body))?;
-        let stream =
-            timeout(self.connect_timeout, TcpStream::connect((endpoint.host.as_str(), endpoint.port)));
-        let stream = stream.await.map_err(|_| "connecting timed out")??;
-        stream.set_nodelay(true)?;
-        let response = timeout(self.read_timeout, async {
-            let Some(tls) = self.tls.as_ref().filter(|_| endpoint.is_encrypted) else {
-                return exchange(stream, request).await;
-            };
-            exchange(tls.connect(ServerName::try_from(endpoint.host.clone())?, stream).await?, request).await
-        });
-        response.await.map_err(|_| "the request timed out")?
+        let request = request.body(body)?;
+        let connection = Connection::open(&endpoint.host, endpoint.port, self.connect_timeout).await?;
+        let tls = self.tls.as_ref().filter(|_| endpoint.is_encrypted);
+        let exchange = async { read_body(connection.send(tls, request).await?).await };
+        Ok(timeout(self.read_timeout, exchange).await.map_err(|_| "the request timed out")??)
     }
-}
-
-async fn exchange(
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    request: Request<Full<Bytes>>,
-) -> Exchange {
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-    // It ends with the runtime of this request.
-    tokio::spawn(connection);
-    let (parts, body) = sender.send_request(request).await?.into_parts();
-    Ok(Response::from_parts(parts, Limited::new(body, MAX_RESPONSE_BYTES).collect().await?.to_bytes()))
 }
 
 fn outcome(endpoint: &Endpoint, response: Response<Bytes>) -> Result<Bytes> {
