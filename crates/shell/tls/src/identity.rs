@@ -173,7 +173,7 @@ impl ResolvesClientCert for Identity {
 }
 
 /// The private key in PEM.
-fn private_key(pem: &[u8], password: Option<&str>) -> Result<PrivateKeyDer<'static>, Unusable> {
+pub(crate) fn private_key(pem: &[u8], password: Option<&str>) -> Result<PrivateKeyDer<'static>, Unusable> {
     const ENCRYPTED: &str = "BEGIN ENCRYPTED PRIVATE KEY";
     let pem = String::from_utf8_lossy(&in_lines(pem)).into_owned();
     let unreadable =
@@ -219,7 +219,7 @@ fn pair(
 }
 
 /// Adds the certificate's public key to an ECDSA private key: Java omits it, but `ring` requires it.
-fn with_public_key(key: &PrivateKeyDer<'_>, public: &[u8]) -> Option<Vec<u8>> {
+pub(crate) fn with_public_key(key: &PrivateKeyDer<'_>, public: &[u8]) -> Option<Vec<u8>> {
     const PUBLIC_KEY: u8 = 0xa1;
     let PrivateKeyDer::Pkcs8(pkcs8) = key else { return None };
     let mut info = Element::read(&mut pkcs8.secret_pkcs8_der(), SEQUENCE)?.content;

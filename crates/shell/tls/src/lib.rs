@@ -16,6 +16,7 @@ mod cause;
 mod certificate;
 mod client;
 mod der;
+mod export;
 mod handshake;
 mod identity;
 mod protocols;
@@ -43,6 +44,7 @@ use stream::TlsStream;
 use trust::ClientVerifier;
 
 pub use client::{ClientTerms, Connector};
+pub use export::{key_store_as_pem, trust_store_as_pem};
 pub use handshake::try_handshake;
 pub use identity::{Identity, Names, Validity};
 pub use protocols::Protocols;

@@ -76,3 +76,21 @@ fn truncated_or_corrupt_stores_are_rejected() {
         }
     }
 }
+
+#[test]
+fn stores_are_converted_to_pem_that_plain_rustls_reads() {
+    use rustls::pki_types::PrivateKeyDer;
+    use rustls::pki_types::pem::PemObject as _;
+
+    for name in ["keytool.p12", "keytool-ec.p12", "openssl-old-ciphers.p12"] {
+        let pem = crate::key_store_as_pem(&store(name), Some("store-secret")).expect(name);
+        let key = PrivateKeyDer::from_pem_slice(pem.as_bytes()).expect(name);
+        let chain = crate::certificates(pem.as_bytes()).expect(name);
+        rustls::sign::CertifiedKey::from_der(chain, key, &crate::provider()).expect(name);
+        assert_eq!(crate::key_store_as_pem(pem.as_bytes(), None), Ok(pem));
+        assert!(crate::key_store_as_pem(&store(name), Some("wrong")).is_err());
+    }
+    assert!(crate::key_store_as_pem(&store("several.jks"), Some("store-secret")).is_err());
+    let trusted = crate::trust_store_as_pem(&store("trusted.jks"), None).expect("a trust store");
+    assert_eq!(Authorities::pem(trusted.as_bytes()).expect("PEM").known.len(), 2);
+}
