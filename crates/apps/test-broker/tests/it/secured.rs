@@ -1,12 +1,13 @@
 //! The client against a broker that requires authentication.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use headwater_client::admin::{
     AccessControlEntry, AclBinding, AclBindingFilter, AclOperation, AclPermissionType, AclResourceType,
     PatternType, Principal, ResourcePattern, ScramAlteration,
 };
-use headwater_client::config::properties;
+use headwater_client::config::{PendingToken, TokenError, TokenProvider, properties};
 use headwater_client::shared::{BaseConfig, Credentials, LogEntry, SaslMechanism};
 use headwater_client::{Admin, Error, ErrorCode, Record, Runtime};
 use headwater_test_broker::TestBroker;
@@ -75,6 +76,36 @@ fn each_client_of_a_base_configuration_acts_as_its_own_user() {
             alice.with_mechanism(SaslMechanism::ScramSha256),
         ] {
             let error = visible_topics(&base, wrong).await.unwrap_err();
+            assert_eq!(error.code(), Some(ErrorCode::SaslAuthenticationFailed), "{error:#}");
+        }
+        Ok::<(), Error>(())
+    })
+    .unwrap();
+}
+
+/// Has an outage at its first call.
+struct RecoveringProvider(AtomicBool, Result<String, TokenError>);
+
+impl TokenProvider for RecoveringProvider {
+    fn token(&self) -> PendingToken {
+        let is_up = self.0.swap(true, Ordering::Relaxed);
+        Box::pin(std::future::ready(if is_up {
+            self.1.clone()
+        } else {
+            Err(TokenError::Unavailable("down".to_owned()))
+        }))
+    }
+}
+
+#[test]
+fn a_token_provider_is_called_again_after_an_outage_and_its_refusal_is_final() {
+    let (_broker, base) = start();
+    let admin = |token| base.clone().token_provider(RecoveringProvider(false.into(), token)).admin().build();
+    headwater_client::run(async |_| {
+        base.producer().build()?.send(Record::new("t", "as admin")).await?;
+        assert!(admin(Ok(CAROL_TOKEN.to_owned()))?.list_topics().await?.is_empty());
+        for token in [Err(TokenError::Refused("denied".to_owned())), Ok(format!("{CAROL_TOKEN}\x01a=b"))] {
+            let error = admin(token)?.list_topics().await.unwrap_err();
             assert_eq!(error.code(), Some(ErrorCode::SaslAuthenticationFailed), "{error:#}");
         }
         Ok::<(), Error>(())

@@ -11,6 +11,7 @@ mod rows;
 mod security;
 mod security_rows;
 mod settings;
+mod token_provider;
 
 use std::collections::BTreeMap;
 
@@ -26,6 +27,7 @@ pub use common::{ClientConfig, RecoveryStrategy};
 pub use credentials::Credentials;
 pub use headwater_base::config::node::SaslMechanism;
 pub(crate) use settings::Settings;
+pub use token_provider::{PendingToken, TokenError, TokenProvider};
 
 /// Setting names and values as strings.
 pub type Properties = BTreeMap<String, String>;

@@ -1,9 +1,11 @@
 //! The input of a client's configuration: properties, credentials, and the security settings that are already parsed.
 
 use std::fmt;
+use std::sync::Arc;
 
 use super::common::bootstrap_addresses;
 use super::security::Security;
+use super::token_provider::{ProvidedTokens, TokenProvider};
 use super::{Credentials, Loaded, Properties, Role, providers, rows};
 use crate::error::Result;
 
@@ -56,6 +58,11 @@ impl Settings {
 
     pub(crate) fn set_credentials(&mut self, credentials: Credentials) {
         self.credentials = Some(credentials);
+    }
+
+    pub(crate) fn set_token_provider(&mut self, provider: Box<dyn TokenProvider>) {
+        self.credentials = None;
+        self.parsed.login = Some(Arc::new(ProvidedTokens(provider)));
     }
 
     /// The parsed properties of a role.

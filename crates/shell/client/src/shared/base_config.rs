@@ -4,7 +4,7 @@ use super::settings::{Options, warn};
 use super::{
     AdminBuilder, ClientThread, ConsumerBuilder, GroupMemberBuilder, ProducerBuilder, TopicLogBuilder,
 };
-use crate::config::{ClientConfig, Credentials, Properties, Role, Settings};
+use crate::config::{ClientConfig, Credentials, Properties, Role, Settings, TokenProvider};
 use crate::consumer::ConsumerConfig;
 use crate::error::Result;
 use crate::producer::{ProducerConfig, TransactionalProducer};
@@ -44,6 +44,14 @@ impl BaseConfig {
     #[must_use]
     pub fn login(mut self, credentials: Credentials) -> BaseConfig {
         self.options.settings.set_credentials(credentials);
+        self
+    }
+
+    /// The same configuration with OAUTHBEARER and this provider's tokens. It applies if `security.protocol` has SASL, and until a
+    /// builder sets credentials or a `sasl.*` property.
+    #[must_use]
+    pub fn token_provider(mut self, provider: impl TokenProvider) -> BaseConfig {
+        self.options.settings.set_token_provider(Box::new(provider));
         self
     }
 
