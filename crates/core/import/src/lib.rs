@@ -13,6 +13,7 @@ mod export;
 mod importer;
 mod json;
 mod options;
+mod row_parser;
 mod table;
 #[cfg(test)]
 mod tests;
@@ -23,6 +24,7 @@ pub use export::is_export;
 pub use headwater_schema::DecimalSeparator;
 pub use importer::Importer;
 pub use options::{Format, KeySource, Options, RegisteredSchema};
+pub use row_parser::{RowParser, RowState, declared_delimiter, detect_delimiter};
 
 /// The longest line, CSV row or JSON value. An array counts as one value.
 const MAX_ITEM_BYTES: usize = 64 << 20;
