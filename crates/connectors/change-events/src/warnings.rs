@@ -16,9 +16,10 @@ pub fn list(names: &[String]) -> String {
 pub fn null_default_warning(config: &Config) -> Option<String> {
     const JSON: (&str, &str) = ("value.converter.replace.null.with.default", "false");
     const REGISTRY: (&str, &str) = ("value.converter.ignore.default.for.nullables", "true");
-    let class = config.string("value.converter").rsplit('.').next().unwrap_or_default();
+    let class = config.external("value.converter").unwrap_or_default().rsplit('.').next().unwrap_or_default();
     let missing = |(name, value): (&str, &str)| {
-        (!config.string(name).eq_ignore_ascii_case(value)).then(|| format!("{name}={value}"))
+        (!config.external(name).is_some_and(|given| given.eq_ignore_ascii_case(value)))
+            .then(|| format!("{name}={value}"))
     };
     let setting = match class.trim_end_matches("Converter") {
         "Json" => missing(JSON)?,

@@ -1,6 +1,8 @@
 //! The error of connectors, converters and transforms.
 
+use std::error::Error;
 use std::fmt;
+use std::sync::Arc;
 
 /// What the worker does about an error.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -15,18 +17,22 @@ pub enum ErrorKind {
     Fatal,
 }
 
-/// An error with a message for the user. The message never contains a password.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// An error with a message for the user. The message is complete without the source, and never contains a password.
+#[derive(Clone)]
 pub struct ConnectError {
     kind: ErrorKind,
-    message: String,
+    message: Box<str>,
+    source: Option<Arc<Source>>,
 }
+
+/// Makes the pointer to the source one word, because each field of each record returns a `Result`.
+struct Source(Box<dyn Error + Send + Sync>);
 
 pub type Result<T, E = ConnectError> = std::result::Result<T, E>;
 
 impl ConnectError {
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into() }
+        Self { kind, message: message.into().into(), source: None }
     }
 
     pub fn retriable(message: impl Into<String>) -> Self {
@@ -59,7 +65,22 @@ impl ConnectError {
 
     /// The same error, with `context: ` before its message.
     pub fn context(self, context: impl fmt::Display) -> Self {
-        Self { kind: self.kind, message: format!("{context}: {}", self.message) }
+        Self { message: format!("{context}: {}", self.message).into(), ..self }
+    }
+
+    /// The same message and source with another kind.
+    pub fn with_kind(self, kind: ErrorKind) -> Self {
+        Self { kind, ..self }
+    }
+
+    /// Keeps the error that has caused this one.
+    pub fn with_source(self, source: impl Error + Send + Sync + 'static) -> Self {
+        Self { source: Some(Arc::new(Source(Box::new(source)))), ..self }
+    }
+
+    /// The first error of this type in the chain of sources.
+    pub fn find_source<E: Error + 'static>(&self) -> Option<&E> {
+        std::iter::successors(self.source(), |&error| error.source()).find_map(|error| error.downcast_ref())
     }
 
     /// The exception that a Java worker would name in a dead letter's headers.
@@ -79,4 +100,28 @@ impl fmt::Display for ConnectError {
     }
 }
 
-impl std::error::Error for ConnectError {}
+/// Omits the source, because a driver's error can quote a password.
+impl fmt::Debug for ConnectError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter
+            .debug_struct("ConnectError")
+            .field("kind", &self.kind)
+            .field("message", &self.message)
+            .finish()
+    }
+}
+
+/// Ignores the source.
+impl PartialEq for ConnectError {
+    fn eq(&self, other: &Self) -> bool {
+        self.kind == other.kind && self.message == other.message
+    }
+}
+
+impl Eq for ConnectError {}
+
+impl Error for ConnectError {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        Some(&*self.source.as_ref()?.0)
+    }
+}

@@ -1,7 +1,8 @@
 //! The data model of Kafka Connect, its converters, transforms and predicates, and setting definitions.
 //!
 //! A connector reads or writes [`Record`]s, whose key and value are a [`Value`] with an optional [`Schema`]. A [`Transform`] changes a
-//! record, and a [`Converter`] turns values into the bytes of a topic and back. Each plugin describes its settings in a [`ConfigDef`].
+//! record, and a [`Converter`] turns values into the bytes of a topic and back. Each plugin describes its settings in a [`ConfigDef`],
+//! which [`settings!`] generates together with a typed struct.
 //!
 //! Invariants:
 //! - A schema is immutable and shared. Converters and transforms cache by its identity, so a source builds a table's schema once.
@@ -24,7 +25,8 @@ mod value;
 
 pub use bigdecimal::{self, BigDecimal};
 pub use config::{
-    Config, ConfigDef, ConfigProblem, Importance, Properties, Setting, SettingType, Support, Validator,
+    Config, ConfigDef, ConfigProblem, Declaration, ErrorTolerance, FromSetting, Importance, Named,
+    Properties, RawValue, Secret, Setting, SettingType, Support, Validator, Verbatim, declare,
 };
 pub use error::{ConnectError, ErrorKind, Result};
 pub use plugin::{Converter, HeaderConverter, Plugin, Predicate, Transform, Written};

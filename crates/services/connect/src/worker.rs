@@ -169,8 +169,8 @@ impl Worker {
     pub(crate) fn connector_offsets(&self, connector: &ConnectorConfig) -> Result<ConnectorOffsets> {
         let of_worker = Arc::clone(&self.offsets);
         // A transaction cannot write its offsets to another cluster than its records.
-        let is_remote =
-            self.config.is_exactly_once() && connector.common.is_set("producer.override.bootstrap.servers");
+        let is_remote = self.config.is_exactly_once()
+            && connector.common.external("producer.override.bootstrap.servers").is_some();
         let topic = connector.common.optional_string("offsets.storage.topic").unwrap_or(of_worker.topic());
         let mut own = None;
         if self.config.mode != Mode::Standalone && (is_remote || topic != of_worker.topic()) {

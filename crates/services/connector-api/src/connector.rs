@@ -33,6 +33,11 @@ pub trait Connector: Send + Sync {
         None
     }
 
+    /// Values that follow from obsolete settings. The worker adds those that are not set, before it validates.
+    fn implied_settings(&self, _properties: &Properties) -> Properties {
+        Properties::new()
+    }
+
     /// Finds what is wrong without connecting to anything: conflicting settings, refused ones, paths that are not allowed.
     fn validate(&self, _properties: &Properties, _context: &Context) -> Vec<Problem> {
         Vec::new()

@@ -19,6 +19,7 @@
 
 mod connector;
 mod context;
+mod file_path;
 mod files;
 mod numbers;
 mod offsets;
@@ -34,6 +35,7 @@ pub use headwater_connect_data::{ConnectError, Properties, Result};
 
 pub use connector::{Connector, Plugin};
 pub use context::{Context, Progress, Report};
+pub use file_path::FilePath;
 pub use files::FileAccess;
 pub use numbers::first_inexact_number;
 pub use offsets::{Fields, SourceOffsets};

@@ -1,5 +1,7 @@
 //! The findings of a validation.
 
+use headwater_connect_data::{ConfigProblem, ConnectError};
+
 /// A finding of a validation about one setting.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
@@ -20,5 +22,17 @@ impl Problem {
     /// A finding that is only shown.
     pub fn warning(setting: impl Into<String>, message: impl Into<String>) -> Self {
         Self { is_warning: true, ..Self::error(setting, message) }
+    }
+}
+
+impl From<ConfigProblem> for Problem {
+    fn from(problem: ConfigProblem) -> Self {
+        Self::error(problem.name, problem.message)
+    }
+}
+
+impl From<Problem> for ConnectError {
+    fn from(problem: Problem) -> Self {
+        Self::config(problem.message)
     }
 }

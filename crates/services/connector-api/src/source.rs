@@ -31,6 +31,11 @@ pub trait SourceConnector: Connector {
         false
     }
 
+    /// Fields that are stored in offsets but omitted by the REST API, whose response must equal that of the Java connector.
+    fn hidden_offset_fields(&self) -> &'static [&'static str] {
+        &[]
+    }
+
     /// Checks offsets that a user wants to store while the connector is stopped; `None` resets a partition. Returns whether it
     /// has checked them and changed whatever the external system keeps.
     async fn alter_offsets(

@@ -220,6 +220,9 @@ pub(crate) struct Options {
 
 impl Options {
     pub fn new(config: &Config, is_key: bool) -> Self {
+        let formats = [SchemaType::Avro, SchemaType::Protobuf, SchemaType::Json].map(config_def);
+        let names = Vec::from_iter(formats.iter().flat_map(ConfigDef::settings).map(|it| it.name.as_str()));
+        let config = config.clone().allow_undefined(&names);
         let selection = match config.int("use.schema.id") {
             _ if config.boolean("auto.register.schemas") => Selection::Register,
             id @ 0.. => Selection::Id { id, is_strict: config.boolean("id.compatibility.strict") },

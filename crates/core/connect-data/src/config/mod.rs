@@ -1,12 +1,16 @@
 //! Setting definitions, as Kafka's `ConfigDef`. Validation, the REST API and the console's forms are made from them.
 
+mod declaration;
 mod parsed;
 mod setting;
+mod values;
 
 use std::collections::BTreeMap;
 
+pub use declaration::{Declaration, declare};
 pub use parsed::Config;
 pub use setting::{Importance, Setting, SettingType, Support, Validator};
+pub use values::{ErrorTolerance, FromSetting, Named, RawValue, Secret, Verbatim};
 
 use crate::{ConnectError, Result};
 
@@ -23,6 +27,17 @@ pub struct ConfigProblem {
 impl ConfigProblem {
     pub fn new(name: impl Into<String>, message: impl Into<String>) -> Self {
         Self { name: name.into(), message: message.into() }
+    }
+
+    /// A problem whose message does not show the value.
+    pub fn invalid(name: &str, reason: impl std::fmt::Display) -> Self {
+        Self::new(name, format!("Invalid value for configuration {name}: {reason}"))
+    }
+}
+
+impl From<ConfigProblem> for ConnectError {
+    fn from(problem: ConfigProblem) -> Self {
+        Self::config(problem.message)
     }
 }
 
@@ -64,6 +79,11 @@ impl ConfigDef {
     /// Refuses settings that are not implemented and would change the data, unless they are empty. A `*` in a name matches any text.
     pub fn refuse(self, names: &[&str], reason: &str) -> Self {
         names.iter().fold(self, |def, name| def.define(Setting::string(*name).refused(reason)))
+    }
+
+    /// Refuses every value of a setting but its default.
+    pub fn only(self, name: &str, default: &str, reason: &str) -> Self {
+        self.define(Setting::string(name).default(default).refused(reason))
     }
 
     /// Adds all settings of `other`, with `prefix` before their names.
@@ -108,11 +128,13 @@ impl ConfigDef {
 
     /// Validates the settings and adds the defaults. The error names every problem.
     pub fn parse(&self, properties: &Properties) -> Result<Config> {
-        let problems: Vec<String> =
-            self.validate(properties).into_iter().map(|problem| problem.message).collect();
-        if !problems.is_empty() {
-            return Err(ConnectError::config(problems.join("\n")));
-        }
-        Ok(Config::new(self, properties))
+        Ok(self.check(properties)?)
+    }
+
+    fn check(&self, properties: &Properties) -> Result<Config, ConfigProblem> {
+        let problems = self.validate(properties);
+        let Some(first) = problems.first() else { return Ok(Config::new(self, properties)) };
+        let messages = Vec::from_iter(problems.iter().map(|problem| problem.message.as_str()));
+        Err(ConfigProblem::new(&first.name, messages.join("\n")))
     }
 }

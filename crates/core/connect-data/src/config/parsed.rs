@@ -3,14 +3,20 @@
 use std::fmt;
 
 use super::setting::split_list;
-use super::{ConfigDef, Properties, SettingType};
+use super::{ConfigDef, Properties, Setting, SettingType, Support};
 
 /// The result of [`ConfigDef::parse`]. Values are trimmed, as in Kafka. A getter without `optional` in its name is for settings that are
 /// required or have a default, and returns an empty value, zero or false for any other that is not set.
+///
+/// A getter panics if the name is neither defined nor set, so a mistyped name never reads as false. [`crate::settings!`] finds that
+/// mistake at compile time.
 #[derive(Clone)]
 pub struct Config {
     originals: Properties,
+    /// Has an entry for every defined name.
     values: Properties,
+    /// The obeyed settings with a `*`.
+    patterns: Vec<Setting>,
 }
 
 impl Config {
@@ -19,7 +25,7 @@ impl Config {
             originals.iter().map(|(name, value)| (name.clone(), value.trim().to_owned())).collect();
         for setting in def.settings().iter().filter(|setting| !setting.is_pattern()) {
             let Some(value) = values.get_mut(&setting.name) else {
-                values.extend(setting.default.clone().map(|default| (setting.name.clone(), default)));
+                values.insert(setting.name.clone(), setting.default.clone().unwrap_or_default());
                 continue;
             };
             let spelling =
@@ -28,7 +34,27 @@ impl Config {
                 (*spelling).clone_into(value);
             }
         }
-        Self { originals: originals.clone(), values }
+        let patterns = def.settings().iter().filter(|it| it.is_pattern() && it.support == Support::Obeyed);
+        Self { originals: originals.clone(), values, patterns: patterns.cloned().collect() }
+    }
+
+    /// Lets the getters read these names too, for code that several plugins with different settings share.
+    #[must_use]
+    pub fn allow_undefined(mut self, names: &[&str]) -> Self {
+        for name in names {
+            self.values.entry((*name).to_owned()).or_default();
+        }
+        self
+    }
+
+    /// The trimmed value of a setting that is defined elsewhere, such as a converter's.
+    pub fn external(&self, name: &str) -> Option<&str> {
+        self.originals.get(name).map(|value| value.trim())
+    }
+
+    fn assert_defined(&self, name: &str) {
+        let is_defined = self.values.contains_key(name) || self.patterns.iter().any(|it| it.matches(name));
+        assert!(is_defined, "the setting {name} is read but not defined");
     }
 
     /// The settings as the user wrote them.
@@ -45,10 +71,12 @@ impl Config {
 
     /// Whether the user gave a value, even an empty one.
     pub fn is_set(&self, name: &str) -> bool {
+        self.assert_defined(name);
         self.originals.contains_key(name)
     }
 
     pub fn string(&self, name: &str) -> &str {
+        self.assert_defined(name);
         self.values.get(name).map_or("", String::as_str)
     }
 

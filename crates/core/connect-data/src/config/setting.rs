@@ -186,6 +186,18 @@ impl Setting {
         self.validator(Validator::AtLeast(min))
     }
 
+    pub fn between(self, min: i64, max: i64) -> Self {
+        self.validator(Validator::Between(min, max))
+    }
+
+    pub fn non_empty(self) -> Self {
+        self.validator(Validator::NonEmpty)
+    }
+
+    pub fn checked_by(self, check: fn(&str) -> Result<(), String>) -> Self {
+        self.validator(Validator::Custom(check))
+    }
+
     pub fn high(mut self) -> Self {
         self.importance = Importance::High;
         self

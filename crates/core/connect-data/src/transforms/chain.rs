@@ -98,7 +98,7 @@ impl Stage {
         let plugin = super::find(config.string(&format!("{prefix}type"))).expect("a validated class");
         let negate = format!("{prefix}negate");
         let predicate = match config.optional_string(&format!("{prefix}predicate")) {
-            Some(name) if !config.list("predicates").contains(&name) => {
+            Some(name) if aliases(config.originals(), "predicates").all(|alias| alias != name) => {
                 return Err(ConnectError::config(format!(
                     "The predicate {name} is not listed in the setting predicates"
                 )));

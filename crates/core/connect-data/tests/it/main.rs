@@ -6,3 +6,4 @@ mod differences;
 mod recorded;
 mod seeded;
 mod settings;
+mod typed_settings;

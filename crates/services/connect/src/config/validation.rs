@@ -45,6 +45,9 @@ impl Validation {
                 resolved.entry(part.setting().to_owned()).or_insert_with(|| converter.to_owned());
             }
         }
+        for (name, value) in plugin.connector().implied_settings(&resolved) {
+            resolved.entry(name).or_insert(value);
+        }
         let mut definition = super::full_definition(plugin, &resolved);
         let mut found = Vec::new();
         for part in Part::ALL {

@@ -35,9 +35,10 @@ pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Jso
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(server_error)?;
     let read = async {
         Ok::<Vec<_>, _>(match connector.plugin {
-            Plugin::Source(_) => {
+            Plugin::Source(source) => {
+                let shown = |offset: &Fields| offset.without(source.hidden_offset_fields()).to_json();
                 let offsets = worker.connector_offsets(&connector)?.read().await?;
-                offsets.iter().map(|(partition, offset)| json!({"partition": partition.to_json(), "offset": offset.map(Fields::to_json)})).collect()
+                offsets.iter().map(|(partition, offset)| json!({"partition": partition.to_json(), "offset": offset.map(shown)})).collect()
             }
             Plugin::Sink(_) => {
                 let (admin, group) = sink_group(&worker, &connector)?;

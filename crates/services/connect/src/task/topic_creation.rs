@@ -20,7 +20,7 @@ pub(super) struct TopicCreation {
 impl TopicCreation {
     pub(super) fn new(worker: &Worker, connector: &ConnectorConfig) -> Result<Self> {
         let is_enabled = worker.config.settings.boolean("topic.creation.enable")
-            && connector.common.is_set("topic.creation.default.partitions");
+            && connector.common.external("topic.creation.default.partitions").is_some();
         let admin = is_enabled.then(|| worker.connector_admin(connector)).transpose()?;
         Ok(Self { admin, common: connector.common.clone(), existing: HashSet::new() })
     }
@@ -46,7 +46,7 @@ fn new_topic(common: &Config, topic: &str) -> NewTopic {
             .into_iter()
             .any(|pattern| java::full_match_regex(pattern).is_ok_and(|regex| regex.is_match(topic)))
     };
-    let mut groups = common.list("topic.creation.groups").into_iter();
+    let mut groups = common.list("topic.creation.groups").into_iter().filter(|group| !group.is_empty());
     let group =
         groups.find(|group| matches(group, "include") && !matches(group, "exclude")).unwrap_or("default");
     let mut settings: Properties = common.with_prefix(&format!("topic.creation.{group}."));

@@ -50,12 +50,14 @@ fn required(schema: &Schema, options: &Options) -> Result<Object> {
             let properties = (0..).zip(schema.fields()).try_fold(
                 Object::default(),
                 |properties, (index, field): (i32, _)| {
-                    Ok(properties.with(
-                        &field.name,
-                        nullable(&field.schema, options)
-                            .map_err(in_field(&field.name))?
-                            .with("connect.index", index),
-                    ))
+                    Ok::<_, ConnectError>(
+                        properties.with(
+                            &field.name,
+                            nullable(&field.schema, options)
+                                .map_err(in_field(&field.name))?
+                                .with("connect.index", index),
+                        ),
+                    )
                 },
             )?;
             Object::of_type("object")
