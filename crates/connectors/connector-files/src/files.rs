@@ -4,7 +4,7 @@ use std::fs::{File, Metadata};
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use headwater_connector_api::{ConnectError, Context, Problem, Properties, Result};
+use headwater_connector_api::{ConnectError, Context, FilePath, Problem, Result};
 
 /// A batch ends after this many bytes of input.
 pub(crate) const BATCH_BYTES: u64 = 1 << 20;
@@ -45,6 +45,7 @@ pub(crate) fn io_error(action: &str, path: impl std::fmt::Display) -> impl FnOnc
             }
             _ => ConnectError::fatal(message),
         }
+        .with_source(error)
     }
 }
 
@@ -61,15 +62,10 @@ pub(crate) fn open(path: &std::path::Path) -> io::Result<Option<(File, Metadata)
     }
 }
 
-/// The setting `file`, unless it is empty.
-pub(crate) fn file_setting(properties: &Properties) -> Option<&str> {
-    properties.get("file").map(|file| file.trim()).filter(|file| !file.is_empty())
-}
-
 /// Checks the setting `file`. Without it the connector uses the worker's `device`, which is a file like any other.
-pub(crate) fn check_file_setting(properties: &Properties, context: &Context, device: &str) -> Result<()> {
-    match file_setting(properties) {
-        Some(file) => context.allowed_path(file).map(drop),
+pub(crate) fn check_file_setting(file: Option<&FilePath>, context: &Context, device: &str) -> Result<()> {
+    match file {
+        Some(file) => file.resolve(context).map(drop).map_err(ConnectError::from),
         None => context.allowed_path(device).map(drop).map_err(|_| {
             ConnectError::config("The setting file is required: only a worker that runs from a worker file offers its standard input and output.")
         }),

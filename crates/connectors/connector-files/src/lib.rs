@@ -13,6 +13,7 @@ mod files;
 mod lines;
 mod sink;
 mod source;
+mod tail;
 
 pub use directory::DirectorySource;
 pub use sink::FileStreamSink;

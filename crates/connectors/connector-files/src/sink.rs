@@ -6,15 +6,22 @@ use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-use headwater_connect_data::{ConfigDef, Setting};
+use headwater_connect_data::{ConfigDef, settings};
 use headwater_connector_api::{
-    BadRecords, Connector, Context, Durable, Flush, Problem, Properties, Result, SinkConnector, SinkRecord,
-    SinkTask, async_trait,
+    BadRecords, Connector, Context, Durable, FilePath, Flush, Problem, Properties, Result, SinkConnector,
+    SinkRecord, SinkTask, async_trait,
 };
 
-use crate::files::{self, Blocking, file_setting, io_error};
+use crate::files::{self, Blocking, io_error};
 
 const STANDARD_OUTPUT: &str = "/dev/stdout";
+
+settings! {
+    struct Settings {
+        /// The file to append to. Without it, the worker's standard output.
+        file: Option<FilePath> = string("file").high();
+    }
+}
 
 pub struct FileStreamSink;
 
@@ -29,15 +36,17 @@ impl Connector for FileStreamSink {
     }
 
     fn config_def(&self) -> ConfigDef {
-        ConfigDef::new().define(
-            Setting::string("file")
-                .high()
-                .doc("The file to append to. Without it, the worker's standard output."),
-        )
+        Settings::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        files::problems("file", files::check_file_setting(properties, context, STANDARD_OUTPUT))
+        match Settings::declaration().parse(properties) {
+            Ok(settings) => files::problems(
+                "file",
+                files::check_file_setting(settings.file.as_ref(), context, STANDARD_OUTPUT),
+            ),
+            Err(problem) => vec![problem.into()],
+        }
     }
 
     async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
@@ -48,12 +57,13 @@ impl Connector for FileStreamSink {
 #[async_trait]
 impl SinkConnector for FileStreamSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        files::check_file_setting(properties, &context, STANDARD_OUTPUT)?;
-        let Some(name) = file_setting(properties).map(str::to_owned) else {
+        let Settings { file } = Settings::declaration().parse(properties)?;
+        files::check_file_setting(file.as_ref(), &context, STANDARD_OUTPUT)?;
+        let Some(name) = file else {
             return Ok(Box::new(Blocking::new(Output::Standard)));
         };
         let open = move || {
-            Ok(Output::File(append_to(&context.allowed_path(&name)?).map_err(io_error("open", &name))?, name))
+            Ok(Output::File(append_to(&name.resolve(&context)?).map_err(io_error("open", &name))?, name))
         };
         Ok(Box::new(Blocking::new(files::blocking(open).await?)))
     }
@@ -61,7 +71,7 @@ impl SinkConnector for FileStreamSink {
 
 enum Output {
     Standard,
-    File(File, String),
+    File(File, FilePath),
 }
 
 fn append_to(path: &Path) -> io::Result<File> {

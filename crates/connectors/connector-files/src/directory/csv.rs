@@ -2,77 +2,53 @@
 
 use std::io;
 
-use csv_core::{ReadRecordResult, ReaderBuilder};
 use headwater_connect_data::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
+use headwater_import::{RowParser, RowState};
 
 use super::text::TextFile;
+use super::upload::Upload;
 use crate::lines::MAX_LINE_BYTES;
 
 const MAX_COLUMNS: usize = 16_384;
 
-/// The most frequent separator outside the quotes of a header row.
-pub(super) fn separator_of(header: &str) -> u8 {
-    let count = |separator: &u8| {
-        header.split('"').step_by(2).flat_map(str::bytes).filter(|byte| byte == separator).count()
-    };
-    [b'|', b'\t', b';', b','].into_iter().max_by_key(count).unwrap_or(b',')
-}
-
 /// Splits lines into cells. A quoted cell may span lines.
-pub(super) struct Rows {
-    parser: csv_core::Reader,
-    text: Vec<u8>,
-    /// Where each cell ends in `text`.
-    ends: Vec<usize>,
-}
+pub(super) struct Rows(RowParser);
 
 impl Rows {
     pub fn new(separator: u8) -> Self {
-        Self { parser: ReaderBuilder::new().delimiter(separator).build(), text: Vec::new(), ends: Vec::new() }
+        Self(RowParser::new(separator, MAX_LINE_BYTES))
     }
 
     /// The cells of the next row. None at the end of the file, and if the row may still be growing.
     pub fn next(&mut self, file: &mut TextFile<'_>) -> io::Result<Option<Result<Vec<&str>, String>>> {
         let first_line = file.line_number + 1;
-        self.text.clear();
-        self.ends.clear();
+        self.0.clear();
         for index in 0.. {
-            match file.next()? {
+            let state = match file.next()? {
                 Some("") if index == 0 => break,
-                Some(line) if self.parse(line.as_bytes()) || self.parse(b"\n") => break,
-                Some(_) if self.text.len() + self.ends.len() <= MAX_LINE_BYTES => {}
-                Some(_) => {
-                    return Err(io::Error::other(format!(
-                        "the quote in line {first_line} is not closed within {MAX_LINE_BYTES} bytes"
-                    )));
-                }
+                Some(mut line) => match self.0.parse(&mut line) {
+                    RowState::Incomplete => self.0.parse(&mut "\n"),
+                    state => state,
+                },
                 None => {
                     let problem = format!(
                         "a quote is not closed before the end of the file in line {}",
                         file.line_number
                     );
-                    return Ok((index > 0 && file.is_complete).then_some(Err(problem)));
+                    return Ok((index > 0 && file.upload == Upload::Finished).then_some(Err(problem)));
+                }
+            };
+            match state {
+                RowState::Complete => break,
+                RowState::Incomplete => {}
+                RowState::TooLong => {
+                    return Err(io::Error::other(format!(
+                        "the row in line {first_line} does not end within {MAX_LINE_BYTES} bytes; a quote may not be closed"
+                    )));
                 }
             }
         }
-        let text = str::from_utf8(&self.text).map_err(io::Error::other)?;
-        let starts = [0].into_iter().chain(self.ends.iter().copied());
-        Ok(Some(Ok(starts.zip(&self.ends).map(|(start, end)| &text[start..*end]).collect())))
-    }
-
-    /// Whether the row has ended.
-    fn parse(&mut self, mut input: &[u8]) -> bool {
-        let (mut text, mut ends) = ([0; 512], [0; 32]);
-        while !input.is_empty() {
-            let (outcome, read, written, ended) = self.parser.read_record(input, &mut text, &mut ends);
-            input = &input[read..];
-            self.text.extend_from_slice(&text[..written]);
-            self.ends.extend_from_slice(&ends[..ended]);
-            if outcome == ReadRecordResult::Record {
-                return true;
-            }
-        }
-        false
+        Ok((!file.line_may_grow()).then(|| Ok(self.0.cells().collect())))
     }
 }
 

@@ -5,15 +5,17 @@ mod cursor;
 mod reader;
 mod scanner;
 mod text;
+mod upload;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{Config, ConfigDef, Setting, Validator};
+use headwater_connect_data::{
+    ConfigDef, ConfigProblem, ErrorTolerance, FromSetting, Named, RawValue, Validator, choices, settings,
+};
 use headwater_connector_api::{
-    ConnectError, Connector, Context, Problem, Properties, Result, SourceBatch, SourceConnector,
-    SourceOffsets, SourceTask, async_trait,
+    Connector, Context, FilePath, Problem, Properties, Result, SourceBatch, SourceConnector, SourceOffsets,
+    SourceTask, async_trait,
 };
 use regex::Regex;
 
@@ -26,48 +28,68 @@ const MAX_IDLE_WAIT: Duration = Duration::from_millis(500);
 
 pub struct DirectorySource;
 
-struct Settings {
-    directory: String,
-    pattern: Regex,
-    topic: Arc<str>,
-    /// None if the first line decides.
-    is_json: Option<bool>,
-    separator: Option<u8>,
-    skipped_lines: u64,
-    key_field: Option<String>,
-    poll_interval: Duration,
-    minimum_age: Duration,
-    batch_size: usize,
-    skips_bad_rows: bool,
+choices! {
+    enum FileFormat {
+        Auto = "auto",
+        Csv = "csv",
+        JsonLines = "jsonl",
+    }
 }
 
-fn separator(text: &str) -> Result<Option<u8>, String> {
-    match text.as_bytes() {
-        b"" => Ok(None),
-        b"tab" | b"\\t" => Ok(Some(b'\t')),
-        [separator] if *separator != b'"' => Ok(Some(*separator)),
-        _ => Err("Expected one ASCII character other than a quote, or tab".to_owned()),
+settings! {
+    struct Settings {
+        .group("Files");
+        /// The directory to read. Its files are not changed.
+        directory: FilePath = string("directory").required().non_empty();
+        /// The topic to write to.
+        topic: Arc<str> = string("topic").required().non_empty();
+        /// The column or member whose text is the record's key.
+        key_field: Option<String> = string("key.field").high();
+        /// A regular expression for the whole name of the files to read.
+        pattern: Regex = string("file.pattern").default(r"(?i)[^.~].*\.(csv|tsv|jsonl|ndjson|json)");
+        /// With auto, the name and the first line of each file decide.
+        format: FileFormat = string("format").default("auto");
+        /// A character, or tab. Without it, the header row decides between comma, semicolon, tab and |.
+        separator: Option<Separator> = string("csv.separator");
+        /// The lines to skip at the start of each file, such as a title.
+        skipped_lines: u64 = long("skip.lines").default(0).at_least(0);
+        /// How often the directory is checked for changes.
+        poll_interval: Duration = long("poll.interval.ms").default(1000).at_least(1).low();
+        /// How long a file must be unchanged before a last line without a line break is read.
+        minimum_age: Named<Duration> = long("file.minimum.age.ms").default(2000).at_least(0).low();
+        /// The same for a line that may be a part of a stalled upload. If only file.minimum.age.ms is set, that applies.
+        upload_timeout: Named<Duration> = long("file.upload.timeout.ms").default(60_000).at_least(0).low();
+        /// The most rows that are read at once.
+        batch_size: usize = int("batch.size").default(2000).at_least(1).low();
+        tolerance: ErrorTolerance = ErrorTolerance::declaration();
+    }
+}
+
+#[derive(Clone, Copy)]
+struct Separator(u8);
+
+impl Separator {
+    fn new(text: &str) -> Result<Self, String> {
+        match text.as_bytes() {
+            b"tab" | b"\\t" => Ok(Self(b'\t')),
+            [separator] if *separator != b'"' => Ok(Self(*separator)),
+            _ => Err("Expected one ASCII character other than a quote, or tab".to_owned()),
+        }
+    }
+}
+
+impl FromSetting for Separator {
+    const VALIDATOR: Option<Validator> =
+        Some(Validator::Custom(|text| if text.is_empty() { Ok(()) } else { Self::new(text).map(drop) }));
+
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        Self::new(value.text).map_err(|reason| value.invalid(reason))
     }
 }
 
 impl Settings {
-    fn new(config: &Config) -> Result<Self> {
-        let duration = |name| Duration::from_millis(config.long(name).unsigned_abs());
-        Ok(Self {
-            directory: config.string("directory").to_owned(),
-            pattern: full_match_regex(config.string("file.pattern")).map_err(ConnectError::config)?,
-            topic: config.string("topic").into(),
-            is_json: Some(config.string("format"))
-                .filter(|format| *format != "auto")
-                .map(|format| format == "jsonl"),
-            separator: separator(config.string("csv.separator")).map_err(ConnectError::config)?,
-            skipped_lines: config.long("skip.lines").unsigned_abs(),
-            key_field: config.optional_string("key.field").map(str::to_owned),
-            poll_interval: duration("poll.interval.ms"),
-            minimum_age: duration("file.minimum.age.ms"),
-            batch_size: config.int("batch.size").unsigned_abs() as usize,
-            skips_bad_rows: config.string("errors.tolerance").eq_ignore_ascii_case("all"),
-        })
+    fn skips_bad_rows(&self) -> bool {
+        self.tolerance == ErrorTolerance::All
     }
 }
 
@@ -82,39 +104,20 @@ impl Connector for DirectorySource {
     }
 
     fn config_def(&self) -> ConfigDef {
-        let pattern = Setting::string("file.pattern")
-            .default(r"(?i)[^.~].*\.(csv|tsv|jsonl|ndjson|json)")
-            .validator(Validator::Regex);
-        let separator =
-            Setting::string("csv.separator").validator(Validator::Custom(|text| separator(text).map(drop)));
-        ConfigDef::new()
-            .group("Files")
-            .define(Setting::string("directory").required().validator(Validator::NonEmpty).doc("The directory to read. Its files are not changed."))
-            .define(Setting::string("topic").required().validator(Validator::NonEmpty).doc("The topic to write to."))
-            .define(Setting::string("key.field").high().doc("The column or member whose text is the record's key."))
-            .define(pattern.doc("A regular expression for the whole name of the files to read."))
-            .define(Setting::string("format").default("auto").one_of(&["auto", "csv", "jsonl"]).doc("With auto, the name and the first line of each file decide."))
-            .define(separator.doc("A character, or tab. Without it, the header row decides between comma, semicolon, tab and |."))
-            .define(Setting::long("skip.lines").default(0).at_least(0).doc("The lines to skip at the start of each file, such as a title."))
-            .define(Setting::long("poll.interval.ms").default(1000).at_least(1).low().doc("How often the directory is checked for changes."))
-            .define(Setting::long("file.minimum.age.ms").default(2000).at_least(0).low().doc("How long a file must be unchanged before a last line without a line break is read."))
-            .define(Setting::int("batch.size").default(2000).at_least(1).low().doc("The most rows that are read at once."))
+        Settings::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        files::problems(
-            "directory",
-            properties
-                .get("directory")
-                .map_or(Ok(()), |directory| context.allowed_path(directory.trim()).map(drop)),
-        )
+        let resolved = Settings::declaration().parse(properties).and_then(|it| it.directory.resolve(context));
+        Vec::from_iter(resolved.err().map(Problem::from))
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let (name, context) =
-            (properties.get("directory").map_or("", |name| name.trim()).to_owned(), context.clone());
+        let settings = Settings::declaration().parse(properties);
+        let context = context.clone();
         let listed = files::blocking(move || {
-            context.allowed_path(&name)?.read_dir().map(drop).map_err(io_error("list", &name))
+            let directory = settings?.directory;
+            directory.resolve(&context)?.read_dir().map(drop).map_err(io_error("list", &directory))
         });
         files::problems("directory", listed.await)
     }
@@ -128,7 +131,7 @@ impl SourceConnector for DirectorySource {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        let settings = Settings::new(&self.config_def().parse(properties)?)?;
+        let settings = Settings::declaration().parse(properties)?;
         let idle_wait = settings.poll_interval.min(MAX_IDLE_WAIT);
         Ok(Box::new(Task {
             scanner: Blocking::new(Scanner::new(settings, offsets.clone(), context)),

@@ -4,13 +4,15 @@ use std::fs::{File, Metadata};
 use std::io;
 use std::sync::Arc;
 
-use headwater_connect_data::{Record, Schema, SchemaAndValue, SchemaType, Value, json};
+use headwater_connect_data::{ErrorKind, Record, Schema, SchemaAndValue, SchemaType, Value, json};
 use headwater_connector_api::{ConnectError, Context, Result, first_inexact_number};
+use headwater_import::{declared_delimiter, detect_delimiter};
 
-use super::Settings;
-use super::csv::{Header, Rows, separator_of};
+use super::csv::{Header, Rows};
 use super::cursor::{Cursor, Place};
 use super::text::TextFile;
+use super::upload::Upload;
+use super::{FileFormat, Settings};
 use crate::files::{BATCH_BYTES, io_error};
 
 pub(super) struct Batch {
@@ -23,7 +25,7 @@ pub(super) struct Reader<'a> {
     pub name: &'a str,
     pub file: &'a File,
     pub metadata: &'a Metadata,
-    pub is_complete: bool,
+    pub upload: Upload,
     pub settings: &'a Settings,
     pub context: &'a Context,
 }
@@ -42,7 +44,7 @@ impl Reader<'_> {
     pub fn read(&self, mut stored: Cursor, shared_schema: &mut Option<Schema>) -> Result<Batch> {
         let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0 };
         let failed = |error| self.read_error(error);
-        let mut text = TextFile::open(self.file, self.metadata.len(), self.is_complete).map_err(failed)?;
+        let mut text = TextFile::open(self.file, self.metadata.len(), self.upload).map_err(failed)?;
         let Some(mut format) = self.format(&mut text, shared_schema)? else { return Ok(batch) };
         if !stored.matches(self.file, self.metadata).map_err(failed)? {
             self.context.warn(format!("{} was replaced, and is read from its start.", self.name));
@@ -62,7 +64,7 @@ impl Reader<'_> {
             };
             match value.and_then(|value| self.record(value)) {
                 Ok(record) => batch.records.extend(record),
-                Err(problem) if self.settings.skips_bad_rows => {
+                Err(problem) if self.settings.skips_bad_rows() => {
                     self.context.warn(format!("{} line {line} is skipped: {problem}", self.name));
                     batch.skipped += 1;
                 }
@@ -92,7 +94,7 @@ impl Reader<'_> {
             Some(_) => {
                 self.context.warn(format!(
                     "{} line {} has grown after it was read, so the topic has an incomplete row before the whole one. \
-                     Raise file.minimum.age.ms, or rename files after their upload.", self.name, row.lines + 1));
+                     Raise file.upload.timeout.ms, or rename files after their upload.", self.name, row.lines + 1));
                 text.seek(row.position, row.lines)?;
             }
         }
@@ -103,7 +105,7 @@ impl Reader<'_> {
     fn read_error(&self, error: io::Error) -> ConnectError {
         let is_content = error.kind() == io::ErrorKind::Other;
         let error = io_error("read", self.name)(error);
-        if is_content { ConnectError::data(error.message()) } else { error }
+        if is_content { error.with_kind(ErrorKind::Data) } else { error }
     }
 
     fn bad_line(&self, line: u64, problem: &str) -> ConnectError {
@@ -113,7 +115,7 @@ impl Reader<'_> {
     /// Reads up to the first row of data. None if the file ends before that.
     fn format(&self, text: &mut TextFile<'_>, shared_schema: &mut Option<Schema>) -> Result<Option<Format>> {
         let failed = |error| self.read_error(error);
-        let mut separator = self.settings.separator;
+        let mut separator = self.settings.separator.map(|separator| separator.0);
         loop {
             let before = (text.position(), text.line_number);
             let Some(line) = text.next().map_err(failed)? else { return Ok(None) };
@@ -122,13 +124,15 @@ impl Reader<'_> {
             {
                 continue;
             }
-            // Excel's way to name the separator.
-            if let Some(&[named]) = line.strip_prefix("sep=").map(str::as_bytes) {
+            if let Some(named) = declared_delimiter(line) {
                 separator = Some(named);
                 continue;
             }
-            let is_json = self.settings.is_json.unwrap_or_else(|| is_json(self.name, line));
-            let mut rows = Box::new(Rows::new(separator.unwrap_or_else(|| separator_of(line))));
+            let is_json = match self.settings.format {
+                FileFormat::Auto => is_json(self.name, line),
+                format => format == FileFormat::JsonLines,
+            };
+            let mut rows = Box::new(Rows::new(separator.unwrap_or_else(|| detect_delimiter(line))));
             text.seek(before.0, before.1).map_err(failed)?;
             if is_json {
                 return Ok(Some(Format::JsonLines));
@@ -166,7 +170,9 @@ impl Format {
             Self::Csv(rows, header) => {
                 rows.next(text)?.map(|cells| cells.and_then(|cells| header.value(&cells)))
             }
-            Self::JsonLines => text.next()?.map(json_object),
+            Self::JsonLines => text.next()?.map(json_object).filter(|object| {
+                object.as_ref().is_ok_and(|it| !it.value.is_null()) || !text.line_may_grow()
+            }),
         };
         Ok(value.map(|value| (line, value)))
     }

@@ -6,11 +6,12 @@ use std::path::Path;
 use std::time::Instant;
 
 use headwater_connect_data::{ErrorKind, Schema};
-use headwater_connector_api::{Context, Fields, Result, SourceBatch, SourceOffsets};
+use headwater_connector_api::{Context, Fields, Progress, Result, SourceBatch, SourceOffsets};
 
 use super::Settings;
 use super::cursor::{Cursor, Stamp};
 use super::reader::Reader;
+use super::upload::Upload;
 use crate::files::{self, io_error};
 
 pub(super) struct Scanner {
@@ -24,6 +25,8 @@ pub(super) struct Scanner {
     /// Converters cache by a schema's identity, so files with the same header share one.
     schema: Option<Schema>,
     skipped_rows: i64,
+    /// The status for a file of this scan whose last row is held back.
+    waiting: Option<Progress>,
 }
 
 impl Scanner {
@@ -37,16 +40,18 @@ impl Scanner {
             finished: HashMap::new(),
             schema: None,
             skipped_rows: 0,
+            waiting: None,
         }
     }
 
     /// A batch without offsets if no file has anything new.
     pub fn next_batch(&mut self) -> Result<SourceBatch> {
-        let directory = self.context.allowed_path(&self.settings.directory)?;
+        let directory = self.settings.directory.resolve(&self.context)?;
         if self.pending.is_empty()
             && self.last_scan.is_none_or(|last| last.elapsed() >= self.settings.poll_interval)
         {
             self.last_scan = Some(Instant::now());
+            self.waiting = None;
             self.scan(&directory).map_err(io_error("list", &self.settings.directory))?;
         }
         while let Some(name) = self.pending.first().cloned() {
@@ -63,6 +68,7 @@ impl Scanner {
             }
             self.pending.remove(&name);
         }
+        self.context.set_progress(self.waiting.clone());
         Ok(SourceBatch::default())
     }
 
@@ -93,25 +99,22 @@ impl Scanner {
         let Some((file, metadata)) = files::open(path).map_err(io_error("read", name))? else {
             return Ok(batch);
         };
-        let modified = metadata.modified().map_err(io_error("read", name))?;
-        // A time in the future comes from another machine's clock.
-        let is_complete =
-            modified.elapsed().unwrap_or_else(|future| future.duration()) >= self.settings.minimum_age;
+        let upload = Upload::of(&metadata, &self.settings).map_err(io_error("read", name))?;
         let partition =
-            Fields::new().with("directory", self.settings.directory.as_str()).with("filename", name);
+            Fields::new().with("directory", self.settings.directory.to_string()).with("filename", name);
         let stored = self.offsets.get(&partition).map(Cursor::from_offset).transpose()?.unwrap_or_default();
 
         let reader = Reader {
             name,
             file: &file,
             metadata: &metadata,
-            is_complete,
+            upload,
             settings: &self.settings,
             context: &self.context,
         };
         let stamp = (metadata.len(), Stamp::of(&metadata));
         let rows = match reader.read(stored, &mut self.schema) {
-            Err(error) if self.settings.skips_bad_rows && error.kind() == ErrorKind::Data => {
+            Err(error) if self.settings.skips_bad_rows() && error.kind() == ErrorKind::Data => {
                 self.context.warn(format!("{name} is skipped until it changes. {error}"));
                 self.context.add_to_gauge("skipped_files", 1);
                 self.finished.insert(name.to_owned(), stamp);
@@ -127,8 +130,13 @@ impl Scanner {
             batch.records = rows.records;
             batch.offsets.set(partition.clone(), rows.cursor.to_offset());
             self.offsets.set(partition, rows.cursor.to_offset());
-        } else if is_complete {
+        } else if upload == Upload::Finished || stored.next.position == metadata.len() {
+            tracing::debug!(file = name, lines = stored.next.lines, "read a file to its end");
             self.finished.insert(name.to_owned(), stamp);
+        } else if upload == Upload::Idle {
+            let description =
+                format!("waiting for the end of the last row of {name} (file.upload.timeout.ms)");
+            self.waiting = Some(Progress { description, done: stored.next.lines, total: None });
         }
         Ok(batch)
     }

@@ -4,17 +4,17 @@ use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom, Take};
 use std::os::unix::fs::FileExt;
 
-use crate::lines::{Lines, Units};
+use encoding_rs::WINDOWS_1252;
 
-/// The bytes 0x80 to 0x9f; the others are as in Latin-1.
-const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
+use super::upload::Upload;
+use crate::lines::{Lines, Units};
 
 pub(super) struct TextFile<'a> {
     file: &'a File,
     /// When it was opened. What is appended later may be incomplete.
     length: u64,
     units: Units,
-    pub is_complete: bool,
+    pub upload: Upload,
     lines: Lines<BufReader<Take<&'a File>>>,
     line: String,
     /// That of the last line returned.
@@ -26,19 +26,19 @@ fn lines_from(
     mut file: &File,
     range: std::ops::Range<u64>,
     units: Units,
-    is_complete: bool,
+    upload: Upload,
 ) -> io::Result<Lines<BufReader<Take<&File>>>> {
     file.seek(SeekFrom::Start(range.start))?;
     Ok(Lines::new(
         BufReader::new(file.take(range.end.saturating_sub(range.start))),
         range.start,
         units,
-        is_complete,
+        upload != Upload::Active,
     ))
 }
 
 impl<'a> TextFile<'a> {
-    pub fn open(file: &'a File, length: u64, is_complete: bool) -> io::Result<Self> {
+    pub fn open(file: &'a File, length: u64, upload: Upload) -> io::Result<Self> {
         let mut start = [0; 4];
         let count = file.read_at(&mut start, 0)?;
         let (units, mark) = match start[..count] {
@@ -58,12 +58,12 @@ impl<'a> TextFile<'a> {
             }
             _ => (Units::Bytes, 0),
         };
-        let lines = lines_from(file, mark..length, units, is_complete)?;
+        let lines = lines_from(file, mark..length, units, upload)?;
         Ok(Self {
             file,
             length,
             units,
-            is_complete,
+            upload,
             lines,
             line: String::new(),
             line_number: 0,
@@ -80,8 +80,13 @@ impl<'a> TextFile<'a> {
         self.lines.is_unterminated
     }
 
+    /// Whether the last line returned may be the start of a longer one.
+    pub fn line_may_grow(&self) -> bool {
+        self.is_unterminated() && self.upload != Upload::Finished
+    }
+
     pub fn seek(&mut self, position: u64, line_number: u64) -> io::Result<()> {
-        self.lines = lines_from(self.file, position..self.length, self.units, self.is_complete)?;
+        self.lines = lines_from(self.file, position..self.length, self.units, self.upload)?;
         self.line_number = line_number;
         Ok(())
     }
@@ -92,8 +97,7 @@ impl<'a> TextFile<'a> {
         match (self.units, str::from_utf8(bytes)) {
             (Units::Bytes, Ok(text)) => self.line.push_str(text),
             (Units::Bytes, Err(_)) => {
-                let special = |byte: u8| WINDOWS_1252.chars().nth(byte.checked_sub(0x80)?.into());
-                self.line.extend(bytes.iter().map(|byte| special(*byte).unwrap_or(char::from(*byte))));
+                self.line.push_str(&WINDOWS_1252.decode_without_bom_handling(bytes).0);
                 self.is_windows_1252 = true;
             }
             (units, _) => {

@@ -244,3 +244,38 @@ async fn a_tolerated_bad_file_does_not_stop_the_directory() {
     assert_eq!(drain(&mut task).await, ["Struct{a=3}"]);
     assert_eq!(context.report().gauges["skipped_files"], 2);
 }
+
+#[tokio::test]
+async fn a_stalled_upload_gives_no_incomplete_row() {
+    for (name, head, rest, expected) in [
+        ("a.csv", "a,b\n2,12", "500\n", "Struct{a=2,b=12500}"),
+        ("a.csv", "a,a", "b\n1,2\n", "Struct{a=1,ab=2}"),
+        ("a.csv", "a\n\"x\n", "y\"\n", "Struct{a=x\ny}"),
+        ("a.jsonl", "{\"a\":12", "500}", "{a=12500}"),
+    ] {
+        let scratch = Scratch::new();
+        let (mut task, context) = start(&scratch, &[("file.upload.timeout.ms", "3600000")]).await;
+        scratch.append(name, head);
+        assert_eq!(drain(&mut task).await, [""; 0]);
+        assert!(context.report().progress.unwrap().description.contains(name));
+        scratch.append(name, rest);
+        assert_eq!(drain(&mut task).await, [expected]);
+        assert_eq!(context.report().progress, None);
+    }
+}
+
+#[tokio::test]
+async fn a_renamed_file_does_not_wait_for_the_upload_timeout() {
+    use std::os::unix::fs::MetadataExt as _;
+
+    let scratch = Scratch::new();
+    scratch.append("a.csv", "a\n1");
+    headwater_testkit::wait_until("a rename after the clock tick of the write", || {
+        std::fs::rename(scratch.path("a.csv"), scratch.path(".a")).unwrap();
+        std::fs::rename(scratch.path(".a"), scratch.path("a.csv")).unwrap();
+        let file = std::fs::metadata(scratch.path("a.csv")).unwrap();
+        (file.ctime(), file.ctime_nsec()) != (file.mtime(), file.mtime_nsec())
+    });
+    let (mut task, _) = start(&scratch, &[("file.upload.timeout.ms", "3600000")]).await;
+    assert_eq!(drain(&mut task).await, ["Struct{a=1}"]);
+}

@@ -6,20 +6,16 @@ mod directory;
 mod stream;
 
 use std::io::Write;
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicU32, Ordering};
 
 use headwater_connector_api::{Context, FileAccess, Properties};
+use headwater_testkit::TempDir;
 
 /// A temporary directory, whose subdirectory `allowed` is the only one that connectors may use.
-struct Scratch(PathBuf);
+struct Scratch(TempDir);
 
 impl Scratch {
     fn new() -> Self {
-        static COUNT: AtomicU32 = AtomicU32::new(0);
-        let name =
-            format!("headwater-files-{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let scratch = Self(std::env::temp_dir().join(name));
+        let scratch = Self(TempDir::new("files"));
         std::fs::create_dir_all(scratch.path("")).unwrap();
         scratch
     }
@@ -40,12 +36,6 @@ impl Scratch {
 
     fn context(&self) -> Context {
         Context::new("test", 0, FileAccess::within(self.path("")))
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
     }
 }
 

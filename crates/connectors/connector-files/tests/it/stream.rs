@@ -62,8 +62,13 @@ async fn the_sink_passes_the_suite_after_a_torn_line() {
 async fn poll(task: &mut Box<dyn SourceTask>) -> String {
     let batch = task.poll().await.unwrap();
     let lines: Vec<_> = batch.records.iter().map(|record| record.value.value.to_string()).collect();
-    let offsets: String =
-        batch.offsets.iter().map(|(partition, offset)| format!(" {partition} {}", offset.unwrap())).collect();
+    let offsets: String = batch
+        .offsets
+        .iter()
+        .map(|(partition, offset)| {
+            format!(" {partition} {}", offset.unwrap().without(FileStreamSource.hidden_offset_fields()))
+        })
+        .collect();
     format!("{lines:?}{offsets}")
 }
 
@@ -124,4 +129,48 @@ async fn a_rotation_loses_neither_the_end_of_the_old_file_nor_the_start_of_a_lon
     scratch.append("edited", "in place\nmore\n");
     std::fs::rename(scratch.path("edited"), scratch.path("log")).unwrap();
     assert!(poll(&mut task).await.starts_with(r#"["more"]"#));
+}
+
+/// Starts a task, and returns the lines of its first poll and its warnings.
+async fn run_once(scratch: &Scratch, offsets: &mut SourceOffsets) -> (String, String) {
+    let context = scratch.context();
+    let settings = properties(&[("file", "log"), ("topic", "t")]);
+    let batch =
+        FileStreamSource.start(&settings, offsets, context.clone()).await.unwrap().poll().await.unwrap();
+    offsets.merge(batch.offsets);
+    (batch.records.iter().map(|it| it.value.value.to_string()).collect(), context.report().warnings.concat())
+}
+
+#[tokio::test]
+async fn a_rotation_while_the_task_is_stopped_loses_no_line() {
+    for is_renamed in [true, false] {
+        let scratch = Scratch::new();
+        let offsets = &mut SourceOffsets::new();
+        scratch.append("log", "a\n");
+        assert_eq!(run_once(&scratch, offsets).await.0, "a");
+        scratch.append("log", "b\n");
+        match is_renamed {
+            true => std::fs::rename(scratch.path("log"), scratch.path("yesterday")).unwrap(),
+            false => scratch.append("log.1", "a\nb\n"),
+        }
+        scratch.append("unrelated", "a\nx\n");
+        std::fs::write(scratch.path("log"), "c\nd\ne\n").unwrap();
+        assert_eq!(run_once(&scratch, offsets).await.0, "b");
+        assert_eq!(run_once(&scratch, offsets).await.0, "cde");
+    }
+}
+
+#[tokio::test]
+async fn a_stored_checksum_tells_a_grown_file_from_a_replaced_one() {
+    for (text, expected, is_replaced) in [("a\n1\n2\n", "2", false), ("b\n1\n2\n", "b12", true)] {
+        let scratch = Scratch::new();
+        scratch.append("log", text);
+        scratch.append("../private", "a\n1\nprivate\n");
+        std::os::unix::fs::symlink("../private", scratch.path("log.1")).unwrap();
+        let mut offsets = SourceOffsets::new();
+        let offset = Fields::new().with("position", 4).with("checksum", 1_044_080_957).with("inode", 1);
+        offsets.set(Fields::new().with("filename", "log"), offset);
+        let (lines, warnings) = run_once(&scratch, &mut offsets).await;
+        assert_eq!((&*lines, warnings.contains("previous file was not found")), (expected, is_replaced));
+    }
 }
