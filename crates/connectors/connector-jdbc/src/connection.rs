@@ -1,6 +1,8 @@
 //! The `connection.*` settings of all three connectors.
 
-use headwater_connect_data::{Config, ConfigDef, Setting, Validator};
+use headwater_connect_data::{
+    Config, ConfigProblem, FromSetting, RawValue, Secret, Setting, Validator, settings,
+};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::Database;
 use jiff::tz::TimeZone;
@@ -16,26 +18,29 @@ const TUNING: [&str; 5] = [
     "connection.restart.on.errors",
 ];
 
-/// `user` is the name of the setting for the user, which differs between the classes.
-pub(crate) fn config_def(user: &str) -> ConfigDef {
-    ConfigDef::new()
-        .group("Database")
+settings! {
+    /// The classes differ in the name of the user's setting. Each reads both names.
+    pub(crate) struct ConnectionConfig(user_setting: &str) {
+        .group("Database");
         // The URL may contain a password.
-        .define(Setting::password(URL).required().doc(
-            "A JDBC URL of PostgreSQL, MySQL, MariaDB or SQLite, such as jdbc:postgresql://localhost/shop.",
-        ))
-        .define(Setting::string(user).high().doc("The database user."))
-        .define(Setting::password("connection.password").high().doc("The user's password."))
-        .define(
-            Setting::password("connection.sslpassword").low().doc("The password of the client's TLS key."),
-        )
-        .ignore(&TUNING)
-        .ignore(&["dialect.name", "confluent.*"])
-        .refuse(&["jdbc.credentials.provider.*"], "use connection.password with a config provider")
+        /// A JDBC URL of PostgreSQL, MySQL, MariaDB or SQLite, such as jdbc:postgresql://localhost/shop.
+        url: Secret = password(URL).required();
+        .define(string(user_setting).high().doc("The database user."));
+        user: Option<String> = external("connection.user");
+        username: Option<String> = external("connection.username");
+        /// The user's password.
+        password: Option<Secret> = password("connection.password").high();
+        /// For the properties of the driver.
+        untyped: Config = untyped();
+        .define(password("connection.sslpassword").low().doc("The password of the client's TLS key."));
+        .ignore(&TUNING);
+        .ignore(&["dialect.name", "confluent.*"]);
+        .refuse(&["jdbc.credentials.provider.*"], "use connection.password with a config provider");
+    }
 }
 
-pub(crate) fn database(config: &Config, context: &Context) -> Result<Database, Problem> {
-    let all = config.with_prefix("connection.");
+pub(crate) fn database(config: &ConnectionConfig, context: &Context) -> Result<Database, Problem> {
+    let all = config.untyped.with_prefix("connection.");
     let is_own = |name: &str| {
         let is_tuning = TUNING.iter().any(|it| Setting::string(*it).matches(&format!("connection.{name}")));
         is_tuning || ["url", "user", "username", "password"].contains(&name)
@@ -43,21 +48,20 @@ pub(crate) fn database(config: &Config, context: &Context) -> Result<Database, P
     let driver = all.iter().filter(|(name, value)| !is_own(name) && !value.is_empty());
     let driver: Vec<(&str, &str)> = driver.map(|(name, value)| (name.as_str(), value.trim())).collect();
     let resolve = |path: &std::path::Path| context.allowed_path(path).map_err(|error| error.to_string());
-    let database = Database::parse_with(config.string(URL), &driver, &resolve);
+    let database = Database::parse_with(config.url.expose(), &driver, &resolve);
     let database = database.map_err(|error| Problem::error(URL, format!("Invalid {URL}: {error}")))?;
-    let user = config.optional_string("connection.user").or(config.optional_string("connection.username"));
-    Ok(database.or_credentials(user, config.optional_string("connection.password")))
+    let user = config.user.as_deref().or(config.username.as_deref());
+    Ok(database.or_credentials(user, config.password.as_ref().map(Secret::expose)))
 }
 
-pub(crate) fn time_zone_setting(name: &str) -> Setting {
-    let check =
-        |zone: &str| TimeZone::get(zone).map(drop).map_err(|_| "Not the name of a time zone".to_owned());
-    Setting::string(name)
-        .default("UTC")
-        .validator(Validator::Custom(check))
-        .doc("The time zone of timestamp columns that have none.")
-}
+pub(crate) struct Zone(pub TimeZone);
 
-pub(crate) fn time_zone(config: &Config, name: &str) -> TimeZone {
-    TimeZone::get(config.string(name)).expect("the setting's validator has found the zone")
+impl FromSetting for Zone {
+    const VALIDATOR: Option<Validator> = Some(Validator::Custom(|name| {
+        TimeZone::get(name).map(drop).map_err(|_| "Not the name of a time zone".to_owned())
+    }));
+
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        TimeZone::get(value.text).map(Self).map_err(|error| value.invalid(error))
+    }
 }

@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{Config, ConfigDef, ConnectError, Properties, Result, Setting, Validator};
+use headwater_connect_data::{
+    Config, ConfigDef, ConnectError, Properties, Result, Secret, Setting, choices, settings,
+};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::{Database, TableName};
 use regex::Regex;
@@ -17,129 +18,81 @@ const PLACEMENT: &str = "table.fields.additional.placement";
 const WEBHOOK: &str = "notification.url";
 
 pub(crate) fn config_def() -> ConfigDef {
-    failure_settings(record_settings(database_settings()))
+    RelayConfig::declaration().config_def()
 }
 
-fn database_settings() -> ConfigDef {
-    ConfigDef::new()
-        .group("Database")
+choices! {
+    enum SentRows {
+        Mark = "mark",
+        Delete = "delete",
+    }
+}
+
+choices! {
+    enum PayloadType {
+        Column = "column",
+        Bytes = "bytes",
+    }
+}
+
+fn column(name: &str, default: &str, doc: &str) -> Setting {
+    Setting::string(name).default(default).non_empty().low().doc(doc)
+}
+
+settings! {
+    struct RelayConfig {
+        .group("Database");
         // The URL may contain a password.
+        /// The URL of a PostgreSQL, MySQL, MariaDB or SQLite database.
+        url: Secret = password(URL).required();
+        /// The database user.
+        user: Option<String> = string("connection.user").high();
+        /// The user's password.
+        password: Option<Secret> = password("connection.password").high();
+        /// The outbox table, as TABLE or SCHEMA.TABLE.
+        table: String = string(TABLE).default("outbox").high();
+        /// Whether a sent row gets a time in sent_at, or is deleted.
+        sent_rows: SentRows = string("sent.rows").default("mark").high();
+        /// The pause after a poll that found no row.
+        poll_interval: Duration = int("poll.interval.ms").default(50).between(1, 3_600_000);
+        /// The most rows of one Kafka transaction.
+        batch_rows: usize = int("batch.max.rows").default(2000).between(1, 10_000).low();
+        .group("Records");
+        .define(column("table.field.sequence", "seq", "The unique, increasing integer column that orders the rows."));
+        .define(column("table.field.event.id", "id", "The column for the header id."));
+        .define(column("table.field.event.key", "aggregateid", "The column for the key."));
+        .define(column("table.field.event.payload", "payload", "The column for the value."));
+        .define(column("route.by.field", "aggregatetype", "The column that chooses the topic."));
         .define(
-            Setting::password(URL)
-                .required()
-                .doc("The URL of a PostgreSQL, MySQL, MariaDB or SQLite database."),
-        )
-        .define(Setting::string("connection.user").high().doc("The database user."))
-        .define(Setting::password("connection.password").high().doc("The user's password."))
+            string("table.field.event.timestamp").low()
+                .doc("A timestamp column for the record's timestamp; by default the time of sending.")
+        );
+        /// More columns, each as COLUMN:header, COLUMN:header:NAME or COLUMN:partition.
+        placements: Vec<String> = list(PLACEMENT);
+        /// A pattern for the value that chooses the topic.
+        topic_pattern: Regex = string("route.topic.regex").default("(?<routedByValue>.*)").low();
+        /// The topic, with groups of the pattern.
+        topic_replacement: String = string("route.topic.replacement")
+            .default("outbox.event.${routedByValue}");
+        /// Whether an empty payload becomes a tombstone.
+        sends_tombstones: bool = boolean("route.tombstone.on.empty.payload").default(false).low();
+        /// With bytes, text is sent as bytes too, for ByteArrayConverter.
+        payload_type: PayloadType = string("payload.type").default("column").low();
+        .only("table.expand.json.payload", "false", "StringConverter writes a JSON payload unchanged");
+        .refuse(&["table.field.event.schema.version"], "the payload has no schema");
+        .group("Failures");
         .define(
-            Setting::string(TABLE)
-                .default("outbox")
-                .high()
-                .doc("The outbox table, as TABLE or SCHEMA.TABLE."),
-        )
-        .define(
-            Setting::string("sent.rows")
-                .default("mark")
-                .one_of(&["mark", "delete"])
-                .high()
-                .doc("Whether a sent row gets a time in sent_at, or is deleted."),
-        )
-        .define(
-            Setting::int("poll.interval.ms")
-                .default(50)
-                .validator(Validator::Between(1, 3_600_000))
-                .doc("The pause after a poll that found no row."),
-        )
-        .define(
-            Setting::int("batch.max.rows")
-                .default(2000)
-                .validator(Validator::Between(1, 10_000))
-                .low()
-                .doc("The most rows of one Kafka transaction."),
-        )
-}
-
-fn record_settings(definition: ConfigDef) -> ConfigDef {
-    let column = |name: &str, default: &str, doc: &str| {
-        Setting::string(name).default(default).validator(Validator::NonEmpty).low().doc(doc)
-    };
-    definition
-        .group("Records")
-        .define(column(
-            "table.field.sequence",
-            "seq",
-            "The unique, increasing integer column that orders the rows.",
-        ))
-        .define(column("table.field.event.id", "id", "The column for the header id."))
-        .define(column("table.field.event.key", "aggregateid", "The column for the key."))
-        .define(column("table.field.event.payload", "payload", "The column for the value."))
-        .define(column("route.by.field", "aggregatetype", "The column that chooses the topic."))
-        .define(
-            Setting::string("table.field.event.timestamp")
-                .low()
-                .doc("A timestamp column for the record's timestamp; by default the time of sending."),
-        )
-        .define(
-            Setting::list(PLACEMENT)
-                .doc("More columns, each as COLUMN:header, COLUMN:header:NAME or COLUMN:partition."),
-        )
-        .define(
-            Setting::string("route.topic.regex")
-                .default("(?<routedByValue>.*)")
-                .validator(Validator::Regex)
-                .low()
-                .doc("A pattern for the value that chooses the topic."),
-        )
-        .define(
-            Setting::string("route.topic.replacement")
-                .default("outbox.event.${routedByValue}")
-                .doc("The topic, with groups of the pattern."),
-        )
-        .define(
-            Setting::boolean("route.tombstone.on.empty.payload")
-                .default(false)
-                .low()
-                .doc("Whether an empty payload becomes a tombstone."),
-        )
-        .define(
-            Setting::string("payload.type")
-                .default("column")
-                .one_of(&["column", "bytes"])
-                .low()
-                .doc("With bytes, text is sent as bytes too, for ByteArrayConverter."),
-        )
-        .define(
-            Setting::string("table.expand.json.payload")
-                .default(false)
-                .refused("StringConverter writes a JSON payload unchanged"),
-        )
-        .refuse(&["table.field.event.schema.version"], "the payload has no schema")
-}
-
-fn failure_settings(definition: ConfigDef) -> ConfigDef {
-    definition
-        .group("Failures")
-        .define(
-            Setting::long("retry.backoff.ms")
-                .default(1000)
-                .validator(Validator::Between(1, 86_400_000))
-                .doc("The wait after a row's first failure. It doubles with each further one."),
-        )
-        .define(
-            Setting::long("retry.backoff.max.ms")
-                .default(60_000)
-                .validator(Validator::Between(1, 86_400_000))
-                .low()
-                .doc("The longest wait."),
-        )
-        .define(
-            Setting::int("notification.failures")
-                .default(5)
-                .at_least(1)
-                .doc("A notification is sent each time a row has failed this often."),
-        )
-        .define(Setting::string("notification.topic").doc("A topic for notifications."))
-        .define(Setting::password(WEBHOOK).doc("An HTTP or HTTPS URL to which notifications are posted."))
+            long("retry.backoff.ms").default(1000).between(1, 86_400_000)
+                .doc("The wait after a row's first failure. It doubles with each further one.")
+        );
+        .define(long("retry.backoff.max.ms").default(60_000).between(1, 86_400_000).low().doc("The longest wait."));
+        /// A notification is sent each time a row has failed this often.
+        notification_failures: i64 = int("notification.failures").default(5).at_least(1);
+        .define(string("notification.topic").doc("A topic for notifications."));
+        /// An HTTP or HTTPS URL to which notifications are posted.
+        webhook: Option<Secret> = password(WEBHOOK);
+        untyped: Config = untyped();
+    }
 }
 
 /// Where an additional column goes.
@@ -167,41 +120,38 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub(crate) fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
-        let config = config_def().parse(properties).map_err(|error| Problem::error(URL, error.message()))?;
+        let config = RelayConfig::declaration().parse(properties)?;
         let invalid = |setting: &'static str| {
             move |why: String| Problem::error(setting, format!("Invalid {setting}: {why}"))
         };
         let resolve = |path: &Path| context.allowed_path(path).map_err(|error| error.to_string());
+        let database = Database::parse(config.url.expose(), &resolve)
+            .map_err(|error| invalid(URL)(error.to_string()))?;
         let database =
-            Database::parse(config.string(URL), &resolve).map_err(|error| invalid(URL)(error.to_string()))?;
-        let database = database.or_credentials(
-            config.optional_string("connection.user"),
-            config.optional_string("connection.password"),
-        );
+            database.or_credentials(config.user.as_deref(), config.password.as_ref().map(Secret::expose));
         Ok(Self {
-            table: TableName::parse(config.string(TABLE), database.dialect()).map_err(invalid(TABLE))?,
+            table: TableName::parse(&config.table, database.dialect()).map_err(invalid(TABLE))?,
             database,
-            deletes_rows: config.string("sent.rows") == "delete",
-            poll_interval: Duration::from_millis(config.long("poll.interval.ms").unsigned_abs()),
-            batch_rows: config.int("batch.max.rows").unsigned_abs() as usize,
+            deletes_rows: config.sent_rows == SentRows::Delete,
+            poll_interval: config.poll_interval,
+            batch_rows: config.batch_rows,
             additional: config
-                .list(PLACEMENT)
-                .into_iter()
-                .map(placement)
+                .placements
+                .iter()
+                .map(|entry| placement(entry))
                 .collect::<Result<_, _>>()
                 .map_err(invalid(PLACEMENT))?,
-            topic_pattern: full_match_regex(config.string("route.topic.regex"))
-                .map_err(invalid("route.topic.regex"))?,
-            topic_replacement: numbered_groups_in_braces(config.string("route.topic.replacement")),
-            sends_tombstones: config.boolean("route.tombstone.on.empty.payload"),
-            sends_bytes: config.string("payload.type") == "bytes",
-            notification_failures: config.long("notification.failures"),
+            topic_pattern: config.topic_pattern,
+            topic_replacement: numbered_groups_in_braces(&config.topic_replacement),
+            sends_tombstones: config.sends_tombstones,
+            sends_bytes: config.payload_type == PayloadType::Bytes,
+            notification_failures: config.notification_failures,
             webhook: config
-                .optional_string(WEBHOOK)
-                .map(Webhook::parse)
+                .webhook
+                .map(|url| Webhook::parse(url.expose()))
                 .transpose()
                 .map_err(invalid(WEBHOOK))?,
-            config,
+            config: config.untyped,
         })
     }
 

@@ -1,5 +1,7 @@
 //! Statements on MySQL and MariaDB, and the driver's own connection for the binary log.
 
+use std::path::Path;
+
 use mysql_async::consts::{ColumnFlags, ColumnType as Wire};
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{
@@ -9,7 +11,9 @@ use mysql_async::{
 use headwater_macros::boxed;
 
 use crate::settings::{KEEPALIVE, read_tls_file};
-use crate::{Address, Cell, Column, ColumnType, Error, Result, Row, ServerSettings, TlsMode, TlsSettings};
+use crate::{
+    Address, Cell, Column, ColumnType, Error, Password, Result, Row, ServerSettings, TlsMode, TlsSettings,
+};
 
 /// The character set of binary strings, and of numbers and times.
 const BINARY: u16 = 63;
@@ -100,22 +104,31 @@ fn ssl_options(settings: &TlsSettings) -> Result<Option<SslOpts>> {
     if settings.mode == TlsMode::Disable {
         return Ok(None);
     }
-    if settings.key_password.is_some() {
-        return Err(Error::fatal("sslpassword is not supported with MySQL: use a key that is not encrypted"));
-    }
+
     let mut options = SslOpts::default()
         .with_danger_accept_invalid_certs(!settings.verifies_certificate())
         .with_danger_skip_domain_validation(settings.mode != TlsMode::VerifyFull);
     if let Some(path) = &settings.root_certificates {
-        options =
-            options.with_disable_built_in_roots(true).with_root_certs(vec![read_tls_file(path)?.into()]);
+        options = options
+            .with_disable_built_in_roots(true)
+            .with_root_certs(vec![settings.trusted_certificates(path)?.into()]);
     }
     if let Some(chain) = settings.certificate.as_ref().or(settings.key.as_ref()) {
-        let key = read_tls_file(settings.key.as_ref().unwrap_or(chain))?;
-        options =
-            options.with_client_identity(Some(ClientIdentity::new(read_tls_file(chain)?.into(), key.into())));
+        options = options.with_client_identity(Some(identity(chain, settings)?));
     }
     Ok(Some(options))
+}
+
+fn identity(chain: &Path, settings: &TlsSettings) -> Result<ClientIdentity> {
+    let mut store = read_tls_file(chain)?;
+    let password = settings.key_password.as_ref().map(Password::expose);
+    match settings.key.as_deref().filter(|key| *key != chain).map(read_tls_file).transpose()? {
+        Some(key) if password.is_none() => return Ok(ClientIdentity::new(store.into(), key.into())),
+        key => store.extend(key.unwrap_or_default()),
+    }
+    let pem = headwater_tls::key_store_as_pem(&store, password);
+    let pem = pem.map_err(|why| Error::fatal(format!("{}: {why}", chain.display())))?.into_bytes();
+    Ok(ClientIdentity::new(pem.clone().into(), pem.into()))
 }
 
 fn value(cell: &Cell) -> Value {

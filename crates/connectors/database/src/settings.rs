@@ -165,9 +165,11 @@ impl fmt::Debug for Password {
 pub struct TlsSettings {
     /// What is required of the server.
     pub mode: TlsMode,
-    /// Trusted CA certificates in PEM; by default the public CAs.
+    /// Trusted CA certificates in PEM, JKS or PKCS12; by default the public CAs.
     pub root_certificates: Option<PathBuf>,
-    /// The client's certificate in PEM.
+    /// The password of `root_certificates`, if that is a JKS or PKCS12 store.
+    pub root_password: Option<Password>,
+    /// The client's certificate in PEM. For MySQL also a key store, without `key`.
     pub certificate: Option<PathBuf>,
     /// The client's key in PEM. For PostgreSQL also PKCS #8 in DER, or PKCS #12 without `certificate`.
     pub key: Option<PathBuf>,
@@ -176,6 +178,18 @@ pub struct TlsSettings {
 }
 
 impl TlsSettings {
+    /// The contents of `root_certificates` as PEM.
+    pub(crate) fn trusted_certificates(&self, path: &Path) -> Result<Vec<u8>> {
+        const DER_SEQUENCE: u8 = 0x30;
+        let store = read_tls_file(path)?;
+        match headwater_tls::trust_store_as_pem(&store, self.root_password.as_ref().map(Password::expose)) {
+            Ok(pem) => Ok(pem.into()),
+            // MySQL's driver also reads a single certificate in DER.
+            Err(_) if self.root_password.is_none() && store.first() == Some(&DER_SEQUENCE) => Ok(store),
+            Err(why) => Err(Error::fatal(format!("{}: {why}", path.display()))),
+        }
+    }
+
     /// As in libpq, `require` verifies the certificate if a CA is configured.
     pub(crate) fn verifies_certificate(&self) -> bool {
         self.mode >= TlsMode::VerifyCa || (self.mode == TlsMode::Require && self.root_certificates.is_some())

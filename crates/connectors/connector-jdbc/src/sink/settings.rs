@@ -1,13 +1,14 @@
 //! The sink's settings, under Confluent's names and under Debezium's.
 
 use headwater_change_events::{UnavailableValue, null_default_warning};
-use headwater_connect_data::{Config, ConfigDef, Properties, Setting};
+use headwater_connect_data::{ConfigDef, Named, Properties, choices, settings};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::{Database, Dialect};
 use jiff::tz::TimeZone;
 
-use crate::connection::{self, URL};
+use crate::connection::{self, ConnectionConfig, Zone};
 
+const JAVA_CLASS: &str = "it names a Java class";
 const UNAVAILABLE: &str = "__debezium_unavailable_value";
 
 /// Whose class name the connector has.
@@ -17,20 +18,35 @@ pub(super) enum Flavor {
     Debezium,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum InsertMode {
-    Insert,
-    Upsert,
-    Update,
+choices! {
+    pub(super) enum InsertMode {
+        Insert = "insert",
+        Upsert = "upsert",
+        Update = "update",
+    }
 }
 
-/// Where a row's primary key comes from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum KeyMode {
-    None,
-    Kafka,
-    RecordKey,
-    RecordValue,
+choices! {
+    pub(super) enum KeyMode {
+        None = "none",
+        Kafka = "kafka",
+        RecordKey = "record_key",
+        RecordValue = "record_value",
+    }
+}
+
+choices! {
+    enum Quoting {
+        Always = "always",
+        Never = "never",
+    }
+}
+
+choices! {
+    enum Evolution {
+        None = "none" | "validate-only",
+        Basic = "basic",
+    }
 }
 
 impl Flavor {
@@ -64,156 +80,79 @@ impl Flavor {
     }
 
     pub(super) fn config_def(self) -> ConfigDef {
-        let common = connection::config_def(self.name("connection.user", "connection.username"))
-            .define(connection::time_zone_setting(self.name("db.timezone", "use.time.zone")))
-            .group("Writes")
-            .define(
-                Setting::string("insert.mode")
-                    .default("insert")
-                    .one_of(&["insert", "upsert", "update"])
-                    .high()
-                    .doc("How a record is written. Only upsert and update tolerate repeated records."),
-            )
-            .define(
-                Setting::string(self.key_mode())
-                    .default("none")
-                    .one_of(&["none", "kafka", "record_key", "record_value"])
-                    .high()
-                    .doc("Where the primary key comes from."),
-            )
-            .define(
-                Setting::list(self.key_fields())
-                    .doc("The fields of the primary key; by default all fields of the key or value."),
-            )
-            .define(
-                Setting::boolean("delete.enabled")
-                    .default(false)
-                    .doc("Whether tombstones and delete events delete rows."),
-            )
-            .define(
-                Setting::boolean("truncate.enabled")
-                    .default(false)
-                    .doc("Whether truncate events empty tables."),
-            )
-            .define(
-                Setting::string("unavailable.value.placeholder")
-                    .default(UNAVAILABLE)
-                    .low()
-                    .doc("A field with this value leaves its column unchanged."),
-            )
-            .ignore(&["batch.size"])
-            .group("Tables")
-            .define(
-                Setting::string(self.table_format())
-                    .default("${topic}")
-                    .high()
-                    .doc("The table's name, with ${topic} or fields such as ${source.table}."),
-            )
-            .define(
-                Setting::list(self.included_fields())
-                    .doc("The value's fields to write, each as FIELD or TOPIC:FIELD; by default all."),
-            );
-        match self {
-            Self::Confluent => confluent_settings(common),
-            Self::Debezium => debezium_settings(common),
-        }
+        SinkConfig::declaration(self).config_def()
     }
 }
 
-fn confluent_settings(common: ConfigDef) -> ConfigDef {
-    common
-        .define(
-            Setting::boolean("auto.create").default(false).high().doc("Whether missing tables are created."),
-        )
-        .define(
-            Setting::boolean("auto.evolve").default(false).high().doc("Whether missing columns are added."),
-        )
-        .define(
-            Setting::string("quote.sql.identifiers")
-                .default("always")
-                .one_of(&["always", "never"])
-                .low()
-                .doc("With never, names are in lower case on PostgreSQL."),
-        )
-        .define(
-            Setting::boolean("replace.null.with.default")
-                .default(true)
-                .low()
-                .doc("Whether null is written as the default of the field's schema."),
-        )
-        .define(Setting::string("date.timezone").default("UTC").refused("dates are never shifted"))
-        .define(
-            Setting::string("date.calendar.system")
-                .default("PROLEPTIC_GREGORIAN")
-                .refused("dates are Gregorian"),
-        )
-        .refuse(&["timestamp.fields.list"], "convert the fields with the TimestampConverter transform")
-        .ignore(&[
-            "max.retries",
-            "retry.backoff.ms",
-            "table.types",
-            "trim.sensitive.log",
-            "timestamp.precision.mode",
-            "mssql.*",
-        ])
+settings! {
+    struct SinkConfig(flavor: Flavor) {
+        .group("Database");
+        connection: ConnectionConfig = ConnectionConfig::declaration(flavor.name("connection.user", "connection.username"));
+        /// The time zone of timestamp columns that have none.
+        time_zone: Named<Zone> = string(flavor.name("db.timezone", "use.time.zone")).default("UTC");
+        .group("Writes");
+        /// How a record is written. Only upsert and update tolerate repeated records.
+        insert_mode: InsertMode = insert_mode.default("insert").high();
+        /// Where the primary key comes from.
+        key_mode: KeyMode = string(flavor.key_mode()).default("none").high();
+        /// The fields of the primary key; by default all fields of the key or value.
+        key_fields: Vec<String> = list(flavor.key_fields());
+        /// Whether tombstones and delete events delete rows.
+        deletes: bool = boolean("delete.enabled").default(false);
+        /// Whether truncate events empty tables.
+        truncates: bool = boolean("truncate.enabled").default(false);
+        /// A field with this value leaves its column unchanged.
+        placeholder: Option<String> = string("unavailable.value.placeholder").default(UNAVAILABLE).low();
+        .ignore(&["batch.size"]);
+        .group("Tables");
+        /// The table's name, with ${topic} or fields such as ${source.table}.
+        table_format: Named<String> = string(flavor.table_format()).default("${topic}").high();
+        /// The value's fields to write, each as FIELD or TOPIC:FIELD; by default all.
+        included_fields: Vec<String> = list(flavor.included_fields());
+        confluent: Option<ConfluentConfig> = ConfluentConfig::declaration().only_if(flavor == Flavor::Confluent);
+        debezium: Option<DebeziumConfig> = DebeziumConfig::declaration().only_if(flavor == Flavor::Debezium);
+    }
 }
 
-fn debezium_settings(common: ConfigDef) -> ConfigDef {
-    let strategy =
-        |name: &str, default: &str| Setting::string(name).default(default).refused("it names a Java class");
-    common
-        .define(
-            Setting::list("field.exclude.list")
-                .doc("The value's fields to leave out, each as FIELD or TOPIC:FIELD."),
-        )
-        .define(
-            Setting::string("schema.evolution")
-                .default("none")
-                .one_of(&["none", "basic", "validate-only"])
-                .high()
-                .doc("With basic, missing tables and columns are created."),
-        )
-        .define(
-            Setting::boolean("quote.identifiers")
-                .default(false)
-                .low()
-                .doc("Without it, names are in lower case on PostgreSQL."),
-        )
-        .define(Setting::string("table.name.format").low().doc("The former name of collection.name.format."))
-        .define(
-            connection::time_zone_setting("database.time_zone")
-                .low()
-                .doc("The former name of use.time.zone."),
-        )
-        .define(strategy(
-            "collection.naming.strategy",
-            "io.debezium.sink.naming.DefaultCollectionNamingStrategy",
-        ))
-        .define(strategy(
-            "table.naming.strategy",
-            "io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy",
-        ))
-        .define(strategy(
-            "column.naming.strategy",
-            "io.debezium.connector.jdbc.naming.DefaultColumnNamingStrategy",
-        ))
-        .define(
-            Setting::string("collection.table.format")
-                .default("${table}")
-                .refused("use collection.name.format"),
-        )
-        .define(
-            Setting::string("keyed.message.batch.mode")
-                .default("deduplication")
-                .refused("a batch may write only the last record of each key"),
-        )
-        .define(
-            Setting::string("cloud.events.schema.name.pattern")
-                .default(r".*CloudEvents\.Envelope$")
-                .refused("CloudEvents are not read"),
-        )
-        .refuse(&["collection.naming.*", "column.naming.*"], "naming strategies are Java classes")
-        .ignore(&["use.reduction.buffer", "flush.*", "dialect.*", "hibernate.*"])
+settings! {
+    struct ConfluentConfig {
+        /// Whether missing tables are created.
+        creates_tables: bool = boolean("auto.create").default(false).high();
+        /// Whether missing columns are added.
+        adds_columns: bool = boolean("auto.evolve").default(false).high();
+        /// With never, names are in lower case on PostgreSQL.
+        quoting: Quoting = string("quote.sql.identifiers").default("always").low();
+        /// Whether null is written as the default of the field's schema.
+        replaces_null: bool = boolean("replace.null.with.default").default(true).low();
+        .only("date.timezone", "UTC", "dates are never shifted");
+        .only("date.calendar.system", "PROLEPTIC_GREGORIAN", "dates are Gregorian");
+        .refuse(&["timestamp.fields.list"], "convert the fields with the TimestampConverter transform");
+        .ignore(&["max.retries", "retry.backoff.ms", "table.types", "trim.sensitive.log"]);
+        .ignore(&["timestamp.precision.mode", "mssql.*"]);
+    }
+}
+
+settings! {
+    struct DebeziumConfig {
+        /// The value's fields to leave out, each as FIELD or TOPIC:FIELD.
+        excluded_fields: Vec<String> = list("field.exclude.list");
+        /// With basic, missing tables and columns are created.
+        evolution: Evolution = string("schema.evolution").default("none").high();
+        /// Without it, names are in lower case on PostgreSQL.
+        quotes: bool = boolean("quote.identifiers").default(false).low();
+        /// The former name of collection.name.format.
+        former_table_format: Named<String> = string("table.name.format").low();
+        /// The former name of use.time.zone.
+        former_time_zone: Named<Zone> = string("database.time_zone").default("UTC").low();
+        .only("collection.naming.strategy", "io.debezium.sink.naming.DefaultCollectionNamingStrategy", JAVA_CLASS);
+        .only("table.naming.strategy", "io.debezium.connector.jdbc.naming.DefaultTableNamingStrategy", JAVA_CLASS);
+        .only("column.naming.strategy", "io.debezium.connector.jdbc.naming.DefaultColumnNamingStrategy", JAVA_CLASS);
+        .only("collection.table.format", "${table}", "use collection.name.format");
+        .only("keyed.message.batch.mode", "deduplication", "a batch may write only the last record of each key");
+        .only("cloud.events.schema.name.pattern", r".*CloudEvents\.Envelope$", "CloudEvents are not read");
+        .refuse(&["collection.naming.*", "column.naming.*"], "naming strategies are Java classes");
+        .ignore(&["use.reduction.buffer", "flush.*", "dialect.*", "hibernate.*"]);
+    }
 }
 
 pub(super) struct Settings {
@@ -240,9 +179,8 @@ pub(super) struct Settings {
 
 impl Settings {
     pub(super) fn parse(flavor: Flavor, properties: &Properties, context: &Context) -> Result<Self, Problem> {
-        let config =
-            flavor.config_def().parse(properties).map_err(|error| Problem::error(URL, error.message()))?;
-        let settings = Self::new(flavor, &config, connection::database(&config, context)?);
+        let config = SinkConfig::declaration(flavor).parse(properties)?;
+        let settings = Self::new(flavor, &config, connection::database(&config.connection, context)?);
         let (key_mode, key_fields) = (flavor.key_mode(), flavor.key_fields());
         if settings.insert_mode != InsertMode::Insert && settings.key_mode == KeyMode::None {
             let mode = config.string("insert.mode");
@@ -272,54 +210,41 @@ impl Settings {
         Ok(settings)
     }
 
-    fn new(flavor: Flavor, config: &Config, database: Database) -> Self {
-        let is_debezium = flavor == Flavor::Debezium;
-        let list = |name: &str| config.list(name).into_iter().map(str::to_owned).collect::<Vec<_>>();
-        let or_former = |name: &'static str, former: &'static str| {
-            if is_debezium && !config.is_set(name) && config.is_set(former) { former } else { name }
-        };
-        let evolves = |name: &str| {
-            if is_debezium { config.string("schema.evolution") == "basic" } else { config.boolean(name) }
-        };
-        let quotes = if is_debezium {
-            config.boolean("quote.identifiers")
-        } else {
-            config.string("quote.sql.identifiers") == "always"
-        };
-        let marker = config.optional_string("unavailable.value.placeholder").unwrap_or(UNAVAILABLE);
-        let replaces_null = !is_debezium && config.boolean("replace.null.with.default");
+    fn new(flavor: Flavor, config: &SinkConfig, database: Database) -> Self {
+        let confluent = config.confluent.as_ref();
+        let debezium = config.debezium.as_ref();
+        let evolves = debezium.is_some_and(|it| it.evolution == Evolution::Basic);
+        let quotes =
+            debezium.is_some_and(|it| it.quotes) || confluent.is_some_and(|it| it.quoting == Quoting::Always);
+        let time_zone =
+            debezium.map_or(&config.time_zone, |it| config.time_zone.or_alias(&it.former_time_zone));
+        let table_format =
+            debezium.map_or(&config.table_format, |it| config.table_format.or_alias(&it.former_table_format));
+        let marker = config.placeholder.as_deref().unwrap_or(UNAVAILABLE);
+        let replaces_null = confluent.is_some_and(|it| it.replaces_null);
+        let warning =
+            "Unless replace.null.with.default=false, the sink writes the default in place of NULL for";
         Self {
             flavor,
-            time_zone: connection::time_zone(
-                config,
-                or_former(flavor.name("db.timezone", "use.time.zone"), "database.time_zone"),
-            ),
-            insert_mode: match config.string("insert.mode") {
-                "upsert" => InsertMode::Upsert,
-                "update" => InsertMode::Update,
-                _ => InsertMode::Insert,
-            },
-            key_mode: match config.string(flavor.key_mode()) {
-                "kafka" => KeyMode::Kafka,
-                "record_key" => KeyMode::RecordKey,
-                "record_value" => KeyMode::RecordValue,
-                _ => KeyMode::None,
-            },
-            key_fields: list(flavor.key_fields()),
-            deletes: config.boolean("delete.enabled"),
-            truncates: config.boolean("truncate.enabled"),
-            unavailable_value: UnavailableValue::parse(marker).unwrap_or_else(|| UnavailableValue::new(marker.into())),
-            table_format: config.string(or_former(flavor.table_format(), "table.name.format")).to_owned(),
-            creates_tables: evolves("auto.create"),
-            adds_columns: evolves("auto.evolve"),
+            time_zone: time_zone.0.clone(),
+            insert_mode: config.insert_mode,
+            key_mode: config.key_mode,
+            key_fields: config.key_fields.clone(),
+            deletes: config.deletes,
+            truncates: config.truncates,
+            unavailable_value: UnavailableValue::parse(marker)
+                .unwrap_or_else(|| UnavailableValue::new(marker.into())),
+            table_format: table_format.value.clone(),
+            creates_tables: evolves || confluent.is_some_and(|it| it.creates_tables),
+            adds_columns: evolves || confluent.is_some_and(|it| it.adds_columns),
             replaces_null,
-null_warning: match replaces_null {
-true => Some("Unless replace.null.with.default=false, the sink writes the default in place of NULL for".to_owned()),
-false => null_default_warning(config),
-},
+            null_warning: match replaces_null {
+                true => Some(warning.to_owned()),
+                false => null_default_warning(&config.connection.untyped),
+            },
             folds_names: !quotes && database.dialect() == Dialect::Postgres,
-            included_fields: list(flavor.included_fields()),
-            excluded_fields: if is_debezium { list("field.exclude.list") } else { Vec::new() },
+            included_fields: config.included_fields.clone(),
+            excluded_fields: debezium.map(|it| it.excluded_fields.clone()).unwrap_or_default(),
             database,
         }
     }

@@ -3,183 +3,107 @@
 use std::time::Duration;
 
 use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{Config, ConfigDef, Properties, Setting, Validator};
+use headwater_connect_data::{
+    Config, ConfigDef, FromSetting, Named, Properties, RawValue, Validator, choices, settings,
+};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::Database;
 use jiff::tz::TimeZone;
 use regex::Regex;
 
-use crate::connection::{self, URL};
+use crate::connection::{self, ConnectionConfig, Zone};
 use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
 pub(super) const WAIT_FOR_WRITERS: &str = "headwater.wait.for.writers";
 
 pub(super) fn config_def() -> ConfigDef {
-    let database =
-        connection::config_def("connection.user").define(connection::time_zone_setting("db.timezone"));
-    value_settings(mode_settings(table_settings(database)))
+    SourceConfig::declaration().config_def()
 }
 
-fn table_settings(definition: ConfigDef) -> ConfigDef {
-    definition
-        .group("Tables")
+settings! {
+    struct SourceConfig {
+        .group("Database");
+        connection: ConnectionConfig = ConnectionConfig::declaration("connection.user");
+        /// The time zone of timestamp columns that have none.
+        time_zone: Zone = string("db.timezone").default("UTC");
+        .group("Tables");
+        /// The names of the tables to copy; by default all.
+        whitelist: Named<String> = list("table.whitelist").high();
+        /// The names of tables to leave out.
+        blacklist: Named<String> = list("table.blacklist");
+        /// Patterns for the tables to copy, as SCHEMA.TABLE.
+        included_tables: Named<String> = list("table.include.list").validator(Validator::Regex);
+        /// Patterns for tables to leave out.
+        excluded_tables: Named<String> = list("table.exclude.list").validator(Validator::Regex);
+        .define(string("schema.pattern").low().doc("A LIKE pattern for PostgreSQL's schemas."));
+        .define(string("catalog.pattern").low().doc("A LIKE pattern for MySQL's databases."));
         .define(
-            Setting::list("table.whitelist").high().doc("The names of the tables to copy; by default all."),
-        )
-        .define(Setting::list("table.blacklist").doc("The names of tables to leave out."))
+            list("table.types").default("TABLE").one_of(&["TABLE", "PARTITIONED TABLE", "VIEW", "MATERIALIZED VIEW"]).low()
+                .doc("Whether tables, views or both are copied.")
+        );
         .define(
-            Setting::list("table.include.list")
-                .validator(Validator::Regex)
-                .doc("Patterns for the tables to copy, as SCHEMA.TABLE."),
-        )
-        .define(
-            Setting::list("table.exclude.list")
-                .validator(Validator::Regex)
-                .doc("Patterns for tables to leave out."),
-        )
-        .define(Setting::string("schema.pattern").low().doc("A LIKE pattern for PostgreSQL's schemas."))
-        .define(Setting::string("catalog.pattern").low().doc("A LIKE pattern for MySQL's databases."))
-        .define(
-            Setting::list("table.types")
-                .default("TABLE")
-                .one_of(&["TABLE", "PARTITIONED TABLE", "VIEW", "MATERIALIZED VIEW"])
-                .low()
-                .doc("Whether tables, views or both are copied."),
-        )
-        .define(
-            Setting::long("table.poll.interval.ms")
-                .default(60_000)
-                .at_least(1)
-                .low()
-                .doc("How often to look for new tables."),
-        )
-        .define(Setting::string("query").doc("A query to poll in place of tables."))
-        .define(Setting::string("query.suffix").low().doc("SQL appended to each query, such as LIMIT 1000."))
-        .define(
-            Setting::string("topic.prefix")
-                .high()
-                .doc("Precedes a table's name in its topic's. With a query, the whole name."),
-        )
+            long("table.poll.interval.ms").default(60_000).at_least(1).low()
+                .doc("How often to look for new tables.")
+        );
+        /// A query to poll in place of tables.
+        query: Option<String> = string("query");
+        /// SQL appended to each query, such as LIMIT 1000.
+        query_suffix: String = string("query.suffix").low();
+        /// Precedes a table's name in its topic's. With a query, the whole name.
+        topic_prefix: String = string("topic.prefix").high();
+        .group("Mode");
+        /// How new and changed rows are found.
+        mode: Mode = string("mode").required();
+        /// A strictly increasing integer column; by default the primary key.
+        incrementing_columns: Vec<String> = string("incrementing.column.name");
+        /// Columns with the time of a row's last change. The first that is not null counts.
+        timestamp_columns: Vec<String> = list("timestamp.column.name");
+        /// The incrementing column by table, as PATTERN:COLUMN.
+        incrementing_mapping: Named<Vec<String>> = list("incrementing.column.mapping").low();
+        /// The timestamp columns by table, as PATTERN:[COLUMN|COLUMN].
+        timestamp_mapping: Named<Vec<String>> = list("timestamp.columns.mapping").low();
+        /// Where to start, in milliseconds since 1970; -1 is the current time.
+        initial_timestamp_ms: Option<i64> = long("timestamp.initial").at_least(-1).low();
+        /// How old a row's timestamp must be before the row is read. A negative delay reads rows of the future.
+        delay_ms: i64 = long("timestamp.delay.interval.ms").default(0);
+        /// Whether the mode's columns must be NOT NULL.
+        requires_not_null: bool = boolean("validate.non.null").default(true).low();
+        /// Whether to wait for open transactions, whose rows could otherwise be skipped.
+        waits_for_writers: bool = boolean(WAIT_FOR_WRITERS).default(true).low();
+        /// How often each table is polled.
+        poll_interval: Duration = int("poll.interval.ms").default(5000).at_least(1).high();
+        .group("Values");
+        /// Which decimals become integers or doubles.
+        numeric_mapping: Option<NumericMapping> = string("numeric.mapping");
+        /// The former way to say numeric.mapping=precision_only.
+        maps_by_precision: bool = boolean("numeric.precision.mapping").default(false).low();
+        /// How timestamps are represented.
+        granularity: Granularity = string("timestamp.granularity").default("connect_logical").low();
+        /// Each poll reads one snapshot of committed rows at all of these levels.
+        _isolation: String = string("transaction.isolation.mode")
+            .default("DEFAULT")
+            .one_of(&["DEFAULT", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"])
+            .low();
+        .only("date.calendar.system", "PROLEPTIC_GREGORIAN", "dates are Gregorian");
+        .refuse(&["query.masked"], "use query with a config provider");
+        .ignore(&["batch.max.rows", "query.retry.attempts", "quote.sql.identifiers"]);
+        .ignore(&["table.monitoring.startup.polling.limit.ms", "tables.fetched"]);
+    }
 }
 
-fn mode_settings(definition: ConfigDef) -> ConfigDef {
-    definition
-        .group("Mode")
-        .define(
-            Setting::string("mode")
-                .required()
-                .one_of(&["bulk", "incrementing", "timestamp", "timestamp+incrementing"])
-                .doc("How new and changed rows are found."),
-        )
-        .define(
-            Setting::string("incrementing.column.name")
-                .doc("A strictly increasing integer column; by default the primary key."),
-        )
-        .define(
-            Setting::list("timestamp.column.name")
-                .doc("Columns with the time of a row's last change. The first that is not null counts."),
-        )
-        .define(
-            Setting::list("incrementing.column.mapping")
-                .low()
-                .doc("The incrementing column by table, as PATTERN:COLUMN."),
-        )
-        .define(
-            Setting::list("timestamp.columns.mapping")
-                .low()
-                .doc("The timestamp columns by table, as PATTERN:[COLUMN|COLUMN]."),
-        )
-        .define(
-            Setting::long("timestamp.initial")
-                .at_least(-1)
-                .low()
-                .doc("Where to start, in milliseconds since 1970; -1 is the current time."),
-        )
-        .define(
-            Setting::long("timestamp.delay.interval.ms")
-                .default(0)
-                .doc("How old a row's timestamp must be before the row is read. A negative delay reads rows of the future."),
-        )
-        .define(
-            Setting::boolean("validate.non.null")
-                .default(true)
-                .low()
-                .doc("Whether the mode's columns must be NOT NULL."),
-        )
-        .define(
-            Setting::boolean(WAIT_FOR_WRITERS)
-                .default(true)
-                .low()
-                .doc("Whether to wait for open transactions, whose rows could otherwise be skipped."),
-        )
-        .define(
-            Setting::int("poll.interval.ms")
-                .default(5000)
-                .at_least(1)
-                .high()
-                .doc("How often each table is polled."),
-        )
-}
-
-fn value_settings(definition: ConfigDef) -> ConfigDef {
-    definition
-        .group("Values")
-        .define(
-            Setting::string("numeric.mapping")
-                .one_of(&["none", "precision_only", "best_fit", "best_fit_eager_double"])
-                .doc("Which decimals become integers or doubles."),
-        )
-        .define(
-            Setting::boolean("numeric.precision.mapping")
-                .default(false)
-                .low()
-                .doc("The former way to say numeric.mapping=precision_only."),
-        )
-        .define(
-            Setting::string("timestamp.granularity")
-                .default("connect_logical")
-                .one_of(&["connect_logical", "micros_long", "nanos_long"])
-                .low()
-                .doc("How timestamps are represented."),
-        )
-        .define(
-            Setting::string("transaction.isolation.mode")
-                .default("DEFAULT")
-                .one_of(&["DEFAULT", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"])
-                .low()
-                .doc("Each poll reads one snapshot of committed rows at all of these levels."),
-        )
-        .define(
-            Setting::string("date.calendar.system")
-                .default("PROLEPTIC_GREGORIAN")
-                .refused("dates are Gregorian"),
-        )
-        .refuse(&["query.masked"], "use query with a config provider")
-        .ignore(&[
-            "batch.max.rows",
-            "query.retry.attempts",
-            "quote.sql.identifiers",
-            "table.monitoring.startup.polling.limit.ms",
-            "tables.fetched",
-        ])
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Mode {
-    Bulk,
-    Incrementing,
-    Timestamp,
-    Both,
+choices! {
+    pub(super) enum Mode {
+        Bulk = "bulk",
+        Incrementing = "incrementing",
+        Timestamp = "timestamp",
+        Both = "timestamp+incrementing",
+    }
 }
 
 impl Mode {
-    pub(super) fn parse(name: &str) -> Self {
-        match name {
-            "incrementing" => Self::Incrementing,
-            "timestamp" => Self::Timestamp,
-            "timestamp+incrementing" => Self::Both,
-            _ => Self::Bulk,
-        }
+    /// `Bulk` for an unknown name.
+    pub(super) fn parse(text: &str) -> Self {
+        FromSetting::parse(RawValue { name: "mode", text, original: None }).unwrap_or(Self::Bulk)
     }
 
     pub(super) fn has_incrementing(self) -> bool {
@@ -191,12 +115,21 @@ impl Mode {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum NumericMapping {
-    None,
-    PrecisionOnly,
-    BestFit,
-    EagerDouble,
+choices! {
+    pub(super) enum NumericMapping {
+        None = "none",
+        PrecisionOnly = "precision_only",
+        BestFit = "best_fit",
+        EagerDouble = "best_fit_eager_double",
+    }
+}
+
+choices! {
+    enum Granularity {
+        Logical = "connect_logical",
+        Micros = "micros_long",
+        Nanos = "nanos_long",
+    }
 }
 
 /// Names of columns, for all tables or by a pattern of the table's name.
@@ -206,17 +139,14 @@ pub(super) struct ColumnChoice {
 }
 
 impl ColumnChoice {
-    fn parse(config: &Config, plain: &str, mapping: &str) -> Result<Self, Problem> {
+    fn parse(otherwise: Vec<String>, mapping: &Named<Vec<String>>) -> Result<Self, Problem> {
         let entry = |entry: &str| {
             let (pattern, columns) = entry.rsplit_once(':').ok_or("an entry must be PATTERN:COLUMN")?;
             let columns = columns.trim_matches(['[', ']', ' ']).split('|').map(|it| it.trim().to_owned());
             Ok((full_match_regex(pattern)?, columns.collect()))
         };
-        let by_table: Result<_, String> = config.list(mapping).into_iter().map(entry).collect();
-        Ok(Self {
-            by_table: by_table.map_err(|why| Problem::error(mapping, format!("Invalid {mapping}: {why}")))?,
-            otherwise: config.list(plain).into_iter().map(str::to_owned).collect(),
-        })
+        let by_table: Result<_, String> = mapping.iter().map(String::as_str).map(entry).collect();
+        Ok(Self { by_table: by_table.map_err(|why| mapping.invalid(why))?, otherwise })
     }
 
     pub(super) fn of(&self, table: &str) -> &[String] {
@@ -250,48 +180,39 @@ pub(super) struct Settings {
 
 impl Settings {
     pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
-        let config = config_def().parse(properties).map_err(|error| Problem::error(URL, error.message()))?;
+        let config = SourceConfig::declaration().parse(properties)?;
         let settings = Self {
-            database: connection::database(&config, context)?,
-            time_zone: connection::time_zone(&config, "db.timezone"),
-            query: config.optional_string("query").map(|query| query.trim_end_matches(';').to_owned()),
-            query_suffix: config.string("query.suffix").to_owned(),
-            topic_prefix: config.string("topic.prefix").to_owned(),
-            mode: Mode::parse(config.string("mode")),
-            incrementing: ColumnChoice::parse(
-                &config,
-                "incrementing.column.name",
-                "incrementing.column.mapping",
-            )?,
-            timestamp: ColumnChoice::parse(&config, "timestamp.column.name", "timestamp.columns.mapping")?,
-            initial_timestamp_ms: config.optional_long("timestamp.initial"),
-            delay: Nanos::from(config.long("timestamp.delay.interval.ms")) * MILLISECOND,
-            requires_not_null: config.boolean("validate.non.null"),
-            waits_for_writers: config.boolean(WAIT_FOR_WRITERS),
-            poll_interval: Duration::from_millis(config.long("poll.interval.ms").unsigned_abs()),
-            numeric_mapping: match config.string("numeric.mapping") {
-                "best_fit" => NumericMapping::BestFit,
-                "best_fit_eager_double" => NumericMapping::EagerDouble,
-                "precision_only" => NumericMapping::PrecisionOnly,
-                "" if config.boolean("numeric.precision.mapping") => NumericMapping::PrecisionOnly,
-                _ => NumericMapping::None,
+            database: connection::database(&config.connection, context)?,
+            time_zone: config.time_zone.0,
+            query: config.query.map(|query| query.trim_end_matches(';').to_owned()),
+            query_suffix: config.query_suffix,
+            topic_prefix: config.topic_prefix,
+            mode: config.mode,
+            incrementing: ColumnChoice::parse(config.incrementing_columns, &config.incrementing_mapping)?,
+            timestamp: ColumnChoice::parse(config.timestamp_columns, &config.timestamp_mapping)?,
+            initial_timestamp_ms: config.initial_timestamp_ms,
+            delay: Nanos::from(config.delay_ms) * MILLISECOND,
+            requires_not_null: config.requires_not_null,
+            waits_for_writers: config.waits_for_writers,
+            poll_interval: config.poll_interval,
+            numeric_mapping: match config.numeric_mapping {
+                Some(mapping) => mapping,
+                None if config.maps_by_precision => NumericMapping::PrecisionOnly,
+                None => NumericMapping::None,
             },
-            timestamp_unit: match config.string("timestamp.granularity") {
-                "micros_long" => Some(MICROSECOND),
-                "nanos_long" => Some(1),
-                _ => None,
+            timestamp_unit: match config.granularity {
+                Granularity::Logical => None,
+                Granularity::Micros => Some(MICROSECOND),
+                Granularity::Nanos => Some(1),
             },
-            config,
+            config: config.connection.untyped,
         };
         if settings.query.is_some() && settings.topic_prefix.is_empty() {
             return Err(Problem::error("topic.prefix", "With a query, topic.prefix must name the topic."));
         }
-        let filters = ["table.whitelist", "table.blacklist", "table.include.list", "table.exclude.list"];
-        if let Some(filter) = filters
-            .iter()
-            .find(|it| settings.query.is_some() && settings.config.optional_string(it).is_some())
-        {
-            return Err(Problem::error("query", format!("query cannot be combined with {filter}.")));
+        let filters = [config.whitelist, config.blacklist, config.included_tables, config.excluded_tables];
+        if let Some(filter) = filters.iter().find(|it| settings.query.is_some() && !it.is_empty()) {
+            return Err(Problem::error("query", format!("query cannot be combined with {}.", filter.name)));
         }
         if settings.mode.has_timestamp()
             && settings.timestamp.otherwise.is_empty()

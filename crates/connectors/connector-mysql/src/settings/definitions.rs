@@ -1,7 +1,10 @@
 //! Every setting of Debezium 3.7: obeyed, ignored as tuning, or refused.
 
+use std::time::Duration;
+
 use headwater_change_events::definitions::{choice, columns, events, flag, patterns, topic_part};
-use headwater_connect_data::{ConfigDef, Setting, Validator};
+use headwater_connect_data::{ConfigDef, Named, Secret, Setting, Validator, settings};
+use headwater_connector_api::FilePath;
 
 use crate::connector::BinlogConnector;
 
@@ -11,58 +14,54 @@ pub fn config_def(class: BinlogConnector) -> ConfigDef {
 }
 
 fn connection(class: BinlogConnector) -> ConfigDef {
-    let required =
-        |name: &str, doc: &str| Setting::string(name).required().validator(Validator::NonEmpty).doc(doc);
-    let ssl_modes: &[&str] = match class {
+    ConnectionConfig::declaration(class).config_def()
+}
+
+/// The first is the default.
+fn tls_modes(class: BinlogConnector) -> &'static [&'static str] {
+    match class {
         BinlogConnector::MySql => &["preferred", "disabled", "required", "verify_ca", "verify_identity"],
         BinlogConnector::MariaDb => &["disable", "trust", "verify-ca", "verify-full"],
-    };
-    ConfigDef::new()
-        .group("Connection")
-        .define(required("database.hostname", "The server's host name or IP address."))
+    }
+}
+
+settings! {
+    pub struct ConnectionConfig(connector: BinlogConnector) {
+        .group("Connection");
+        /// The server's host name or IP address.
+        host: String = string("database.hostname").required().non_empty();
+        /// The server's port.
+        port: u16 = int("database.port").default(3306).between(1, 65_535).high();
+        /// A user with SELECT, RELOAD, REPLICATION SLAVE and REPLICATION CLIENT.
+        user: String = string("database.user").required().non_empty();
+        /// The user's password.
+        password: Secret = password("database.password").high();
+        /// The connector's id as a replica. No other server or connector may have it.
+        server_id: u32 = long("database.server.id").required().between(1, u32::MAX.into());
         .define(
-            Setting::int("database.port")
-                .default(3306)
-                .validator(Validator::Between(1, 65_535))
-                .high()
-                .doc("The server's port."),
-        )
-        .define(required(
-            "database.user",
-            "A user with SELECT, RELOAD, REPLICATION SLAVE and REPLICATION CLIENT.",
-        ))
-        .define(Setting::password("database.password").high().doc("The user's password."))
-        .define(
-            Setting::long("database.server.id")
+            topic_part("topic.prefix", "Topics are named PREFIX.DATABASE.TABLE. The offset is stored under this name.")
                 .required()
-                .validator(Validator::Between(1, u32::MAX.into()))
-                .doc("The connector's id as a replica. No other server or connector may have it."),
-        )
+        );
+        /// Whether TLS is required, and what is verified.
+        tls_mode: Named<String> = string("database.ssl.mode")
+            .default(tls_modes(connector)[0])
+            .one_of(tls_modes(connector));
+        /// The trusted CAs, as JKS, PKCS12 or PEM.
+        trust_store: Option<FilePath> = string("database.ssl.truststore");
+        /// The password of the trust store.
+        trust_store_password: Secret = password("database.ssl.truststore.password").low();
+        /// The client's certificate and key, as JKS, PKCS12 or PEM.
+        key_store: Option<FilePath> = string("database.ssl.keystore");
+        /// The password of the key store.
+        key_store_password: Secret = password("database.ssl.keystore.password").low();
         .define(
-            topic_part(
-                "topic.prefix",
-                "Topics are named PREFIX.DATABASE.TABLE. The offset is stored under this name.",
-            )
-            .required(),
-        )
-        .define(choice("database.ssl.mode", ssl_modes, "Whether TLS is required, and what is verified."))
-        .define(Setting::string("database.ssl.truststore").doc("A PEM file of trusted CA certificates."))
-        .define(
-            Setting::string("database.ssl.keystore")
-                .doc("A PEM file with the client's certificate and its unencrypted key."),
-        )
-        .define(
-            Setting::string("database.initial.statements")
+            string("database.initial.statements")
                 .low()
-                .doc("SQL to run on each new connection. Write ;; for a semicolon within a statement."),
-        )
-        .define(
-            Setting::int("connect.timeout.ms")
-                .default(30_000)
-                .at_least(1)
-                .low()
-                .doc("How long connecting may take."),
-        )
+                .doc("SQL to run on each new connection. Write ;; for a semicolon within a statement.")
+        );
+        /// How long connecting may take.
+        connect_timeout: Duration = int("connect.timeout.ms").default(30_000).at_least(1).low();
+    }
 }
 
 fn replication(def: ConfigDef) -> ConfigDef {
@@ -244,7 +243,7 @@ fn values(def: ConfigDef) -> ConfigDef {
 const IGNORED: &str = "binlog.net.* connect.keep.alive connect.keep.alive.max.reconnect.attempts connection.validation.timeout.ms \
     custom.metric.tags custom.sanitize.pattern database.allowPublicKeyRetrieval database.connectTimeout database.connectionTimeZone \
     database.dbname database.history* database.jdbc.driver database.protocol database.query.timeout.ms database.server.id.offset \
-    database.server.name database.serverTimezone database.socketTimeout database.ssl.truststore.password ddl.parser.type \
+    database.server.name database.serverTimezone database.socketTimeout ddl.parser.type \
     driver.allowPublicKeyRetrieval driver.connectTimeout driver.connectionTimeZone driver.socketTimeout errors.max.retries \
     event.deserialization.failure.handling.mode event.processing.failure.handling.mode executor.shutdown.timeout.ms \
     gtid.source.filter.dml.events guardrail.collections.max heartbeat.topics.prefix incremental.snapshot.* internal.* database.names \
@@ -271,10 +270,6 @@ fn refused(def: ConfigDef, class: BinlogConnector) -> ConfigDef {
         .refuse(
             &["gtid.source.includes", "gtid.source.excludes"],
             "the transactions of all sources are captured.",
-        )
-        .refuse(
-            &["database.ssl.keystore.password"],
-            "the key store must be a PEM file with an unencrypted key.",
         )
         .refuse(&["database.*", "driver.*"], "it is a property of the JDBC driver.")
 }

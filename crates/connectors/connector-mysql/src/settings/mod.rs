@@ -4,11 +4,12 @@ mod definitions;
 
 use headwater_change_events::time::TimeMode;
 use headwater_change_events::values::{BinaryMode, DecimalMode};
-use headwater_change_events::{CommonSettings, Filter, filter, invalid, patterns};
-use headwater_connect_data::{Config, ConnectError, Properties, Result};
-use headwater_connector_api::{Context, Problem};
+use headwater_change_events::{CommonSettings, Filter, filter, patterns};
+use headwater_connect_data::{Config, ConnectError, Properties, Result, Secret};
+use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Password, ServerSettings, TlsSettings};
 
+use definitions::ConnectionConfig;
 pub use definitions::config_def;
 
 use crate::connector::BinlogConnector;
@@ -47,10 +48,11 @@ impl Settings {
 
     /// Checks what the definitions cannot.
     pub fn new(class: BinlogConnector, config: Config, context: &Context) -> Result<Self, Problem> {
+        let connection = ConnectionConfig::declaration(class).read(&config)?;
         Ok(Self {
             class,
-            server: server(&config, context)?,
-            server_id: config.long("database.server.id") as u32,
+            server: server(&connection, context)?,
+            server_id: connection.server_id,
             snapshot_mode: match config.string("snapshot.mode") {
                 "initial_only" => SnapshotMode::InitialOnly,
                 "always" => SnapshotMode::Always,
@@ -111,34 +113,23 @@ fn databases(config: &Config) -> Result<Filter, Problem> {
     Ok(databases)
 }
 
-fn server(config: &Config, context: &Context) -> Result<ServerSettings, Problem> {
-    let file = |name: &str| {
-        let Some(path) = config.optional_string(name) else { return Ok(None) };
-        if [".jks", ".p12", ".pfx"].iter().any(|extension| path.to_ascii_lowercase().ends_with(extension)) {
-            return Err(invalid(name, "It must be a PEM file, not a Java key store"));
-        }
-        context.allowed_path(path).map(Some).map_err(|error| invalid(name, error))
-    };
-    let host = config.string("database.hostname").trim_matches(['[', ']']).to_owned();
+fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings, Problem> {
+    let file = |file: &Option<FilePath>| file.as_ref().map(|file| file.resolve(context)).transpose();
+    let password =
+        |secret: &Secret| Some(secret.expose_verbatim()).filter(|text| !text.is_empty()).map(Password::new);
     Ok(ServerSettings {
-        addresses: vec![Address { host, port: config.int("database.port") as u16 }],
-        user: config.string("database.user").to_owned(),
-        // Passwords are not trimmed.
-        password: config
-            .originals()
-            .get("database.password")
-            .filter(|text| !text.is_empty())
-            .map(Password::new),
+        addresses: vec![Address { host: config.host.trim_matches(['[', ']']).to_owned(), port: config.port }],
+        user: config.user.clone(),
+        password: password(&config.password),
         tls: TlsSettings {
-            mode: config
-                .string("database.ssl.mode")
-                .parse()
-                .map_err(|error| invalid("database.ssl.mode", error))?,
-            root_certificates: file("database.ssl.truststore")?,
-            certificate: file("database.ssl.keystore")?,
-            ..TlsSettings::default()
+            mode: config.tls_mode.parse().map_err(|error| config.tls_mode.invalid(error))?,
+            root_certificates: file(&config.trust_store)?,
+            root_password: password(&config.trust_store_password),
+            certificate: file(&config.key_store)?,
+            key: None,
+            key_password: password(&config.key_store_password),
         },
-        connect_timeout: std::time::Duration::from_millis(config.long("connect.timeout.ms").unsigned_abs()),
+        connect_timeout: config.connect_timeout,
         ..ServerSettings::default()
     })
 }

@@ -45,7 +45,7 @@ fn what_would_change_the_data_is_refused_by_name() {
         ("database.exclude.list", "other"),
         ("database.tinyInt1isBit", "false"),
         ("database.ssl.truststore", "/not-allowed/ca.pem"),
-        ("database.ssl.keystore", "client.jks"),
+        ("database.ssl.keystore", "/not-allowed/client.jks"),
     ] {
         assert_eq!(problems(BinlogConnector::MySql, &[(name, value)]), [name]);
     }

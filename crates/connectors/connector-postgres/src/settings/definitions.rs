@@ -1,7 +1,8 @@
 //! Every setting of Debezium 3.7: obeyed, ignored as tuning, or refused.
 
 use headwater_change_events::definitions::{choice, columns, events, flag, patterns, topic_part};
-use headwater_connect_data::{ConfigDef, Setting, Validator};
+use headwater_connect_data::{ConfigDef, Named, Secret, Setting, Validator, settings};
+use headwater_connector_api::FilePath;
 
 pub fn config_def() -> ConfigDef {
     let groups = [connection, replication, selection, snapshots, events, values, columns, ignored, refused];
@@ -9,41 +10,41 @@ pub fn config_def() -> ConfigDef {
 }
 
 fn connection(def: ConfigDef) -> ConfigDef {
-    let required =
-        |name: &str, doc: &str| Setting::string(name).required().validator(Validator::NonEmpty).doc(doc);
-    let ssl_modes = &["prefer", "disable", "allow", "require", "verify-ca", "verify-full"];
-    def.group("Connection")
-        .define(required("database.hostname", "The server's host name or IP address."))
+    def.embed("", ConnectionConfig::declaration().config_def())
+}
+
+settings! {
+    pub struct ConnectionConfig {
+        .group("Connection");
+        /// The server's host name or IP address.
+        host: String = string("database.hostname").required().non_empty();
+        /// The server's port.
+        port: u16 = int("database.port").default(5432).between(1, 65_535).high();
+        /// A user with the REPLICATION attribute and SELECT on the captured tables.
+        user: String = string("database.user").required().non_empty();
+        /// The user's password.
+        password: Secret = password("database.password").high();
+        /// The database to capture.
+        database: String = string("database.dbname").required().non_empty();
         .define(
-            Setting::int("database.port")
-                .default(5432)
-                .validator(Validator::Between(1, 65_535))
-                .high()
-                .doc("The server's port."),
-        )
-        .define(required(
-            "database.user",
-            "A user with the REPLICATION attribute and SELECT on the captured tables.",
-        ))
-        .define(Setting::password("database.password").high().doc("The user's password."))
-        .define(required("database.dbname", "The database to capture."))
-        .define(
-            topic_part(
-                "topic.prefix",
-                "Topics are named PREFIX.SCHEMA.TABLE. The offset is stored under this name.",
-            )
-            .required(),
-        )
-        .define(choice("database.sslmode", ssl_modes, "Whether TLS is required, and what is verified."))
-        .define(Setting::string("database.sslrootcert").doc("A PEM file of trusted CA certificates."))
-        .define(Setting::string("database.sslcert").doc("A PEM file with the client's certificate."))
-        .define(Setting::string("database.sslkey").doc("The client's key, as PEM, PKCS #8 or PKCS #12."))
-        .define(Setting::password("database.sslpassword").doc("The password of the client's key."))
-        .define(
-            Setting::string("database.initial.statements")
-                .low()
-                .doc("SQL to run on each new connection. Write ;; for a semicolon within a statement."),
-        )
+            topic_part("topic.prefix", "Topics are named PREFIX.SCHEMA.TABLE. The offset is stored under this name.")
+                .required()
+        );
+        /// Whether TLS is required, and what is verified.
+        tls_mode: Named<String> = string("database.sslmode")
+            .default("prefer")
+            .one_of(&["prefer", "disable", "allow", "require", "verify-ca", "verify-full"]);
+        /// A PEM file of trusted CA certificates.
+        ca_file: Option<FilePath> = string("database.sslrootcert");
+        /// A PEM file with the client's certificate.
+        certificate_file: Option<FilePath> = string("database.sslcert");
+        /// The client's key, as PEM, PKCS #8 or PKCS #12.
+        key_file: Option<FilePath> = string("database.sslkey");
+        /// The password of the client's key.
+        key_password: Secret = password("database.sslpassword");
+        /// SQL to run on each new connection. Write ;; for a semicolon within a statement.
+        initial_statements: Option<String> = string("database.initial.statements").low();
+    }
 }
 
 fn replication(def: ConfigDef) -> ConfigDef {

@@ -5,10 +5,11 @@ mod definitions;
 use headwater_change_events::time::TimeMode;
 use headwater_change_events::values::{BinaryMode, DecimalMode};
 use headwater_change_events::{CommonSettings, Filter, Patterns, UnavailableValue, filter, invalid};
-use headwater_connect_data::{Config, ConnectError, Properties, Result};
-use headwater_connector_api::{Context, Problem};
+use headwater_connect_data::{Config, ConnectError, Properties, Result, Secret};
+use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Password, ServerSettings, TlsSettings};
 
+use definitions::ConnectionConfig;
 pub use definitions::config_def;
 
 use crate::catalog::TableId;
@@ -36,6 +37,7 @@ pub enum PublicationMode {
 pub struct Settings {
     pub common: CommonSettings,
     pub server: ServerSettings,
+    initial_statements: Option<String>,
     pub slot: String,
     pub publication: String,
     pub publication_mode: PublicationMode,
@@ -58,8 +60,10 @@ impl Settings {
     pub fn new(config: Config, context: &Context) -> Result<Self, Problem> {
         let common = CommonSettings::new(config)?;
         let config = &common.config;
+        let connection = ConnectionConfig::declaration().read(config)?;
         Ok(Self {
-            server: server(config, context)?,
+            server: server(&connection, context)?,
+            initial_statements: connection.initial_statements,
             slot: config.string("slot.name").to_owned(),
             // Debezium does not quote the name, so PostgreSQL folds it.
             publication: config.string("publication.name").to_ascii_lowercase(),
@@ -87,7 +91,7 @@ impl Settings {
 
     pub async fn connect(&self, is_replication: bool) -> Result<Connection> {
         let mut connection = Connection::open(&self.server, is_replication).await?;
-        if let Some(statements) = self.common.config.optional_string("database.initial.statements") {
+        if let Some(statements) = &self.initial_statements {
             let outcome = connection.query(&statements.replace(";;", ";")).await;
             outcome.map_err(|error| error.context("database.initial.statements failed"))?;
         }
@@ -122,29 +126,22 @@ impl Settings {
     }
 }
 
-fn server(config: &Config, context: &Context) -> Result<ServerSettings, Problem> {
-    let file = |name: &str| {
-        let allowed = config.optional_string(name).map(|path| context.allowed_path(path));
-        allowed.transpose().map_err(|error| invalid(name, error))
-    };
-    // Passwords are not trimmed.
+fn server(config: &ConnectionConfig, context: &Context) -> Result<ServerSettings, Problem> {
+    let file = |file: &Option<FilePath>| file.as_ref().map(|file| file.resolve(context)).transpose();
     let password =
-        |name: &str| config.originals().get(name).filter(|text| !text.is_empty()).map(Password::new);
-    let host = config.string("database.hostname").trim_matches(['[', ']']).to_owned();
+        |secret: &Secret| Some(secret.expose_verbatim()).filter(|text| !text.is_empty()).map(Password::new);
     Ok(ServerSettings {
-        addresses: vec![Address { host, port: config.int("database.port") as u16 }],
-        database: config.string("database.dbname").to_owned(),
-        user: config.string("database.user").to_owned(),
-        password: password("database.password"),
+        addresses: vec![Address { host: config.host.trim_matches(['[', ']']).to_owned(), port: config.port }],
+        user: config.user.clone(),
+        password: password(&config.password),
+        database: config.database.clone(),
         tls: TlsSettings {
-            mode: config
-                .string("database.sslmode")
-                .parse()
-                .map_err(|error| invalid("database.sslmode", error))?,
-            root_certificates: file("database.sslrootcert")?,
-            certificate: file("database.sslcert")?,
-            key: file("database.sslkey")?,
-            key_password: password("database.sslpassword"),
+            mode: config.tls_mode.parse().map_err(|error| config.tls_mode.invalid(error))?,
+            root_certificates: file(&config.ca_file)?,
+            root_password: None,
+            certificate: file(&config.certificate_file)?,
+            key: file(&config.key_file)?,
+            key_password: password(&config.key_password),
         },
         application_name: format!("headwater {}", context.connector_name()),
         ..ServerSettings::default()

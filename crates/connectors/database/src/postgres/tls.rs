@@ -41,7 +41,9 @@ pub(super) async fn negotiate(mut socket: TcpStream, host: &str, settings: &TlsS
 fn client_config(settings: &TlsSettings) -> Result<ClientConfig> {
     let verifies = settings.verifies_certificate();
     let authorities = match &settings.root_certificates {
-        Some(path) => Authorities::pem(&read_tls_file(path)?).map_err(|why| unusable(path, &why))?,
+        Some(path) => {
+            Authorities::pem(&settings.trusted_certificates(path)?).map_err(|why| unusable(path, &why))?
+        }
         None => {
             let read = |path: &Path| if verifies { read_limited(path) } else { Ok(Vec::new()) };
             Authorities::load(None, &read).map_err(|why| Error::fatal(why.0))?
