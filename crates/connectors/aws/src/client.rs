@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConnectError, Result};
+use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Context;
 use headwater_http_client::header::HeaderMap;
 use headwater_http_client::{Client, Method, Options, Response, Tls, parse_url};
@@ -11,23 +11,23 @@ use object_store::client::HttpRequest;
 
 use crate::credentials::{REQUEST_TIMEOUT, Source, role};
 use crate::environment::Environment;
-use crate::service::{Service, endpoint};
+use crate::service::{AwsConfig, Service, endpoint};
 use crate::transport::{Transport, connect_error};
 
 /// A connector's access to one service.
 pub struct Aws {
     service: &'static str,
-    region: String,
+    pub(crate) region: String,
     endpoint: String,
     client: Client,
-    credentials: AwsCredentialProvider,
+    pub(crate) credentials: AwsCredentialProvider,
 }
 
 impl Aws {
     /// Reads the worker's environment and profile files, and sends no request.
     pub fn new(
         service: &Service,
-        config: &Config,
+        config: &AwsConfig,
         context: &Context,
         request_timeout: Duration,
     ) -> Result<Self> {
@@ -36,15 +36,15 @@ impl Aws {
 
     pub(crate) fn with_environment(
         service: &Service,
-        config: &Config,
+        config: &AwsConfig,
         context: &Context,
         request_timeout: Duration,
         environment: &Environment,
     ) -> Result<Self> {
-        let region = service.region(config, environment)?;
-        let options = service.options(config, context, request_timeout)?;
+        let region = config.find_region(environment)?;
+        let options = config.options(context, request_timeout)?;
         let mut credentials = Source::find(config, environment, &region)?.provider(options.proxy.clone())?;
-        if service.has_role(config) {
+        if config.role.arn.is_some() {
             // As for a web identity, the connector's endpoint and CAs do not apply to STS.
             let options = Options {
                 request_timeout: REQUEST_TIMEOUT,
@@ -59,11 +59,15 @@ impl Aws {
                 client: Client::new(&options)?,
                 credentials,
             };
-            credentials = role::provider(config, service.provider_prefix, sts);
+            credentials = role::provider(&config.role, sts);
         }
         Ok(Self {
             service: service.name,
-            endpoint: service.endpoint(config, environment, &region)?,
+            endpoint: endpoint(
+                config.endpoint.as_deref().or(environment.endpoint(service.name)),
+                service.name,
+                &region,
+            )?,
             client: Client::new(&options)?,
             credentials,
             region,

@@ -1,6 +1,6 @@
-//! What the S3 and Lambda connectors share: AWS's sources of credentials, regions and endpoints, and request signing.
+//! What the S3, Lambda and mirror connectors share: AWS's sources of credentials, regions and endpoints, and request signing.
 //!
-//! A connector describes its settings in a [`Service`] and builds an [`Aws`] from them. That signs single requests, or configures
+//! A connector embeds an [`AwsConfig`] in its settings and builds an [`Aws`] from it. That signs single requests, or configures
 //! `object_store`, whose signer and token providers this crate uses. All requests go through `headwater-http-client`.
 //!
 //! Invariants:
@@ -14,12 +14,14 @@
 mod client;
 mod credentials;
 mod environment;
+mod msk;
 mod service;
 mod transport;
 
 pub use client::Aws;
-pub use service::Service;
-pub use transport::connect_error;
+pub use msk::MskSigner;
+pub use service::{AwsConfig, Service};
+pub use transport::{ErrorCode, connect_error};
 
 #[cfg(test)]
 mod tests;

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, Validator};
+use headwater_connect_data::{ConnectError, Named, Result, Secret, Setting, settings};
 use headwater_connector_api::{Context, Problem};
-use headwater_http_client::{Options, Proxy, Tls, check_url, parse_url};
+use headwater_http_client::{Options, Proxy, Tls, TlsConfig, check_url, parse_url};
 
-use crate::credentials::{self, KEY_ID, SECRET_KEY, SESSION_TOKEN, role};
+use crate::credentials::role::{self, RoleConfig};
+use crate::credentials::{self, KEY_ID, SECRET_KEY, SESSION_TOKEN};
 use crate::environment::Environment;
 
 /// The default chain in both versions of AWS's Java SDK, and Confluent's provider of roles.
@@ -15,7 +16,6 @@ const PROVIDERS: &[&str] = &[
     "com.amazonaws.auth.DefaultAWSCredentialsProviderChain",
     role::PROVIDER_CLASS,
 ];
-const TLS_PREFIX: &str = "aws.";
 
 /// An AWS service, and the names of a connector's settings for it.
 pub struct Service {
@@ -31,96 +31,78 @@ pub struct Service {
     pub proxy_prefix: &'static str,
 }
 
-impl Service {
-    pub fn config_def(&self) -> ConfigDef {
-        let url = |name: &str| Setting::string(name).validator(Validator::Custom(check_url));
-        let region = Setting::string(self.region_setting).validator(Validator::Custom(check_region));
-        let region = self.default_region.into_iter().fold(region, Setting::default);
-        let (provider, proxy) = (self.provider_prefix, self.proxy_prefix);
-        ConfigDef::new()
-            .group("AWS")
-            .define(region.high().doc("The AWS region."))
-            .define(
-                url(self.endpoint_setting).doc("The endpoint, if it is not AWS's public one for the region."),
-            )
-            .define(
-                Setting::string(KEY_ID).doc("The access key. Without it, the worker's credentials are used."),
-            )
-            .define(Setting::password(SECRET_KEY).doc("The secret of the access key."))
-            .define(Setting::password(SESSION_TOKEN).low().doc("The token of a temporary access key."))
-            .define(
-                Setting::class(format!("{provider}.class"))
-                    .default(PROVIDERS[0])
-                    .one_of(PROVIDERS)
-                    .low()
-                    .doc("The default chain, or the provider that assumes a role."),
-            )
-            .embed(&format!("{provider}."), role::config_def())
-            .refuse(&[&format!("{provider}.*")], "only the default chain and sts.role.* are available")
-            .group("Proxy")
-            .define(url(&format!("{proxy}.url")).low().doc("An HTTP proxy."))
-            .define(Setting::string(format!("{proxy}.user")).low())
-            .define(
-                Setting::string(format!("{proxy}.username")).low().doc("Another name of the proxy's user."),
-            )
-            .define(Setting::password(format!("{proxy}.password")).low())
-            .embed("", Tls::config_def(TLS_PREFIX))
+settings! {
+    pub struct AwsConfig(service: &Service) {
+        .group("AWS");
+        /// The AWS region.
+        region: Named<Option<String>> = Setting {
+            default: service.default_region.map(str::to_owned),
+            ..string(service.region_setting).checked_by(check_region).high()
+        };
+        /// The endpoint, if it is not AWS's public one for the region.
+        endpoint: Option<String> = string(service.endpoint_setting).checked_by(check_url);
+        /// The access key. Without it, the worker's credentials are used.
+        key_id: Option<String> = string(KEY_ID);
+        /// The secret of the access key.
+        secret_key: Option<Secret> = password(SECRET_KEY);
+        /// The token of a temporary access key.
+        session_token: Option<Secret> = password(SESSION_TOKEN).low();
+        /// The default chain, or the provider that assumes a role.
+        provider: String = class(format!("{}.class", service.provider_prefix))
+            .default(PROVIDERS[0])
+            .one_of(PROVIDERS)
+            .low();
+        role: RoleConfig = RoleConfig::declaration().prefixed(format!("{}.", service.provider_prefix));
+        .refuse(&[&format!("{}.*", service.provider_prefix)], "only the default chain and sts.role.* are available");
+        proxy: ProxyConfig = ProxyConfig::declaration().prefixed(format!("{}.", service.proxy_prefix));
+        tls: TlsConfig = TlsConfig::declaration().prefixed("aws.");
     }
+}
 
-    /// What is wrong with the settings of [`Self::config_def`]. It does not look at the environment, which may differ between workers.
-    pub fn validate(&self, config: &Config, context: &Context) -> Result<(), Problem> {
-        credentials::from_settings(config).map_err(|error| Problem::error(KEY_ID, error.message()))?;
-        let prefix = self.provider_prefix;
-        if config.string(&format!("{prefix}.class")) == role::PROVIDER_CLASS && !self.has_role(config) {
-            let setting = format!("{prefix}.{}", role::ARN);
-            return Err(Problem::error(&setting, format!("This credentials provider needs {setting}.")));
+settings! {
+    pub struct ProxyConfig {
+        .group("Proxy");
+        /// An HTTP proxy.
+        url: Option<String> = string("url").checked_by(check_url).low();
+        /// The user for the proxy's basic authentication.
+        user: Option<String> = string("user").low();
+        /// Another name of the proxy's user.
+        username: Option<String> = string("username").low();
+        /// That user's password.
+        password: Secret = password("password").low();
+    }
+}
+
+impl AwsConfig {
+    /// It does not read the environment, which may differ between workers.
+    pub fn validate(&self, context: &Context) -> Result<(), Problem> {
+        credentials::from_settings(self).map_err(|error| Problem::error(KEY_ID, error.message()))?;
+        if self.provider == role::PROVIDER_CLASS {
+            self.role.arn.required_by("This credentials provider")?;
         }
-        let tls = Tls::from_config(config, TLS_PREFIX, context);
-        tls.map(drop)
-            .map_err(|error| Problem::error(format!("{TLS_PREFIX}ssl.truststore.location"), error.message()))
+        Tls::load(&self.tls, context)?;
+        Ok(())
     }
 
-    pub(crate) fn has_role(&self, config: &Config) -> bool {
-        config.optional_string(&format!("{}.{}", self.provider_prefix, role::ARN)).is_some()
-    }
-
-    pub(crate) fn region(&self, config: &Config, environment: &Environment) -> Result<String> {
+    pub(crate) fn find_region(&self, environment: &Environment) -> Result<String> {
         let variable = || environment.get("AWS_REGION").or_else(|| environment.get("AWS_DEFAULT_REGION"));
-        let region = match config.optional_string(self.region_setting).or_else(variable) {
+        let region = match self.region.as_deref().or_else(variable) {
             Some(region) => Some(region.to_owned()),
             None => environment.profile()?.remove("region"),
         };
         region.filter(|region| !region.is_empty() && check_region(region).is_ok()).ok_or_else(|| {
             ConnectError::config(format!(
                 "Set {}, or AWS_REGION for the worker, to a region",
-                self.region_setting
+                self.region.name
             ))
         })
     }
 
-    /// Without a slash at the end.
-    pub(crate) fn endpoint(
-        &self,
-        config: &Config,
-        environment: &Environment,
-        region: &str,
-    ) -> Result<String> {
-        let url = config.optional_string(self.endpoint_setting).or_else(|| environment.endpoint(self.name));
-        endpoint(url, self.name, region)
-    }
-
-    pub(crate) fn options(
-        &self,
-        config: &Config,
-        context: &Context,
-        request_timeout: Duration,
-    ) -> Result<Options> {
-        let text = |name: &str| config.optional_string(&format!("{}.{name}", self.proxy_prefix));
-        let password = text("password").unwrap_or_default();
-        let credentials =
-            text("user").or(text("username")).map(|user| (user.to_owned(), password.to_owned()));
-        let proxy = text("url").map(parse_url).transpose()?.map(|url| Proxy { url, credentials });
-        Ok(Options { request_timeout, proxy, ..Options::new(Tls::from_config(config, TLS_PREFIX, context)?) })
+    pub(crate) fn options(&self, context: &Context, request_timeout: Duration) -> Result<Options> {
+        let ProxyConfig { url, user, username, password } = &self.proxy;
+        let user = user.as_deref().or(username.as_deref());
+        let proxy = url.as_deref().map(parse_url).transpose()?.map(|url| Proxy::new(url, user, password));
+        Ok(Options { request_timeout, proxy, ..Options::new(Tls::load(&self.tls, context)?) })
     }
 }
 

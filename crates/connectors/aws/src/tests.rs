@@ -1,16 +1,19 @@
 //! Each source of credentials against one mock on the loopback interface, which is also the endpoint of every service.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ErrorKind, Result};
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use headwater_connect_data::{ErrorKind, Result};
 use headwater_connector_api::{Context, FileAccess};
 use headwater_http_client::header::HeaderMap;
 use headwater_http_client::test_server::{Reply, Request, TestServer};
+use headwater_testkit::TempDir;
+use object_store::aws::AwsCredential;
 
 use crate::credentials::Source;
 use crate::environment::Environment;
-use crate::{Aws, Service};
+use crate::{Aws, AwsConfig, MskSigner, Service};
 
 const SERVICE: Service = Service {
     name: "lambda",
@@ -67,12 +70,12 @@ fn respond(requests: &mut Vec<Request>, request: Request) -> Reply {
 
 struct Fixture {
     server: TestServer<Vec<Request>>,
-    home: PathBuf,
+    home: TempDir,
 }
 
 impl Fixture {
     async fn new(name: &str) -> Self {
-        let home = std::env::temp_dir().join(format!("headwater-aws-{}-{name}", std::process::id()));
+        let home = TempDir::new(name);
         std::fs::create_dir_all(home.join(".aws")).expect("a temporary directory");
         Self { server: TestServer::start(Vec::new(), respond).await, home }
     }
@@ -101,18 +104,12 @@ impl Fixture {
     }
 }
 
-impl Drop for Fixture {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.home);
-    }
-}
-
 fn environment(variables: Pairs<'_>) -> Environment {
     Environment(variables.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect())
 }
 
-fn config(settings: Pairs<'_>) -> Config {
-    SERVICE.config_def().parse(&environment(settings).0).expect("valid settings")
+fn config(settings: Pairs<'_>) -> AwsConfig {
+    AwsConfig::declaration(&SERVICE).parse(&environment(settings).0).expect("valid settings")
 }
 
 /// The request's `Authorization` and session token.
@@ -237,5 +234,54 @@ async fn a_role_is_assumed_once_with_the_other_credentials_and_a_refusal_is_fata
     assert_eq!((requests.len(), requests[0].parameter("RoleArn").as_deref()), (3, Some(arn)));
     let error = fixture.key_id(&settings("wrong"), &[]).await.expect_err("a refusal");
     assert!(error.kind() == ErrorKind::Fatal && error.message().contains("AccessDenied"), "{error}");
+    Ok(())
+}
+
+/// The signatures are those of botocore's `SigV4QueryAuth`, which AWS's MSK signer for Python calls.
+#[test]
+fn an_msk_token_has_the_signature_that_botocore_computes() {
+    for (token, signature) in [
+        (None, "5a743cd7153f8ddf611c92608d02ab34ce24f71185f757e90613cc87ecdac4a9"),
+        (Some("a/b+c="), "60f96b66edecb2f32cdbb00576cfe2b78c8c4559917a2a65852eec55d72ae714"),
+    ] {
+        let key = AwsCredential {
+            key_id: "KEY".into(),
+            secret_key: "secret".into(),
+            token: token.map(String::from),
+        };
+        let url =
+            crate::msk::presigned_url(&key, "eu-west-1", "2026-01-02T03:04:05Z".parse().expect("a time"));
+        assert!(url.ends_with(signature), "{url}");
+    }
+}
+
+#[tokio::test]
+async fn an_msk_token_has_the_region_of_the_brokers_and_the_role_of_the_options() -> Result<()> {
+    let fixture = Fixture::new("msk").await;
+    let variables = environment(&[
+        ("AWS_ENDPOINT_URL", fixture.server.url()),
+        ("AWS_REGION", "us-east-1"),
+        ("AWS_ACCESS_KEY_ID", "BASE"),
+        ("AWS_SECRET_ACCESS_KEY", "s"),
+    ]);
+    let context = Context::new("test", 0, FileAccess::Unrestricted);
+    let signer = |servers, options| {
+        MskSigner::with_environment(servers, &environment(options).0, &context, &variables)
+    };
+    let role: Pairs<'_> = &[("awsRoleArn", "arn"), ("awsRoleExternalId", "a&b")];
+    // The signer only parses the names of the brokers.
+    for (servers, options, region, key) in [
+        ("b-1.a.c2.kafka.eu-west-3.amazonaws.com:9098,other:1", role, "eu-west-3", "ROLE"),
+        ("localhost:9098", &[][..], "us-east-1", "BASE"),
+    ] {
+        let url = URL_SAFE_NO_PAD.decode(signer(servers, options)?.token().await?).expect("Base64");
+        let url = String::from_utf8_lossy(&url);
+        assert!(
+            url.starts_with(&format!("https://kafka.{region}."))
+                && url.contains(&format!("Credential={key}%2F")),
+            "{url}"
+        );
+    }
+    assert!(signer("localhost:9098", &[("awsProfileName", "admin")]).is_err());
     Ok(())
 }

@@ -56,6 +56,11 @@ impl HttpService for Transport {
     }
 }
 
+/// AWS's name of an error, such as `InvalidPart`. It is the source of the error for a refused request.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct ErrorCode(pub String);
+
 /// The error of a response with an XML body.
 pub(crate) fn refusal(status: StatusCode, document: &str, hint: &str) -> ConnectError {
     let code = element(document, "Code");
@@ -64,6 +69,7 @@ pub(crate) fn refusal(status: StatusCode, document: &str, hint: &str) -> Connect
     let is_transient = is_retriable(status.as_u16()) || TRANSIENT_CODES.contains(&code);
     let kind = if is_transient { ErrorKind::Retriable } else { ErrorKind::Fatal };
     ConnectError::new(kind, format!("The server responded {status}, {message}{hint}"))
+        .with_source(ErrorCode(code.to_owned()))
 }
 
 /// The text of an element of an XML document; empty if there is none.

@@ -16,12 +16,12 @@ mod schema;
 mod settings;
 mod task;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
-use settings::Settings;
+use settings::{DatagenConfig, Settings};
 use task::{TASK_ID, Task};
 
 /// Confluent's `DatagenConnector`.
@@ -38,7 +38,7 @@ impl Connector for DatagenSource {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::config_def()
+        DatagenConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
@@ -59,8 +59,7 @@ impl SourceConnector for DatagenSource {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        let settings =
-            Settings::parse(properties, &context).map_err(|problem| ConnectError::config(problem.message))?;
+        let settings = Settings::parse(properties, &context)?;
         Ok(Box::new(Task::new(settings, offsets, context)))
     }
 

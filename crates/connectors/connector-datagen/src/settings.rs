@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result, Setting, Validator};
-use headwater_connector_api::{Context, Problem};
+use headwater_connect_data::{ConnectError, Properties, Result, settings};
+use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_registry_converters::AvroDatumReader;
 use serde_json::Value as Json;
 
@@ -29,29 +29,26 @@ pub(crate) const QUICKSTARTS: [(&str, &str, &str); 8] = [
     ("users", "userid", include_str!("../quickstarts/users.avsc")),
 ];
 
-pub(crate) fn config_def() -> ConfigDef {
-    ConfigDef::new()
-        .group("Records")
-        .define(
-            Setting::string("kafka.topic")
-                .required()
-                .validator(Validator::NonEmpty)
-                .doc("The topic to write to."),
-        )
-        .define(Setting::string(QUICKSTART).high().doc(format!("A built-in schema: {}.", quickstart_names())))
-        .define(Setting::string(SCHEMA_TEXT).doc("An Avro schema with arg.properties."))
-        .define(Setting::string(SCHEMA_FILE).doc("A file with such a schema."))
-        .define(Setting::string(KEY_FIELD).doc("The field that is also the key."))
-        .define(
-            Setting::int("max.interval")
-                .default(500)
-                .doc("The longest pause before a record, in milliseconds."),
-        )
-        .define(
-            Setting::long("iterations").default(-1).doc("The records of each task; no limit if less than 1."),
-        )
-        .define(Setting::long("random.seed").low().doc("Makes the records reproducible."))
-        .ignore(&["generate.timeout"])
+settings! {
+    pub(crate) struct DatagenConfig {
+        .group("Records");
+        /// The topic to write to.
+        topic: Arc<str> = string("kafka.topic").required().non_empty();
+        quickstart: Option<String> = string(QUICKSTART).high().doc(format!("A built-in schema: {}.", quickstart_names()));
+        /// An Avro schema with arg.properties.
+        schema_text: Option<String> = string(SCHEMA_TEXT);
+        /// A file with such a schema.
+        schema_file: Option<FilePath> = string(SCHEMA_FILE);
+        /// The field that is also the key.
+        key_field: Option<String> = string(KEY_FIELD);
+        /// The longest pause before a record, in milliseconds.
+        max_interval_ms: i32 = int("max.interval").default(500);
+        /// The records of each task; no limit if less than 1.
+        iterations: i64 = long("iterations").default(-1);
+        /// Makes the records reproducible.
+        seed: Option<i64> = long("random.seed").low();
+        .ignore(&["generate.timeout"]);
+    }
 }
 
 fn quickstart_names() -> String {
@@ -71,22 +68,23 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
-        let config =
-            config_def().parse(properties).map_err(|error| Problem::error(QUICKSTART, error.message()))?;
-        let given =
-            [QUICKSTART, SCHEMA_TEXT, SCHEMA_FILE].map(|name| Some((name, config.optional_string(name)?)));
-        let [(source, value)] = Vec::from_iter(given.into_iter().flatten())[..] else {
-            return Err(Problem::error(
-                QUICKSTART,
-                format!("Set exactly one of {QUICKSTART}, {SCHEMA_TEXT} and {SCHEMA_FILE}."),
-            ));
+        let config = DatagenConfig::declaration().parse(properties)?;
+        let (source, schema) = match (config.quickstart, config.schema_text, config.schema_file) {
+            (Some(name), None, None) => (QUICKSTART, quickstart(&name)),
+            (None, Some(text), None) => (SCHEMA_TEXT, Ok((text, None))),
+            (None, None, Some(file)) => {
+                let text = String::from_utf8(file.read(context, MAX_FILE_BYTES)?);
+                (SCHEMA_FILE, Ok((text.map_err(|_| file.invalid("The file must be saved as UTF-8"))?, None)))
+            }
+            _ => {
+                return Err(Problem::error(
+                    QUICKSTART,
+                    format!("Set exactly one of {QUICKSTART}, {SCHEMA_TEXT} and {SCHEMA_FILE}."),
+                ));
+            }
         };
         let invalid = |error: ConnectError| Problem::error(source, format!("Invalid {source}: {error}"));
-        let (text, default_key) = match source {
-            QUICKSTART => quickstart(value).map_err(invalid)?,
-            SCHEMA_FILE => (read_file(value, context).map_err(invalid)?, None),
-            _ => (value.to_owned(), None),
-        };
+        let (text, default_key) = schema.map_err(invalid)?;
         let text = text.trim_start_matches('\u{feff}');
         let json: Json =
             serde_json::from_str(text).map_err(|error| invalid(ConnectError::config(error.to_string())))?;
@@ -98,13 +96,13 @@ impl Settings {
             })
         };
         Ok(Self {
-            topic: config.string("kafka.topic").into(),
+            topic: config.topic,
             generator: schema::compile(&json).map_err(invalid)?,
             reader: AvroDatumReader::new(text).map_err(invalid)?,
-            key_field: config.optional_string(KEY_FIELD).or(default_key).map(find_field).transpose()?,
-            max_interval: Duration::from_millis(config.long("max.interval").try_into().unwrap_or(0)),
-            iterations: Some(config.long("iterations")).filter(|count| *count > 0).unwrap_or(i64::MAX),
-            seed: config.optional_long("random.seed"),
+            key_field: config.key_field.as_deref().or(default_key).map(find_field).transpose()?,
+            max_interval: Duration::from_millis(config.max_interval_ms.try_into().unwrap_or(0)),
+            iterations: Some(config.iterations).filter(|count| *count > 0).unwrap_or(i64::MAX),
+            seed: config.seed,
         })
     }
 }
@@ -114,14 +112,4 @@ fn quickstart(name: &str) -> Result<(String, Option<&'static str>)> {
     let (_, key, schema) =
         found.ok_or_else(|| ConnectError::config(format!("it must be one of {}", quickstart_names())))?;
     Ok((schema.to_owned(), Some(key)))
-}
-
-fn read_file(name: &str, context: &Context) -> Result<String> {
-    let path = context.allowed_path(name)?;
-    let text =
-        path.metadata().and_then(|metadata| match metadata.is_file() && metadata.len() <= MAX_FILE_BYTES {
-            true => std::fs::read_to_string(&path),
-            false => Err(std::io::Error::other("it is not a regular file of at most 1 MiB")),
-        });
-    text.map_err(|error| ConnectError::config(format!("cannot read {}: {error}", path.display())))
 }

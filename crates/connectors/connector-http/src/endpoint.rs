@@ -3,83 +3,110 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, Validator};
+use headwater_connect_data::{
+    ConfigProblem, ConnectError, FromSetting, Named, RawValue, Result, Secret, Validator, choices, settings,
+};
 use headwater_connector_api::{Context, Problem};
 use headwater_http_client::header::HeaderMap;
 use headwater_http_client::{
-    Client, Method, Options, Proxy, Response, Retries, StatusCode, Tls, Token, Url, check_url, parse_url,
+    Client, Method, Options, ProxyConfig, Response, Retries, StatusCode, Tls, TlsConfig, Token, Url,
+    check_url, parse_url,
 };
 
 use crate::template::HeaderTemplates;
 
-const RETRIED: &str = "retry.on.status.codes";
 const TOKEN_URL: &str = "oauth2.token.url";
 
-pub(crate) fn config_def() -> ConfigDef {
-    ConfigDef::new()
-        .group("Authentication")
-        .define(Setting::string("auth.type").default("NONE").one_of(&["NONE", "BASIC", "BEARER", "OAUTH2"]))
-        .define(Setting::string("connection.user").doc("For BASIC."))
-        .define(Setting::password("connection.password"))
-        .define(Setting::password("bearer.token").doc("For BEARER."))
-        .define(
-            Setting::string(TOKEN_URL)
-                .validator(Validator::Custom(check_url))
-                .doc("For OAUTH2, with client credentials."),
-        )
-        .define(Setting::string("oauth2.client.id"))
-        .define(Setting::password("oauth2.client.secret"))
-        .define(Setting::string("oauth2.client.scope").low())
-        .define(
-            Setting::string("oauth2.client.auth.mode")
-                .default("header")
-                .one_of(&["header", "url"])
-                .low()
-                .doc("url puts the credentials into the form."),
-        )
-        .define(Setting::password("oauth2.client.headers").low().doc("Headers of the token request."))
-        .define(
-            Setting::string("oauth2.client.header.separator")
-                .default("|")
-                .validator(Validator::NonEmpty)
-                .low(),
-        )
-        .define(Setting::string("oauth2.token.property").default("access_token").low())
-        .define(
-            Setting::boolean("oauth2.jwt.enabled")
-                .default(false)
-                .refused("only client credentials are implemented"),
-        )
-        .group("Connection")
-        .define(Setting::int("http.connect.timeout.ms").default(30_000).at_least(1).low())
-        .define(Setting::int("http.request.timeout.ms").default(30_000).at_least(1).low())
-        .define(
-            Setting::int("max.retries")
-                .default(10)
-                .at_least(0)
-                .low()
-                .doc("Retries before the worker restarts the task."),
-        )
-        .define(Setting::long("retry.backoff.ms").default(3000).at_least(0).low())
-        .define(
-            Setting::string(RETRIED)
-                .validator(Validator::Custom(|text| status_ranges(text).map(drop)))
-                .low()
-                .doc("Further statuses to retry max.retries times, such as 404,409-412 or 400-."),
-        )
-        .embed("", Tls::config_def("https."))
-        .embed("", Proxy::config_def("http.proxy.", "user"))
-        .define(
-            Setting::boolean("https.host.verifier.enabled")
-                .default(true)
-                .group("TLS")
-                .refused("set https.ssl.endpoint.identification.algorithm to an empty value"),
-        )
-        .group("Other")
-        .ignore(&["confluent.*", "retry.backoff.policy", "ssl.enabled", "https.ssl.enabled"])
+choices! {
+    pub(crate) enum AuthType {
+        None = "NONE",
+        Basic = "BASIC",
+        Bearer = "BEARER",
+        OAuth = "OAUTH2",
+    }
 }
 
-pub(crate) fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>, String> {
+choices! {
+    pub(crate) enum ClientAuthMode {
+        Header = "header",
+        Form = "url",
+    }
+}
+
+settings! {
+    pub(crate) struct EndpointConfig {
+        .group("Authentication");
+        /// How requests are authenticated.
+        auth_type: AuthType = string("auth.type").default("NONE");
+        /// For BASIC.
+        user: Named<Option<String>> = string("connection.user");
+        /// That user's password.
+        password: Secret = password("connection.password");
+        /// For BEARER.
+        bearer_token: Named<Option<Secret>> = password("bearer.token");
+        /// For OAUTH2, with client credentials.
+        token_url: String = string(TOKEN_URL).checked_by(check_url);
+        /// The OAuth client's id.
+        client_id: Named<Option<String>> = string("oauth2.client.id");
+        /// The OAuth client's secret.
+        client_secret: Named<Option<Secret>> = password("oauth2.client.secret");
+        /// The scope to request.
+        scope: Option<String> = string("oauth2.client.scope").low();
+        /// url puts the credentials into the form.
+        client_auth_mode: ClientAuthMode = string("oauth2.client.auth.mode").default("header").low();
+        /// Headers of the token request.
+        token_headers: Named<Secret> = password("oauth2.client.headers").low();
+        /// What separates those headers.
+        token_header_separator: String = string("oauth2.client.header.separator")
+            .default("|")
+            .non_empty()
+            .low();
+        /// The field of the response that has the token.
+        token_property: String = string("oauth2.token.property").default("access_token").low();
+        .define(boolean("oauth2.jwt.enabled").default(false).refused("only client credentials are implemented"));
+        .group("Connection");
+        /// The time limit for connecting.
+        connect_timeout: Duration = int("http.connect.timeout.ms").default(30_000).at_least(1).low();
+        /// The time limit of a request.
+        request_timeout: Duration = int("http.request.timeout.ms").default(30_000).at_least(1).low();
+        /// Retries before the worker restarts the task.
+        max_retries: u32 = int("max.retries").default(10).at_least(0).low();
+        /// The pause before the first retry.
+        backoff: Duration = long("retry.backoff.ms").default(3000).at_least(0).low();
+        /// Further statuses to retry max.retries times, such as 404,409-412 or 400-.
+        retried_statuses: Statuses = string("retry.on.status.codes").low();
+        tls: TlsConfig = TlsConfig::declaration().prefixed("https.");
+        proxy: ProxyConfig = ProxyConfig::declaration("user").prefixed("http.proxy.");
+        .group("TLS");
+        .define(
+            boolean("https.host.verifier.enabled")
+                .default(true)
+                .refused("set https.ssl.endpoint.identification.algorithm to an empty value")
+        );
+        .group("Other");
+        .ignore(&["confluent.*", "retry.backoff.policy", "ssl.enabled", "https.ssl.enabled"]);
+    }
+}
+
+/// A set of HTTP statuses, such as `404,500-`.
+#[derive(Clone)]
+pub(crate) struct Statuses(Vec<RangeInclusive<u16>>);
+
+impl Statuses {
+    pub(crate) fn contains(&self, status: u16) -> bool {
+        self.0.iter().any(|range| range.contains(&status))
+    }
+}
+
+impl FromSetting for Statuses {
+    const VALIDATOR: Option<Validator> = Some(Validator::Custom(|text| status_ranges(text).map(drop)));
+
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        status_ranges(value.text).map(Self).map_err(|reason| value.invalid(reason))
+    }
+}
+
+fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>, String> {
     let range = |item: &str| {
         let (first, last) = item.split_once('-').unwrap_or((item, item));
         Some(first.trim().parse().ok()?..=if last.is_empty() { u16::MAX } else { last.trim().parse().ok()? })
@@ -120,29 +147,31 @@ struct OAuth {
 }
 
 impl OAuth {
-    fn new(config: &Config, id: String, secret: String) -> Result<Self, Problem> {
-        let headers = HeaderTemplates::new(
-            config.string("oauth2.client.headers"),
-            config.string("oauth2.client.header.separator"),
-        );
+    fn new(config: &EndpointConfig) -> Result<Self, Problem> {
+        let id = config.client_id.required_by("auth.type=OAUTH2")?.clone();
+        let secret = config.client_secret.required_by("auth.type=OAUTH2")?.expose().to_owned();
+        let headers = HeaderTemplates::new(config.token_headers.expose(), &config.token_header_separator);
         let mut form = vec![("grant_type", "client_credentials".to_owned())];
-        form.extend(config.optional_string("oauth2.client.scope").map(|scope| ("scope", scope.to_owned())));
+        form.extend(config.scope.clone().map(|scope| ("scope", scope)));
         let mut basic = Some((id, secret));
-        if let Some((id, secret)) = basic.take_if(|_| config.string("oauth2.client.auth.mode") == "url") {
+        if let Some((id, secret)) = basic.take_if(|_| config.client_auth_mode == ClientAuthMode::Form) {
             form.extend([("client_id", id), ("client_secret", secret)]);
         }
         Ok(Self {
-            url: parse_url(config.string(TOKEN_URL)).map_err(invalid(TOKEN_URL))?,
-            headers: headers.and_then(|it| it.render(&|_| None)).map_err(invalid("oauth2.client.headers"))?,
+            url: parse_url(&config.token_url).map_err(invalid(TOKEN_URL))?,
+            headers: headers
+                .and_then(|it| it.render(&|_| None))
+                .map_err(invalid(&config.token_headers.name))?,
             form,
             basic,
-            property: config.string("oauth2.token.property").to_owned(),
+            property: config.token_property.clone(),
             token: None,
         })
     }
 
     async fn token(&mut self, client: &Client) -> Result<&str> {
         if self.token.is_none() {
+            tracing::debug!("requesting an OAuth token");
             let mut request =
                 client.request(Method::POST, self.url.clone()).form(&self.form).headers(self.headers.clone());
             if let Some((id, secret)) = &self.basic {
@@ -159,46 +188,33 @@ pub(crate) struct Endpoint {
     client: Client,
     authentication: Authentication,
     pub retries: Retries,
-    retried_statuses: Vec<RangeInclusive<u16>>,
+    retried_statuses: Statuses,
 }
 
 impl Endpoint {
-    pub(crate) fn new(config: &Config, context: &Context) -> Result<Self, Problem> {
-        let kind = config.string("auth.type");
-        let required = |name: &str| {
-            config
-                .optional_string(name)
-                .map(String::from)
-                .ok_or_else(|| Problem::error(name, format!("auth.type={kind} needs {name}.")))
-        };
-        let authentication = match kind {
-            "BASIC" => Authentication::Basic {
-                user: required("connection.user")?,
-                password: config.string("connection.password").to_owned(),
+    pub(crate) fn new(config: &EndpointConfig, context: &Context) -> Result<Self, Problem> {
+        let authentication = match config.auth_type {
+            AuthType::None => Authentication::None,
+            AuthType::Basic => Authentication::Basic {
+                user: config.user.required_by("auth.type=BASIC")?.clone(),
+                password: config.password.expose().to_owned(),
             },
-            "BEARER" => Authentication::Bearer(required("bearer.token")?),
-            "OAUTH2" => Authentication::OAuth(Box::new(OAuth::new(
-                config,
-                required("oauth2.client.id")?,
-                required("oauth2.client.secret")?,
-            )?)),
-            _ => Authentication::None,
+            AuthType::Bearer => Authentication::Bearer(
+                config.bearer_token.required_by("auth.type=BEARER")?.expose().to_owned(),
+            ),
+            AuthType::OAuth => Authentication::OAuth(Box::new(OAuth::new(config)?)),
         };
-        let millis = |name| Duration::from_millis(config.long(name).unsigned_abs());
-        let tls = Tls::from_config(config, "https.", context);
         let options = Options {
-            connect_timeout: millis("http.connect.timeout.ms"),
-            request_timeout: millis("http.request.timeout.ms"),
-            proxy: Proxy::from_config(config, "http.proxy.", "user").map_err(invalid("http.proxy.host"))?,
-            ..Options::new(
-                tls.map_err(|error| Problem::error("https.ssl.truststore.location", error.message()))?,
-            )
+            connect_timeout: config.connect_timeout,
+            request_timeout: config.request_timeout,
+            proxy: config.proxy.proxy()?,
+            ..Options::new(Tls::load(&config.tls, context)?)
         };
         Ok(Self {
-            client: Client::new(&options).map_err(invalid("http.proxy.host"))?,
+            client: Client::new(&options).map_err(invalid(&config.proxy.host.name))?,
             authentication,
-            retries: Retries::new(config.int("max.retries").unsigned_abs(), millis("retry.backoff.ms")),
-            retried_statuses: status_ranges(config.string(RETRIED)).unwrap_or_default(),
+            retries: Retries::new(config.max_retries, config.backoff),
+            retried_statuses: config.retried_statuses.clone(),
         })
     }
 
@@ -229,7 +245,7 @@ impl Endpoint {
     }
 
     pub(crate) fn is_retried(&self, response: &Response) -> bool {
-        let is_listed = self.retried_statuses.iter().any(|range| range.contains(&response.status.as_u16()));
+        let is_listed = self.retried_statuses.contains(response.status.as_u16());
         response.is_retriable() || is_listed && !response.status.is_success()
     }
 

@@ -1,16 +1,14 @@
 //! Lambda's `Invoke` request, and what its responses mean.
 
-use std::time::Duration;
-
 use headwater_aws::Aws;
-use headwater_connect_data::{Config, ConnectError, ErrorKind, Result};
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
 use headwater_connector_api::Context;
 use headwater_http_client::delivery::Exchange;
 use headwater_http_client::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use headwater_http_client::{Response, push_encoded};
 use serde_json::Value;
 
-use crate::settings::{FUNCTION_NAME, INVOCATION_TYPE, SERVICE, TIMEOUT};
+use crate::settings::{InvocationType, LambdaConfig, SERVICE};
 
 const MAX_SYNC_PAYLOAD_BYTES: usize = 6 << 20;
 const MAX_ASYNC_PAYLOAD_BYTES: usize = 1 << 20;
@@ -32,13 +30,12 @@ pub(crate) struct Function {
 
 impl Function {
     /// Sends no request.
-    pub fn new(config: &Config, context: &Context) -> Result<Self> {
-        let timeout = Duration::from_millis(config.long(TIMEOUT).unsigned_abs());
+    pub fn new(config: &LambdaConfig, context: &Context) -> Result<Self> {
         let mut path = "/2015-03-31/functions/".to_owned();
-        push_encoded(&mut path, config.string(FUNCTION_NAME));
+        push_encoded(&mut path, &config.function);
         path.push_str("/invocations");
-        let is_async = config.string(INVOCATION_TYPE) == "async";
-        Ok(Self { aws: Aws::new(&SERVICE, config, context, timeout)?, path, is_async })
+        let is_async = config.invocation_type == InvocationType::Async;
+        Ok(Self { aws: Aws::new(&SERVICE, &config.aws, context, config.timeout)?, path, is_async })
     }
 
     pub fn max_payload_bytes(&self) -> usize {

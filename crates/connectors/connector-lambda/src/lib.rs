@@ -15,10 +15,10 @@ mod settings;
 mod task;
 
 use headwater_connect_data::{ConfigDef, Properties, Result};
-use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait, reporter};
+use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
 
 use function::Function;
-use settings::{FUNCTION_NAME, SERVICE};
+use settings::{FUNCTION_NAME, LambdaConfig};
 
 /// Confluent's `AwsLambdaSinkConnector`.
 pub struct LambdaSink;
@@ -34,23 +34,21 @@ impl Connector for LambdaSink {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::config_def()
+        LambdaConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker reports what the definitions refuse.
-        let Ok(config) = self.config_def().parse(properties) else { return Vec::new() };
-        SERVICE
-            .validate(&config, context)
-            .err()
-            .into_iter()
-            .chain(reporter::cluster_warning(&config))
-            .collect()
+        let config = match LambdaConfig::declaration().parse(properties) {
+            Ok(config) => config,
+            Err(problem) => return vec![problem.into()],
+        };
+        config.aws.validate(context).err().into_iter().chain(config.reporter.cluster_warning()).collect()
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let checked =
-            async { Function::new(&self.config_def().parse(properties)?, context)?.dry_run().await };
+        let checked = async {
+            Function::new(&LambdaConfig::declaration().parse(properties)?, context)?.dry_run().await
+        };
         let problem = |error| Problem::error(FUNCTION_NAME, format!("Check {FUNCTION_NAME}: {error}"));
         checked.await.err().map(problem).into_iter().collect()
     }
@@ -63,6 +61,6 @@ impl Connector for LambdaSink {
 #[async_trait]
 impl SinkConnector for LambdaSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        task::start(&self.config_def().parse(properties)?, context)
+        task::start(&LambdaConfig::declaration().parse(properties)?, context)
     }
 }

@@ -1,14 +1,12 @@
 //! The sink's settings.
 
-use headwater_aws::Service;
-use headwater_connect_data::{ConfigDef, Setting, Validator};
-use headwater_connector_api::reporter;
+use std::time::Duration;
+
+use headwater_aws::{AwsConfig, Service};
+use headwater_connect_data::{choices, settings};
+use headwater_connector_api::reporter::ReporterConfig;
 
 pub(crate) const FUNCTION_NAME: &str = "aws.lambda.function.name";
-pub(crate) const INVOCATION_TYPE: &str = "aws.lambda.invocation.type";
-pub(crate) const BATCH_SIZE: &str = "aws.lambda.batch.size";
-pub(crate) const TIMEOUT: &str = "aws.lambda.socket.timeout";
-pub(crate) const ON_ERROR: &str = "behavior.on.error";
 pub(crate) const SERVICE: Service = Service {
     name: "lambda",
     region_setting: "aws.lambda.region",
@@ -18,40 +16,47 @@ pub(crate) const SERVICE: Service = Service {
     proxy_prefix: "aws.lambda.proxy",
 };
 
-pub(crate) fn config_def() -> ConfigDef {
-    let function_name = |name: &str| {
-        let is_valid = name.contains(|character: char| character.is_ascii_alphanumeric())
-            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.:$".contains(&byte));
-        if is_valid { Ok(()) } else { Err("Not the name or ARN of a function".to_owned()) }
-    };
-    ConfigDef::new()
-        .group("Function")
+fn check_function_name(name: &str) -> Result<(), String> {
+    let is_valid = name.contains(|character: char| character.is_ascii_alphanumeric())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.:$".contains(&byte));
+    if is_valid { Ok(()) } else { Err("Not the name or ARN of a function".to_owned()) }
+}
+
+choices! {
+    pub(crate) enum InvocationType {
+        Sync = "sync",
+        Async = "async",
+    }
+}
+
+choices! {
+    pub(crate) enum OnError {
+        Fail = "fail",
+        Log = "log",
+        Ignore = "ignore",
+    }
+}
+
+settings! {
+    pub(crate) struct LambdaConfig {
+        .group("Function");
+        /// The function's name or ARN, with a version or alias after a colon.
+        function: String = string(FUNCTION_NAME).required().checked_by(check_function_name);
+        /// Whether the sink waits for the function's result, or only until Lambda has queued the event.
+        invocation_type: InvocationType = string("aws.lambda.invocation.type").default("sync").high();
+        /// The most records of one invocation.
+        batch_size: usize = int("aws.lambda.batch.size").default(20).at_least(1).high();
+        /// Whether a record that the function fails on is a bad record, or is skipped with or without a warning.
+        on_error: OnError = string("behavior.on.error").default("fail");
+        /// The time limit of an invocation in milliseconds. It should exceed the function's.
+        timeout: Duration = int("aws.lambda.socket.timeout").default(50_000).at_least(1).low();
         .define(
-            Setting::string(FUNCTION_NAME)
-                .required()
-                .validator(Validator::Custom(function_name))
-                .doc("The function's name or ARN, with a version or alias after a colon."),
-        )
-        .define(Setting::string(INVOCATION_TYPE).default("sync").one_of(&["sync", "async"]).high().doc(
-            "Whether the sink waits for the function's result, or only until Lambda has queued the event.",
-        ))
-        .define(Setting::int(BATCH_SIZE).default(20).at_least(1).high().doc("The most records of one invocation."))
-        .define(Setting::string(ON_ERROR).default("fail").one_of(&["fail", "log", "ignore"]).doc(
-            "Whether a record that the function fails on is a bad record, or is skipped with or without a warning.",
-        ))
-        .define(
-            Setting::int(TIMEOUT)
-                .default(50_000)
-                .at_least(1)
-                .low()
-                .doc("The time limit of an invocation in milliseconds. It should exceed the function's."),
-        )
-        .define(
-            Setting::class("record.converter.class")
+            class("record.converter.class")
                 .default("io.confluent.connect.aws.lambda.converters.JsonKeyValueConverter")
-                .refused("only the default payload is available; StringConverter passes values as text"),
-        )
-        .ignore(&["confluent.*", "aws.lambda.user.agent"])
-        .embed("", reporter::config_def())
-        .embed("", SERVICE.config_def())
+                .refused("only the default payload is available; StringConverter passes values as text")
+        );
+        .ignore(&["confluent.*", "aws.lambda.user.agent"]);
+        reporter: ReporterConfig = ReporterConfig::declaration();
+        aws: AwsConfig = AwsConfig::declaration(&SERVICE);
+    }
 }

@@ -2,23 +2,17 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConnectError, Result, SchemaAndValue, Value, json};
+use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value, json};
 use headwater_connector_api::{Context, PutContext, SinkRecord, SinkTask, async_trait};
 use headwater_http_client::Retries;
 use headwater_http_client::delivery::{Delivery, Destination, Exchange};
 
 use crate::function::Function;
-use crate::settings::{BATCH_SIZE, ON_ERROR};
+use crate::settings::{LambdaConfig, OnError};
 
 /// Retries of a throttled invocation before the worker restarts the task.
 const MAX_RETRIES: u32 = 8;
 const FIRST_BACKOFF: Duration = Duration::from_millis(50);
-
-enum OnError {
-    Fail,
-    Log,
-    Ignore,
-}
 
 struct Invoker {
     function: Function,
@@ -27,18 +21,14 @@ struct Invoker {
     context: Context,
 }
 
-pub(crate) fn start(config: &Config, context: Context) -> Result<Box<dyn SinkTask>> {
+pub(crate) fn start(config: &LambdaConfig, context: Context) -> Result<Box<dyn SinkTask>> {
     let invoker = Invoker {
         function: Function::new(config, &context)?,
-        batch_size: config.int(BATCH_SIZE).unsigned_abs() as usize,
-        on_error: match config.string(ON_ERROR) {
-            "log" => OnError::Log,
-            "ignore" => OnError::Ignore,
-            _ => OnError::Fail,
-        },
+        batch_size: config.batch_size,
+        on_error: config.on_error,
         context: context.clone(),
     };
-    Ok(Box::new(Delivery::new(invoker, Retries::new(MAX_RETRIES, FIRST_BACKOFF), config, context)))
+    Ok(Box::new(Delivery::new(invoker, Retries::new(MAX_RETRIES, FIRST_BACKOFF), &config.reporter, context)))
 }
 
 impl Invoker {

@@ -10,6 +10,7 @@ use headwater_connect_data::{Config, ConfigDef, Record, Schema, SchemaAndValue, 
 use headwater_connector_api::{ConnectError, Context, Problem, Properties, Result};
 use tokio::time::{Instant, sleep_until};
 
+use crate::msk;
 use crate::naming::{Filter, Naming};
 use crate::settings::MIGRATION;
 
@@ -56,7 +57,12 @@ pub(crate) struct Flow {
 
 impl Flow {
     pub(crate) fn new(definition: &ConfigDef, properties: &Properties, context: &Context) -> Result<Self> {
-        let config = definition.parse(properties)?;
+        // The heartbeat connector selects no topics, and only a source task has partitions.
+        let config = definition.parse(properties)?.allow_undefined(&[
+            "topics",
+            "topics.exclude",
+            "task.assigned.partitions",
+        ]);
         Ok(Self {
             naming: Naming::new(&config),
             topics: Filter::new(&config, "topics")?,
@@ -116,6 +122,10 @@ impl Flow {
                 set_default("allow.auto.create.topics", "false");
             }
             _ => {}
+        }
+        if msk::uses_iam(&settings) {
+            return msk::client(settings, &self.context)
+                .map_err(|error| error.context(format!("The {} cluster", cluster.name())));
         }
         BaseConfig::from_properties(&settings).map_err(|error| cluster.error(error))
     }

@@ -23,6 +23,7 @@ mod flow;
 mod formats;
 mod heartbeat;
 pub mod migration;
+mod msk;
 mod naming;
 mod offset_map;
 mod scanner;

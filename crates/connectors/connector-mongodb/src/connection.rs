@@ -4,20 +4,21 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConfigDef, ConnectError, Properties, Result, Setting};
+use headwater_connect_data::{ConfigProblem, ConnectError, Named, Result, Secret, settings};
 use headwater_connector_api::{Context, Problem};
 use mongodb::Client;
 use mongodb::bson::{self, doc};
 use mongodb::error::{Error, ErrorKind};
 use mongodb::options::{
-    AuthMechanism, ClientOptions, ConnectionString, HostInfo, ServerAddress, ServerApi, ServerApiVersion, Tls,
+    AuthMechanism, ClientOptions, ConnectionString, HostInfo, ServerAddress, ServerApi, ServerApiVersion,
+    Tls, TlsOptions,
 };
+
+use crate::stores::{Stores, StoresConfig};
 
 /// The connection string of MongoDB's own source and sink.
 pub const URI: &str = "connection.uri";
 pub const JAVA_CLASS: &str = "it names a Java class.";
-pub const PEM_ONLY: &str =
-    "name PEM files in the connection string, with tlsCAFile and tlsCertificateKeyFile.";
 /// A validation must not wait for the driver's 30 seconds.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -57,16 +58,22 @@ impl fmt::Display for Namespace {
 #[derive(Clone)]
 pub struct Deployment {
     /// The setting that has the connection string.
-    setting: &'static str,
+    setting: String,
     pub uri: ConnectionString,
     server_api: Option<ServerApi>,
+    stores: Stores,
 }
 
 impl Deployment {
     /// Parses the connection string in `setting`, without DNS, and checks the files that it names.
-    pub fn parse(config: &Config, setting: &'static str, context: &Context) -> Result<Self, Problem> {
-        let invalid = |reason: &str| invalid(setting, reason);
-        let mut uri = parse_uri(config.string(setting)).map_err(|reason| invalid(&reason))?;
+    pub fn parse(
+        setting: &Named<Secret>,
+        stores: &StoresConfig,
+        defaults_to_tls: bool,
+        context: &Context,
+    ) -> Result<Self, Problem> {
+        let invalid = |reason: &str| Problem::from(setting.invalid(reason));
+        let mut uri = parse_uri(setting.expose()).map_err(|reason| invalid(&reason))?;
         let mechanism = uri.credential.as_ref().and_then(|credential| credential.mechanism.as_ref());
         if mechanism == Some(&AuthMechanism::MongoDbOidc) {
             return Err(invalid(
@@ -86,14 +93,19 @@ impl Deployment {
         for path in paths {
             *path = context.allowed_path(&*path).map_err(|error| invalid(error.message()))?;
         }
-        let server_api = config.optional_string("server.api.version").map(|_| {
-            ServerApi::builder()
-                .version(ServerApiVersion::V1)
-                .strict(config.boolean("server.api.strict"))
-                .deprecation_errors(config.boolean("server.api.deprecation.errors"))
-                .build()
-        });
-        Ok(Self { setting, uri, server_api })
+        if defaults_to_tls {
+            uri.tls.get_or_insert_with(|| Tls::Enabled(TlsOptions::default()));
+        }
+        let uses_tls = match &uri.tls {
+            Some(tls) => matches!(tls, Tls::Enabled(_)),
+            None => matches!(uri.host_info, HostInfo::DnsRecord(_)),
+        };
+        Ok(Self {
+            setting: setting.name.clone(),
+            uri,
+            server_api: None,
+            stores: Stores::load(stores, uses_tls, context)?,
+        })
     }
 
     pub async fn connect(&self) -> Result<Connection> {
@@ -101,7 +113,13 @@ impl Deployment {
             let mut options = ClientOptions::parse(self.uri.clone()).await?;
             options.server_api = self.server_api.clone();
             options.app_name.get_or_insert_with(|| "Headwater".to_owned());
+            let files = match &mut options.tls {
+                Some(Tls::Enabled(tls)) => self.stores.apply(tls)?,
+                _ => Vec::new(),
+            };
             let client = Client::with_options(options)?;
+            // The driver reads them once, when it creates the client.
+            drop(files);
             let mut hello = client.database("admin").run_command(doc! { "hello": 1 }).await;
             if hello.as_ref().is_err_and(|error| code(error) == Some(COMMAND_NOT_FOUND)) {
                 hello = client.database("admin").run_command(doc! { "isMaster": 1 }).await;
@@ -121,7 +139,7 @@ impl Deployment {
     pub async fn check(mut self, inspect: impl AsyncFnOnce(Connection) -> Result<()>) -> Vec<Problem> {
         self.uri.server_selection_timeout = Some(CHECK_TIMEOUT);
         let outcome = async { inspect(self.connect().await?).await }.await;
-        let problem = |error| Problem::error(self.setting, format!("Check {}: {error}", self.setting));
+        let problem = |error| Problem::error(&self.setting, format!("Check {}: {error}", self.setting));
         outcome.err().map(problem).into_iter().collect()
     }
 }
@@ -148,48 +166,39 @@ fn parse_uri(text: &str) -> Result<ConnectionString, String> {
     })
 }
 
-/// The connection settings that MongoDB's own source and sink share.
-pub fn definition(default_uri: &str) -> ConfigDef {
-    ConfigDef::new()
-        .group("Connection")
-        .define(
-            Setting::password(URI)
-                .default(default_uri)
-                .high()
-                .doc("The connection string, with credentials and TLS options."),
-        )
-        .define(
-            Setting::string("server.api.version")
-                .one_of(&["", "1"])
-                .low()
-                .doc("The version of the Stable API to declare."),
-        )
-        .define(
-            Setting::boolean("server.api.strict")
-                .default(false)
-                .low()
-                .doc("Whether the server refuses commands outside that API."),
-        )
-        .define(
-            Setting::boolean("server.api.deprecation.errors")
-                .default(false)
-                .low()
-                .doc("Whether the server refuses deprecated commands."),
-        )
-        .refuse(&["connection.ssl.*"], PEM_ONLY)
-        .define(Setting::boolean("mongo.custom.auth.mechanism.enable").default(false).refused(JAVA_CLASS))
+settings! {
+    /// The connection settings that MongoDB's own source and sink share.
+    pub struct ConnectionConfig(default_uri: &str) {
+        .group("Connection");
+        /// The connection string, with credentials and TLS options.
+        uri: Named<Secret> = password(URI).default(default_uri).high();
+        /// The version of the Stable API to declare.
+        api_version: Option<String> = string("server.api.version").one_of(&["", "1"]).low();
+        /// Whether the server refuses commands outside that API.
+        is_strict: bool = boolean("server.api.strict").default(false).low();
+        /// Whether the server refuses deprecated commands.
+        refuses_deprecated: bool = boolean("server.api.deprecation.errors").default(false).low();
+        stores: StoresConfig = StoresConfig::declaration("Password").prefixed("connection.ssl.");
+        .refuse(&["connection.ssl.*"], "set other TLS options in the connection string.");
+        .define(boolean("mongo.custom.auth.mechanism.enable").default(false).refused(JAVA_CLASS));
+    }
 }
 
-/// The validated settings, or their first problem.
-pub fn parse_config(definition: &ConfigDef, properties: &Properties) -> Result<Config, Problem> {
-    definition.parse(properties).map_err(|error| match definition.validate(properties).into_iter().next() {
-        Some(problem) => Problem::error(problem.name, problem.message),
-        None => Problem::error("connector.class", error.message()),
-    })
+impl ConnectionConfig {
+    pub fn deployment(&self, context: &Context) -> Result<Deployment, Problem> {
+        let server_api = self.api_version.as_ref().map(|_| {
+            ServerApi::builder()
+                .version(ServerApiVersion::V1)
+                .strict(self.is_strict)
+                .deprecation_errors(self.refuses_deprecated)
+                .build()
+        });
+        Ok(Deployment { server_api, ..Deployment::parse(&self.uri, &self.stores, false, context)? })
+    }
 }
 
 pub fn invalid(setting: &str, reason: impl fmt::Display) -> Problem {
-    Problem::error(setting, format!("Invalid value for configuration {setting}: {reason}"))
+    ConfigProblem::invalid(setting, reason).into()
 }
 
 /// The server's error code.
@@ -214,11 +223,12 @@ pub fn classify(error: &Error) -> ConnectError {
     };
     let message = format!("MongoDB: {}", error.kind);
     if is_outage { ConnectError::retriable(message) } else { ConnectError::fatal(message) }
+        .with_source(error.clone())
 }
 
 /// For BSON that cannot be read or written.
 pub fn invalid_bson(error: bson::error::Error) -> ConnectError {
-    ConnectError::data(format!("Invalid BSON: {error}"))
+    ConnectError::data(format!("Invalid BSON: {error}")).with_source(error)
 }
 
 #[cfg(test)]
@@ -228,9 +238,9 @@ mod tests {
     use super::*;
 
     fn refusal(uri: &str) -> Option<String> {
-        let config = parse_config(&definition(uri), &Properties::new()).expect("the defaults are valid");
+        let config = ConnectionConfig::declaration(uri).parse(&[].into()).expect("the defaults are valid");
         let context = Context::new("test", 0, FileAccess::within(std::env::temp_dir().join("allowed")));
-        Deployment::parse(&config, URI, &context).err().map(|problem| problem.message)
+        config.deployment(&context).err().map(|problem| problem.message)
     }
 
     #[test]

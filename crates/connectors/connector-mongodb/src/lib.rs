@@ -17,6 +17,7 @@ mod extended_json;
 mod server_tests;
 mod sink;
 mod source;
+mod stores;
 
 pub use sink::MongoSink;
 pub use source::{DebeziumSource, MongoSource};

@@ -4,18 +4,20 @@ use std::borrow::Cow;
 
 use headwater_connect_data::java::literal_text;
 use headwater_connect_data::json::{self, Options};
-use headwater_connect_data::{ConnectError, Record, Result, Value};
+use headwater_connect_data::{ConnectError, Record, Result, Value, choices};
 use redis::{Cmd, cmd};
 
 use crate::settings::TTL;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
-    String,
-    Hash,
-    Stream,
-    /// Every record deletes its key.
-    Delete,
+choices! {
+    pub enum Kind {
+        String = "STRING" | "SET",
+        Hash = "HASH" | "HSET",
+        Stream = "STREAM" | "XADD",
+        Json = "JSON" | "JSONSET",
+        /// Every record deletes its key.
+        Delete = "DEL",
+    }
 }
 
 pub struct Mapping {
@@ -49,6 +51,7 @@ impl Mapping {
                 set.arg(&*bytes(value)?).arg(ttl_s.map(|seconds| ("EX", seconds)));
                 return Ok(vec![set]);
             }
+            Kind::Json => commands.push(command("JSON.SET").arg("$").arg(&*json_text(value)?).take()),
             Kind::Hash => {
                 let fields = fields(value)?;
                 commands.extend(with_values(command("HSET"), &fields));
@@ -146,4 +149,12 @@ fn bytes(value: &Value) -> Result<Cow<'_, [u8]>> {
         }
         other => literal_text(other).into_bytes().into(),
     })
+}
+
+/// Invalid JSON is found here, because the server's error has no code that tells it from other failures.
+fn json_text(value: &Value) -> Result<Cow<'_, [u8]>> {
+    let text = bytes(value)?;
+    let is_json = str::from_utf8(&text)
+        .is_ok_and(|text| !text.trim().is_empty() && json::read(text, None, Options::default()).is_ok());
+    if is_json { Ok(text) } else { Err(ConnectError::data("The value is not JSON.")) }
 }

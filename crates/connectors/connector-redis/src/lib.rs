@@ -1,4 +1,4 @@
-//! A sink that writes records to Redis as strings, hashes or stream entries, with the class name and settings of Redis's own connector.
+//! A sink that writes records to Redis as strings, hashes, JSON or stream entries, with the class name and settings of Redis's own connector.
 //!
 //! `settings` reads the settings, `commands` turns a record into commands, and `task` sends those of one `put` as one pipeline.
 //!
@@ -16,10 +16,10 @@ mod tests;
 
 use std::time::Duration;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
 
-use settings::Settings;
+use settings::{RedisConfig, Settings};
 use task::Task;
 
 /// The longest that a validation waits for the server.
@@ -39,7 +39,7 @@ impl Connector for RedisSink {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::definition()
+        RedisConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
@@ -51,7 +51,7 @@ impl Connector for RedisSink {
             Ok(settings) => Settings { timeout: CHECK_TIMEOUT, ..settings },
             Err(problem) => return vec![problem],
         };
-        let setting = settings.address_setting;
+        let setting = &settings.address_setting.clone();
         match Task::start(settings, context.clone()).await {
             Ok(mut task) => {
                 Vec::from_iter(task.durability_warning().await.map(|it| Problem::warning(setting, it)))
@@ -68,8 +68,7 @@ impl Connector for RedisSink {
 #[async_trait]
 impl SinkConnector for RedisSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        let settings =
-            Settings::parse(properties, &context).map_err(|problem| ConnectError::config(problem.message))?;
+        let settings = Settings::parse(properties, &context)?;
         Ok(Box::new(Task::start(settings, context).await?))
     }
 }

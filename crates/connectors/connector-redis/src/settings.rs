@@ -1,105 +1,78 @@
 //! The settings of versions 0.9 and 1.x of Redis's connector.
 
-use std::fmt::Display;
-use std::path::PathBuf;
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConfigDef, Properties, Setting, Validator};
-use headwater_connector_api::{Context, Problem};
-use redis::{ConnectionAddr, ConnectionInfo, IntoConnectionInfo as _};
+use headwater_connect_data::{ConfigProblem, Named, Properties, Secret, settings};
+use headwater_connector_api::{Context, FilePath, Problem};
+use headwater_tls::{MAX_STORE_BYTES, key_store_as_pem, trust_store_as_pem};
+use redis::{ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo as _, TlsCertificates};
 
 use crate::commands::{Kind, Mapping};
 
-const URI: &str = "redis.uri";
-const HOST: &str = "redis.host";
 /// The setting, and the header that replaces it for one record.
 pub const TTL: &str = "redis.key.ttl";
 
-pub fn definition() -> ConfigDef {
-    let text = |name: &str, doc: &str| Setting::string(name).doc(doc);
-    let flag = |name: &str, doc: &str| Setting::boolean(name).default(false).doc(doc);
-    ConfigDef::new()
-        .group("Connection")
-        .define(
-            text(URI, "redis://HOST:PORT/DATABASE, or rediss://… for TLS. It replaces host and port.").high(),
-        )
-        .define(text(HOST, "The server's host.").default("localhost").high())
-        .define(
-            Setting::int("redis.port").default(6379).validator(Validator::Between(1, 65535)).doc("Its port."),
-        )
-        .define(text("redis.username", "The user, with Redis's ACLs."))
-        .define(Setting::password("redis.password").doc("The password."))
-        .define(
-            Setting::long("redis.timeout")
-                .default(60)
-                .at_least(1)
-                .low()
-                .doc("How many seconds to wait for the server."),
-        )
-        .define(flag("redis.tls", "Whether the connection uses TLS."))
-        .define(text("redis.cacert", "A PEM file with the trusted CAs. By default the system's."))
-        .define(text("redis.key.cert", "A PEM file with the client's certificate.").low())
-        .define(text("redis.key.file", "A PEM file with its private key.").low())
-        .group("Data")
-        .define(
-            text("redis.type", "What a record becomes. By default a stream entry.")
-                .one_of(&["STREAM", "HASH", "STRING"])
-                .high(),
-        )
-        .define(
-            text("redis.keyspace", "The stream, or the first part of each key. ${topic} is the topic.")
-                .default("${topic}"),
-        )
-        .define(
-            text("redis.separator", "What is between the keyspace and the record's key.").default(":").low(),
-        )
-        .define(Setting::int(TTL).default(-1).doc("After how many seconds a key expires, if positive."))
-        .define(
-            text("redis.command", "The former name of redis.type.")
-                .one_of(&["XADD", "HSET", "SET", "DEL"])
-                .low(),
-        )
-        .define(text("redis.key", "The former name of redis.keyspace.").low())
-        .group("Writes")
-        .define(flag("redis.multiexec", "Whether each batch is a transaction.").low())
-        .define(
-            Setting::int("redis.wait.replicas")
-                .default(0)
-                .at_least(0)
-                .doc("How many replicas must acknowledge a batch."),
-        )
-        .define(
-            Setting::long("redis.wait.timeout")
-                .default(1000)
-                .at_least(0)
-                .low()
-                .doc("How many milliseconds to wait for them."),
-        )
-        .embed("", unsupported())
-}
-
-fn unsupported() -> ConfigDef {
-    let only =
-        |name: &str, default: &str, reason: &str| Setting::string(name).default(default).refused(reason);
-    ConfigDef::new()
-        .group("Other")
-        .define(only("redis.cluster", "false", "the sink writes to one primary or proxy."))
-        .define(only("redis.insecure", "false", "name the server's CA in redis.cacert."))
-        .define(only("redis.charset", "UTF-8", "text is written in UTF-8."))
-        .define(
-            Setting::password("redis.key.password")
-                .refused("the key in redis.key.file must not be encrypted."),
-        )
-        .ignore(&["redis.pool"])
+settings! {
+    pub struct RedisConfig {
+        .group("Connection");
+        /// redis://HOST:PORT/DATABASE, or rediss://… for TLS. It replaces host and port.
+        uri: Named<Option<Secret>> = string("redis.uri").high();
+        /// The server's host.
+        host: Named<String> = string("redis.host").default("localhost").high();
+        /// Its port.
+        port: u16 = int("redis.port").default(6379).between(1, 65_535);
+        /// The user, with Redis's ACLs.
+        user: Option<String> = string("redis.username");
+        /// The password.
+        password: Option<Secret> = password("redis.password");
+        /// How many seconds to wait for the server.
+        timeout_s: u64 = long("redis.timeout").default(60).at_least(1).low();
+        /// Whether the connection uses TLS.
+        uses_tls: bool = boolean("redis.tls").default(false);
+        /// A PEM file with the trusted CAs. By default the system's.
+        ca_file: Option<FilePath> = string("redis.cacert");
+        /// A PEM file with the client's certificate.
+        certificate_file: Option<FilePath> = string("redis.key.cert").low();
+        /// A PEM file with its private key.
+        key_file: Named<Option<FilePath>> = string("redis.key.file").low();
+        /// The password of that key.
+        key_password: Option<Secret> = password("redis.key.password").low();
+        .group("Data");
+        /// What a record becomes. By default a stream entry.
+        kind: Option<Kind> = string("redis.type").one_of(&["STREAM", "HASH", "STRING", "JSON"]).high();
+        /// The stream, or the first part of each key. ${topic} is the topic.
+        keyspace: Named<String> = string("redis.keyspace").default("${topic}");
+        /// What is between the keyspace and the record's key.
+        separator: String = string("redis.separator").default(":").low();
+        /// After how many seconds a key expires, if positive.
+        ttl_s: i32 = int(TTL).default(-1);
+        /// The former name of redis.type.
+        former_kind: Option<Kind> = string("redis.command")
+            .one_of(&["XADD", "HSET", "SET", "DEL", "JSONSET"])
+            .low();
+        /// The former name of redis.keyspace.
+        former_keyspace: Named<String> = string("redis.key").low();
+        .group("Writes");
+        /// Whether each batch is a transaction.
+        is_transactional: bool = boolean("redis.multiexec").default(false).low();
+        /// How many replicas must acknowledge a batch.
+        replicas: i64 = int("redis.wait.replicas").default(0).at_least(0);
+        /// How many milliseconds to wait for them.
+        replica_timeout_ms: i64 = long("redis.wait.timeout").default(1000).at_least(0).low();
+        .group("Other");
+        .only("redis.cluster", "false", "the sink writes to one primary or proxy.");
+        .only("redis.insecure", "false", "name the server's CA in redis.cacert.");
+        .only("redis.charset", "UTF-8", "text is written in UTF-8.");
+        .ignore(&["redis.pool"]);
+    }
 }
 
 pub struct Settings {
     pub server: ConnectionInfo,
     /// The setting that names the server.
-    pub address_setting: &'static str,
-    pub ca_file: Option<PathBuf>,
-    /// The certificate and its key.
-    pub identity_files: Option<(PathBuf, PathBuf)>,
+    pub address_setting: String,
+    /// `None` without TLS.
+    pub certificates: Option<TlsCertificates>,
     pub timeout: Duration,
     pub mapping: Mapping,
     pub is_transactional: bool,
@@ -109,89 +82,87 @@ pub struct Settings {
 
 impl Settings {
     pub fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
-        let definition = definition();
-        if let Some(problem) = definition.validate(properties).into_iter().next() {
-            return Err(Problem::error(problem.name, problem.message));
-        }
-        let config = definition.parse(properties).map_err(|error| Problem::error(URI, error.message()))?;
+        let config = RedisConfig::declaration().parse(properties)?;
         let server = server(&config, context)?;
-        let file = |name| match config.optional_string(name) {
-            Some(_) if !matches!(server.addr(), ConnectionAddr::TcpTls { .. }) => {
-                Err(invalid(name, "It needs redis.tls=true"))
-            }
-            path => {
-                path.map(|path| context.allowed_path(path)).transpose().map_err(|error| invalid(name, error))
-            }
-        };
-        let (ca_file, certificate, key) =
-            (file("redis.cacert")?, file("redis.key.cert")?, file("redis.key.file")?);
-        if certificate.is_some() != key.is_some() {
-            return Err(invalid("redis.key.file", "It must be set together with redis.key.cert"));
-        }
         Ok(Self {
+            certificates: certificates(&config, server.addr(), context)?,
             server,
-            address_setting: if config.optional_string(URI).is_some() { URI } else { HOST },
-            ca_file,
-            identity_files: certificate.zip(key),
-            timeout: Duration::from_secs(config.long("redis.timeout").unsigned_abs()),
+            timeout: Duration::from_secs(config.timeout_s),
             mapping: mapping(&config)?,
-            is_transactional: config.boolean("redis.multiexec"),
-            replicas: config.long("redis.wait.replicas"),
-            replica_timeout_ms: config.long("redis.wait.timeout"),
+            address_setting: if config.uri.is_some() { config.uri.name } else { config.host.name },
+            is_transactional: config.is_transactional,
+            replicas: config.replicas,
+            replica_timeout_ms: config.replica_timeout_ms,
         })
     }
 }
 
-fn invalid(name: &str, reason: impl Display) -> Problem {
-    Problem::error(name, format!("Invalid value for configuration {name}: {reason}"))
+fn certificates(
+    config: &RedisConfig,
+    address: &ConnectionAddr,
+    context: &Context,
+) -> Result<Option<TlsCertificates>, ConfigProblem> {
+    if !matches!(address, ConnectionAddr::TcpTls { .. }) {
+        let unused =
+            [&config.ca_file, &config.certificate_file, &config.key_file].into_iter().flatten().next();
+        return unused.map_or(Ok(None), |file| Err(file.invalid("It needs redis.tls=true")));
+    }
+    let read = |file: &FilePath| file.read(context, MAX_STORE_BYTES);
+    let trusted = |file: &FilePath| trust_store_as_pem(&read(file)?, None).map_err(|why| file.invalid(why));
+    let client_tls = match (&config.certificate_file, &*config.key_file) {
+        (None, None) => None,
+        (Some(certificate), Some(key)) => {
+            let client_cert = read(certificate)?;
+            let store = [read(key)?, client_cert.clone()].join(&b'\n');
+            let pem = key_store_as_pem(&store, config.key_password.as_ref().map(Secret::expose));
+            Some(ClientTlsConfig { client_cert, client_key: pem.map_err(|why| key.invalid(why))?.into() })
+        }
+        _ => return Err(config.key_file.invalid("It must be set together with redis.key.cert")),
+    };
+    Ok(Some(TlsCertificates {
+        client_tls,
+        root_cert: config.ca_file.as_ref().map(trusted).transpose()?.map(Vec::from),
+    }))
 }
 
-fn server(config: &Config, context: &Context) -> Result<ConnectionInfo, Problem> {
-    let server = match config.optional_string(URI) {
-        Some(uri) => uri.into_connection_info(),
-        None => (config.string(HOST), config.int("redis.port") as u16).into_connection_info(),
+fn server(config: &RedisConfig, context: &Context) -> Result<ConnectionInfo, Problem> {
+    let server = match &*config.uri {
+        Some(uri) => uri.expose().into_connection_info(),
+        None => (config.host.as_str(), config.port).into_connection_info(),
     };
     // Without the driver's message, which can quote the password.
-    let server = server
-        .map_err(|_| invalid(URI, "Expected redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE] or rediss://…"))?;
+    let server = server.map_err(|_| {
+        config.uri.invalid("Expected redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE] or rediss://…")
+    })?;
     let address = match server.addr().clone() {
-        ConnectionAddr::Tcp(host, port) if config.boolean("redis.tls") => {
+        ConnectionAddr::Tcp(host, port) if config.uses_tls => {
             ConnectionAddr::TcpTls { host, port, insecure: false, tls_params: None }
         }
         ConnectionAddr::Unix(path) => {
-            ConnectionAddr::Unix(context.allowed_path(path).map_err(|error| invalid(URI, error))?)
+            ConnectionAddr::Unix(context.allowed_path(path).map_err(|error| config.uri.invalid(error))?)
         }
         address => address,
     };
     let mut session = server.redis_settings().clone();
-    if let Some(user) = config.optional_string("redis.username") {
+    if let Some(user) = &config.user {
         session = session.set_username(user);
     }
-    if let Some(password) = config.optional_string("redis.password") {
-        session = session.set_password(password);
+    if let Some(password) = &config.password {
+        session = session.set_password(password.expose());
     }
     Ok(server.set_addr(address).set_redis_settings(session))
 }
 
-fn mapping(config: &Config) -> Result<Mapping, Problem> {
-    let kind = match config.optional_string("redis.type").unwrap_or(config.string("redis.command")) {
-        "STRING" | "SET" => Kind::String,
-        "HASH" | "HSET" => Kind::Hash,
-        "DEL" => Kind::Delete,
-        _ => Kind::Stream,
-    };
-    let name = if config.is_set("redis.key") && !config.is_set("redis.keyspace") {
-        "redis.key"
-    } else {
-        "redis.keyspace"
-    };
-    if kind == Kind::Stream && config.string(name).is_empty() {
-        return Err(invalid(name, "A stream needs a name"));
+fn mapping(config: &RedisConfig) -> Result<Mapping, ConfigProblem> {
+    let kind = config.kind.or(config.former_kind).unwrap_or(Kind::Stream);
+    let keyspace = config.keyspace.or_alias(&config.former_keyspace);
+    if kind == Kind::Stream && keyspace.is_empty() {
+        return Err(keyspace.invalid("A stream needs a name"));
     }
     Ok(Mapping {
         kind,
-        keyspace: config.string(name).to_owned(),
-        separator: config.string("redis.separator").to_owned(),
-        ttl_s: config.int(TTL),
+        keyspace: keyspace.value.clone(),
+        separator: config.separator.clone(),
+        ttl_s: config.ttl_s,
     })
 }

@@ -1,16 +1,11 @@
 //! The connection, and what the server's responses mean.
 
-use std::path::Path;
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Context, Durable, Flush, PutContext, SinkRecord, SinkTask, async_trait};
 use redis::aio::MultiplexedConnection;
-use redis::{
-    AsyncConnectionConfig, Client, ClientTlsConfig, ConnectionAddr, Pipeline, RedisError, TlsCertificates,
-    Value, cmd,
-};
-use tokio::io::AsyncReadExt as _;
+use redis::{AsyncConnectionConfig, Client, Pipeline, RedisError, Value, cmd};
 
 use crate::commands::Kind;
 use crate::settings::Settings;
@@ -20,8 +15,6 @@ const TRANSIENT_CODES: [&str; 9] =
     ["LOADING", "BUSY", "OOM", "MISCONF", "READONLY", "MASTERDOWN", "NOREPLICAS", "TRYAGAIN", "UNBLOCKED"];
 /// The pause between two `WAIT` commands for the same writes.
 const REPLICA_BACKOFF: Duration = Duration::from_millis(200);
-/// The most that is read of a file of certificates.
-const MAX_PEM_BYTES: u64 = 4 * 1024 * 1024;
 
 pub struct Task {
     settings: Settings,
@@ -36,7 +29,7 @@ impl Task {
         let timeout = Some(settings.timeout);
         let config =
             AsyncConnectionConfig::new().set_connection_timeout(timeout).set_response_timeout(timeout);
-        let connection = client(&settings).await?.get_multiplexed_async_connection_with_config(&config).await;
+        let connection = client(&settings)?.get_multiplexed_async_connection_with_config(&config).await;
         let mut connection = connection.map_err(classify)?;
         // A server that requires a password accepts the connection without one. A user need not be allowed to ping.
         match cmd("PING").exec_async(&mut connection).await {
@@ -149,28 +142,14 @@ impl SinkTask for Task {
     }
 }
 
-async fn client(settings: &Settings) -> Result<Client> {
+fn client(settings: &Settings) -> Result<Client> {
     let server = settings.server.clone();
-    if !matches!(server.addr(), ConnectionAddr::TcpTls { .. }) {
-        return Client::open(server).map_err(classify);
+    tracing::debug!(server = %server.addr(), "connecting to Redis");
+    match settings.certificates.clone() {
+        Some(certificates) => Client::build_with_tls(server, certificates)
+            .map_err(|error| ConnectError::config(format!("TLS: {error}")).with_source(error)),
+        None => Client::open(server).map_err(classify),
     }
-    let mut certificates = TlsCertificates { client_tls: None, root_cert: None };
-    if let Some(path) = &settings.ca_file {
-        certificates.root_cert = Some(read_pem(path).await?);
-    }
-    if let Some((certificate, key)) = &settings.identity_files {
-        let (client_cert, client_key) = (read_pem(certificate).await?, read_pem(key).await?);
-        certificates.client_tls = Some(ClientTlsConfig { client_cert, client_key });
-    }
-    Client::build_with_tls(server, certificates)
-        .map_err(|error| ConnectError::config(format!("TLS: {error}")))
-}
-
-async fn read_pem(path: &Path) -> Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    let read = async { tokio::fs::File::open(path).await?.take(MAX_PEM_BYTES).read_to_end(&mut bytes).await };
-    read.await.map_err(|error| ConnectError::config(format!("Cannot read {}: {error}", path.display())))?;
-    Ok(bytes)
 }
 
 fn classify(error: RedisError) -> ConnectError {
@@ -185,4 +164,5 @@ fn classify(error: RedisError) -> ConnectError {
         }
         _ => ConnectError::fatal(message),
     }
+    .with_source(error)
 }

@@ -43,6 +43,10 @@ fn each_type_has_its_commands() {
         ("HASH", fields, Some(r#"HSET t:7 a 1.5 c {"d":[true]}; HDEL t:7 b"#)),
         ("HASH", "null", Some("DEL t:7")),
         ("HASH", "1", None),
+        ("JSON", fields, Some(r#"JSON.SET t:7 $ {"a":1.5,"b":null,"c":{"d":[true]}}"#)),
+        ("JSON", r#""[1]""#, Some("JSON.SET t:7 $ [1]")),
+        ("JSON", r#""text""#, None),
+        ("JSON", "null", Some("DEL t:7")),
         ("STREAM", fields, Some(r#"XADD t * a 1.5 c {"d":[true]}"#)),
         ("STREAM", "null", Some("")),
         ("STREAM", "{}", None),
@@ -70,7 +74,7 @@ fn keys_and_expiry_follow_the_settings_of_both_versions() {
 fn refusals_name_the_cause_and_no_password() {
     for (name, value, cause) in [
         ("redis.cluster", "true", "not supported"),
-        ("redis.type", "JSON", "must be one of"),
+        ("redis.type", "TIMESERIES", "must be one of"),
         ("redis.cacert", "/other/ca.pem", "is not allowed"),
         ("redis.uri", "unix:///other/socket", "is not allowed"),
         ("redis.uri", "redis://ann:sword/fish@h", "Expected redis://"),

@@ -5,8 +5,8 @@ use std::time::Duration;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use headwater_aws::{Aws, Service, connect_error};
-use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, Validator};
+use headwater_aws::{Aws, AwsConfig, ErrorCode, Service, connect_error};
+use headwater_connect_data::{ConnectError, Result, Secret, choices, settings};
 use headwater_connector_api::{Context, Problem};
 use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::list::{PaginatedListOptions, PaginatedListStore};
@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use crate::key;
 
 pub(crate) const NAME: &str = "s3.bucket.name";
-pub(crate) const SEND_DIGEST: &str = "s3.send.digest";
+pub(crate) const PATH_STYLE_ALIAS: &str = "s3.path.style.access";
 const CUSTOMER_KEY: &str = "s3.sse.customer.key";
 const KMS_KEY: &str = "s3.sse.kms.key.id";
 const ENCRYPTION: &str = "s3.ssea.name";
@@ -36,79 +36,70 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
 /// S3 allows 10,000.
 const MAX_PARTS: usize = 10_000;
 
-pub(crate) fn config_def() -> ConfigDef {
-    let bucket_name = |name: &str| {
-        let is_valid = name.starts_with(|first: char| first.is_ascii_alphanumeric())
-            && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
-        if is_valid { Ok(()) } else { Err("Not the name of a bucket".to_owned()) }
-    };
-    let directory = |path: &str| key::parse(path).map(drop).map_err(|error| error.to_string());
-    let customer_key =
-        |key: &str| match key.is_empty() || STANDARD.decode(key).is_ok_and(|key| key.len() == 32) {
-            true => Ok(()),
-            false => Err("Not 256 bits in base64".to_owned()),
-        };
-    ConfigDef::new()
-        .group("Bucket")
-        .define(Setting::string(NAME).required().validator(Validator::Custom(bucket_name)).doc("The bucket."))
-        .define(
-            Setting::string("topics.dir")
-                .default("topics")
-                .validator(Validator::Custom(directory))
-                .doc("The prefix of all object keys. It may be empty."),
-        )
-        .define(Setting::string("directory.delim").default("/").refused("keys are separated by slashes"))
-        .define(
-            Setting::boolean("s3.path.style.access.enabled")
-                .default(true)
-                .low()
-                .doc("Whether the bucket's name is in the path of a request, and not in the host name."),
-        )
-        .define(
-            Setting::string(ENCRYPTION)
-                .one_of(&["", "AES256", "aws:kms", "aws:kms:dsse"])
-                .low()
-                .doc("The algorithm of server-side encryption; by default the bucket's."),
-        )
-        .define(Setting::string(KMS_KEY).low().doc("The KMS key for s3.ssea.name=aws:kms."))
-        .define(
-            Setting::password(CUSTOMER_KEY)
-                .validator(Validator::Custom(customer_key))
-                .low()
-                .doc("Your own key for server-side encryption (SSE-C), in base64."),
-        )
-        .define(
-            Setting::int("s3.part.retries")
-                .default(3)
-                .at_least(0)
-                .low()
-                .doc("How often a request is repeated before the task restarts."),
-        )
-        .define(
-            Setting::long("s3.retry.backoff.ms")
-                .default(200)
-                .validator(Validator::Between(0, 10_000))
-                .low()
-                .doc("The first pause before a request is repeated."),
-        )
-        .ignore(&["storage.class", "s3.wan.mode", "s3.http.send.expect.continue", "confluent.*"])
-        .embed("", SERVICE.config_def())
+fn check_name(name: &str) -> Result<(), String> {
+    let is_valid = name.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte));
+    if is_valid { Ok(()) } else { Err("Not the name of a bucket".to_owned()) }
 }
 
-pub(crate) fn topics_dir(config: &Config) -> String {
-    config.string("topics.dir").trim_matches('/').to_owned()
+fn check_customer_key(key: &str) -> Result<(), String> {
+    let is_valid = key.is_empty() || STANDARD.decode(key).is_ok_and(|key| key.len() == 32);
+    if is_valid { Ok(()) } else { Err("Not 256 bits in base64".to_owned()) }
 }
 
-/// What is wrong with the settings of [`config_def`].
-pub(crate) fn validate(config: &Config, context: &Context) -> Result<(), Problem> {
-    let uses_kms = config.string(ENCRYPTION).starts_with("aws:kms");
-    if config.optional_string(KMS_KEY).is_some() && !uses_kms {
-        return Err(Problem::error(KMS_KEY, format!("{KMS_KEY} needs {ENCRYPTION}=aws:kms.")));
+choices! {
+    pub(crate) enum Encryption {
+        BucketDefault = "",
+        Aes256 = "AES256",
+        Kms = "aws:kms",
+        DualLayerKms = "aws:kms:dsse",
     }
-    if config.optional_string(CUSTOMER_KEY).is_some() && uses_kms {
-        return Err(Problem::error(CUSTOMER_KEY, format!("{CUSTOMER_KEY} cannot be combined with KMS.")));
+}
+
+settings! {
+    pub(crate) struct BucketConfig {
+        .group("Bucket");
+        /// The bucket.
+        name: String = string(NAME).required().checked_by(check_name);
+        /// The prefix of all object keys. It may be empty.
+        key_prefix: String = string("topics.dir")
+            .default("topics")
+            .checked_by(|path| key::parse(path).map(drop).map_err(|error| error.to_string()));
+        .only("directory.delim", "/", "keys are separated by slashes");
+        /// Whether the bucket's name is in the path of a request, and not in the host name.
+        is_path_style: bool = boolean("s3.path.style.access.enabled").default(true).low();
+        /// Only the source defines this name.
+        is_path_style_alias: Option<bool> = external(PATH_STYLE_ALIAS);
+        /// The algorithm of server-side encryption; by default the bucket's.
+        encryption: Encryption = string(ENCRYPTION).low();
+        /// The KMS key for s3.ssea.name=aws:kms.
+        kms_key: Option<String> = string(KMS_KEY).low();
+        /// Your own key for server-side encryption (SSE-C), in base64.
+        customer_key: Option<Secret> = password(CUSTOMER_KEY).checked_by(check_customer_key).low();
+        /// How often a request is repeated before the task restarts.
+        max_retries: usize = int("s3.part.retries").default(3).at_least(0).low();
+        /// The first pause before a request is repeated.
+        backoff: Duration = long("s3.retry.backoff.ms").default(200).between(0, 10_000).low();
+        .ignore(&["storage.class", "s3.wan.mode", "s3.http.send.expect.continue", "confluent.*"]);
+        aws: AwsConfig = AwsConfig::declaration(&SERVICE);
     }
-    SERVICE.validate(config, context)
+}
+
+impl BucketConfig {
+    pub fn topics_dir(&self) -> &str {
+        self.key_prefix.trim_matches('/')
+    }
+
+    pub fn validate(&self, context: &Context) -> Result<(), Problem> {
+        let uses_kms = matches!(self.encryption, Encryption::Kms | Encryption::DualLayerKms);
+        if self.kms_key.is_some() && !uses_kms {
+            return Err(Problem::error(KMS_KEY, format!("{KMS_KEY} needs {ENCRYPTION}=aws:kms.")));
+        }
+        if self.customer_key.is_some() && uses_kms {
+            return Err(Problem::error(CUSTOMER_KEY, format!("{CUSTOMER_KEY} cannot be combined with KMS.")));
+        }
+        self.aws.validate(context)
+    }
 }
 
 /// A multipart upload with all its parts. The object is invisible until the upload is completed.
@@ -134,21 +125,18 @@ pub(crate) struct Bucket(AmazonS3);
 
 impl Bucket {
     /// Sends no request.
-    pub fn new(config: &Config, context: &Context) -> Result<Self> {
-        let aws = Aws::new(&SERVICE, config, context, REQUEST_TIMEOUT)?;
-        let name = config.string(NAME);
-        // The source's setting has a shorter name.
-        let is_path_style = ["s3.path.style.access.enabled", "s3.path.style.access"]
-            .iter()
-            .all(|setting| !config.is_set(setting) || config.boolean(setting));
+    pub fn new(config: &BucketConfig, checksum: Option<Checksum>, context: &Context) -> Result<Self> {
+        let aws = Aws::new(&SERVICE, &config.aws, context, REQUEST_TIMEOUT)?;
+        let name = &config.name;
+        let is_path_style = config.is_path_style && config.is_path_style_alias != Some(false);
         let endpoint = match is_path_style {
             true => aws.endpoint().to_owned(),
             false => aws.endpoint().replacen("://", &format!("://{name}."), 1),
         };
         let retry = RetryConfig {
-            max_retries: config.int("s3.part.retries").unsigned_abs() as usize,
+            max_retries: config.max_retries,
             backoff: BackoffConfig {
-                init_backoff: Duration::from_millis(config.long("s3.retry.backoff.ms").unsigned_abs().max(1)),
+                init_backoff: config.backoff.max(Duration::from_millis(1)),
                 ..BackoffConfig::default()
             },
             ..RetryConfig::default()
@@ -159,16 +147,16 @@ impl Bucket {
             .with_endpoint(endpoint)
             .with_virtual_hosted_style_request(!is_path_style)
             .with_retry(retry);
-        if config.boolean(SEND_DIGEST) {
-            builder = builder.with_checksum_algorithm(Checksum::SHA256);
+        if let Some(checksum) = checksum {
+            builder = builder.with_checksum_algorithm(checksum);
         }
         let store = with_encryption(builder, config).build();
         store.map(Self).map_err(|error| ConnectError::config(error.to_string()))
     }
 
     /// Finds wrong credentials, a wrong region and a missing bucket.
-    pub async fn check(config: &Config, context: &Context) -> Result<(), Problem> {
-        let listed = async { Self::new(config, context)?.list(&topics_dir(config), 1, None).await };
+    pub async fn check(config: &BucketConfig, context: &Context) -> Result<(), Problem> {
+        let listed = async { Self::new(config, None, context)?.list(config.topics_dir(), 1, None).await };
         listed.await.map(drop).map_err(|error| Problem::error(NAME, format!("Check {NAME}: {error}")))
     }
 
@@ -234,9 +222,12 @@ impl Bucket {
         let path = key::parse(&upload.key)?;
         let parts = upload.parts.iter().map(|tag| PartId { content_id: tag.clone() }).collect();
         let Err(error) = self.0.complete_multipart(&path, &upload.id, parts).await else {
+            tracing::debug!(key = upload.key, bytes = upload.size, "completed an upload");
             return Ok(Completion::Visible);
         };
-        let lacks_parts = connect_error(&error).message().contains("InvalidPart:");
+        let lacks_parts = connect_error(&error)
+            .find_source::<ErrorCode>()
+            .is_some_and(|ErrorCode(code)| code == "InvalidPart");
         // An earlier request may have succeeded. `object_store` also takes a success for an error if the key contains "SlowDown".
         match (self.0.head(&path).await, error) {
             (Ok(object), _) if object.size == upload.size => Ok(Completion::Visible),
@@ -249,18 +240,24 @@ impl Bucket {
 
     /// If it fails, the parts stay until the bucket's lifecycle rule removes them.
     pub async fn abort(&self, upload: &Upload) {
-        if let Ok(path) = key::parse(&upload.key) {
-            let _ = self.0.abort_multipart(&path, &upload.id).await;
+        tracing::info!(key = upload.key, "aborting an upload");
+        if let Ok(path) = key::parse(&upload.key)
+            && let Err(error) = self.0.abort_multipart(&path, &upload.id).await
+        {
+            tracing::warn!(key = upload.key, error = %connect_error(&error), "cannot abort an upload");
         }
     }
 }
 
-fn with_encryption(mut builder: AmazonS3Builder, config: &Config) -> AmazonS3Builder {
-    if let Some(key) = config.optional_string(CUSTOMER_KEY) {
-        return builder.with_ssec_encryption(key);
+fn with_encryption(mut builder: AmazonS3Builder, config: &BucketConfig) -> AmazonS3Builder {
+    if let Some(key) = &config.customer_key {
+        return builder.with_ssec_encryption(key.expose());
     }
-    for (setting, option) in [(ENCRYPTION, "aws_server_side_encryption"), (KMS_KEY, "aws_sse_kms_key_id")] {
-        if let Some(value) = config.optional_string(setting) {
+    let algorithm = (config.encryption != Encryption::BucketDefault).then(|| config.encryption.to_string());
+    for (option, value) in
+        [("aws_server_side_encryption", &algorithm), ("aws_sse_kms_key_id", &config.kms_key)]
+    {
+        if let Some(value) = value {
             builder = builder.with_config(option.parse().expect("an option of object_store"), value);
         }
     }
@@ -268,5 +265,5 @@ fn with_encryption(mut builder: AmazonS3Builder, config: &Config) -> AmazonS3Bui
 }
 
 fn failed(action: &str, key: &str) -> impl FnOnce(Error) -> ConnectError {
-    move |error| connect_error(&error).context(format_args!("Cannot {action} \"{key}\""))
+    move |error| connect_error(&error).context(format_args!("Cannot {action} \"{key}\"")).with_source(error)
 }

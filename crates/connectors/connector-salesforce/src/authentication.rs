@@ -1,12 +1,10 @@
 //! The OAuth flows that need no browser.
 
-use std::fs::File;
-use std::io::Read as _;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use headwater_connect_data::{Config, ConnectError, Result};
+use headwater_connect_data::{ConnectError, Named, Result, Secret};
 use headwater_connector_api::{Context, Problem};
 use headwater_tls::{Identity, MAX_STORE_BYTES};
 use rustls::SignatureScheme;
@@ -14,7 +12,8 @@ use rustls::client::ResolvesClientCert as _;
 use rustls::sign::Signer;
 use serde_json::json;
 
-const KEYSTORE: &str = "salesforce.jwt.keystore.path";
+use crate::settings::{GrantType, SalesforceConfig};
+
 const ASSERTION_LIFETIME_S: u64 = 180;
 
 type Form = Vec<(&'static str, String)>;
@@ -30,31 +29,28 @@ pub(crate) enum Grant {
 }
 
 impl Grant {
-    pub(crate) fn new(config: &Config, context: &Context) -> Result<Self, Problem> {
-        let kind = config.string("salesforce.grant.type");
-        let required = |name: &str| {
-            let missing = || Problem::error(name, format!("salesforce.grant.type={kind} needs {name}."));
-            config.optional_string(name).map(String::from).ok_or_else(missing)
-        };
-        let client = required("salesforce.consumer.key")?;
-        if kind == "JWT_BEARER" {
+    pub(crate) fn new(config: &SalesforceConfig, context: &Context) -> Result<Self, Problem> {
+        let cause = &format!("{}={}", config.grant_type.name, *config.grant_type);
+        let secret =
+            |setting: &Named<Option<Secret>>| setting.required_by(cause).map(|it| it.expose().to_owned());
+        let user = || config.user.required_by(cause).cloned();
+        let client = secret(&config.client_id)?;
+        if *config.grant_type == GrantType::Jwt {
+            let file = config.key_store.required_by(cause)?;
             let signer = signer(
-                &required(KEYSTORE)?,
-                config.optional_string("salesforce.jwt.keystore.password"),
-                context,
+                &file.read(context, MAX_STORE_BYTES)?,
+                config.key_store_password.as_ref().map(Secret::expose),
             );
-            let signer =
-                signer.map_err(|why| Problem::error(KEYSTORE, format!("Invalid {KEYSTORE}: {why}")))?;
-            return Ok(Self::Jwt { client, user: required("salesforce.username")?, signer });
+            return Ok(Self::Jwt { client, signer: signer.map_err(|why| file.invalid(why))?, user: user()? });
         }
         let mut form = vec![
-            ("grant_type", kind.to_lowercase()),
+            ("grant_type", config.grant_type.to_string().to_lowercase()),
             ("client_id", client),
-            ("client_secret", required("salesforce.consumer.secret")?),
+            ("client_secret", secret(&config.client_secret)?),
         ];
-        if kind == "PASSWORD" {
-            let password = required("salesforce.password")? + config.string("salesforce.password.token");
-            form.extend([("username", required("salesforce.username")?), ("password", password)]);
+        if *config.grant_type == GrantType::Password {
+            let password = secret(&config.password)? + config.security_token.expose();
+            form.extend([("username", user()?), ("password", password)]);
         }
         Ok(Self::Fixed(form))
     }
@@ -81,17 +77,12 @@ impl Grant {
     }
 }
 
-fn signer(
-    path: &str,
-    password: Option<&str>,
-    context: &Context,
-) -> Result<Box<dyn Signer>, Box<dyn std::error::Error>> {
+fn signer(store: &[u8], password: Option<&str>) -> Result<Box<dyn Signer>, Box<dyn std::error::Error>> {
     const RS256: &[SignatureScheme] = &[SignatureScheme::RSA_PKCS1_SHA256];
-    let mut store = Vec::new();
-    File::open(context.allowed_path(path)?)?.take(MAX_STORE_BYTES).read_to_end(&mut store)?;
-    let identity = match std::str::from_utf8(&store) {
-        Ok(_) => Identity::pem(&store, &store, password)?,
-        Err(_) => Identity::java(&store, password.unwrap_or_default(), None)?,
+
+    let identity = match std::str::from_utf8(store) {
+        Ok(_) => Identity::pem(store, store, password)?,
+        Err(_) => Identity::java(store, password.unwrap_or_default(), None)?,
     };
     Ok(identity.resolve(&[], RS256).and_then(|it| it.key.choose_scheme(RS256)).ok_or("it has no RSA key")?)
 }

@@ -49,14 +49,14 @@ impl Cursor {
     }
 
     /// The SOQL condition for what follows. Its first term lets Salesforce use the index.
-    pub(crate) fn condition(&self) -> String {
+    pub(crate) fn condition(&self, time_field: &str) -> String {
         let (time, id) = (time_text(self.time_ms), &self.id);
         let ties = if id.is_empty() {
             String::new()
         } else {
-            format!(" AND (SystemModstamp > {time} OR Id > '{id}')")
+            format!(" AND ({time_field} > {time} OR Id > '{id}')")
         };
-        format!("SystemModstamp >= {time}{ties}")
+        format!("{time_field} >= {time}{ties}")
     }
 }
 
@@ -74,7 +74,7 @@ impl Position {
     pub(crate) fn from_fields(fields: &Fields) -> Result<Self> {
         let invalid =
             || ConnectError::config("An offset must be like {\"modified_at\":\"2024-01-31T10:00:00Z\"}");
-        let [records, deletes] = NAMES.map(|[time, id]| {
+        let [records, deletes] = NAMES.map(|[time, id]| -> Result<_> {
             let Some(time) = fields.get(time) else { return Ok(None) };
             // The id becomes part of a query.
             let id = Some(fields.text(id).unwrap_or_default())

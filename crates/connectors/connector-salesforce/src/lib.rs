@@ -19,7 +19,7 @@ mod session;
 mod settings;
 mod task;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
@@ -27,7 +27,7 @@ use headwater_connector_api::{
 use cursor::Position;
 use object::Object;
 use session::Session;
-use settings::{INSTANCE, OBJECT, Settings};
+use settings::{INSTANCE, OBJECT, SalesforceConfig, Settings};
 use task::Task;
 
 /// The source under the name and with the settings of Confluent's polling connector.
@@ -44,7 +44,7 @@ impl Connector for SalesforceSource {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::config_def()
+        SalesforceConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
@@ -71,8 +71,7 @@ impl SourceConnector for SalesforceSource {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        let (settings, session) =
-            configure(properties, &context).map_err(|problem| ConnectError::config(problem.message))?;
+        let (settings, session) = configure(properties, &context)?;
         let position = offsets.get(&settings.partition()).map(Position::from_fields).transpose()?;
         Ok(Box::new(Task::new(settings, session, position.unwrap_or_default(), context)))
     }
@@ -91,9 +90,9 @@ impl SourceConnector for SalesforceSource {
 }
 
 fn configure(properties: &Properties, context: &Context) -> Result<(Settings, Session), Problem> {
-    let config =
-        settings::config_def().parse(properties).map_err(|error| Problem::error(OBJECT, error.message()))?;
-    Ok((Settings::new(&config), Session::new(&config, context)?))
+    let config = SalesforceConfig::declaration().parse(properties)?;
+    let session = Session::new(&config, context)?;
+    Ok((Settings::new(config), session))
 }
 
 #[cfg(test)]

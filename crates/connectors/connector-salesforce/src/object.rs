@@ -8,8 +8,8 @@ use crate::cursor::{Cursor, DAY_MS, parse_date, parse_time, time_text};
 use crate::session::{Session, parse};
 use crate::settings::{FIELDS, Settings};
 
-/// Selected even if `salesforce.fields` does not list them.
-const ALWAYS: [&str; 3] = ["Id", "SystemModstamp", "IsDeleted"];
+/// Selected even if `salesforce.fields` does not list them, as is the time field.
+const ALWAYS: [&str; 2] = ["Id", "IsDeleted"];
 /// The parts of addresses and locations are fields of their own, and a query returns only a link to a blob.
 const OMITTED_TYPES: [&str; 3] = ["address", "location", "base64"];
 
@@ -18,6 +18,7 @@ const OMITTED_TYPES: [&str; 3] = ["address", "location", "base64"];
 struct Description {
     name: String,
     replicateable: bool,
+    updateable: Option<bool>,
     fields: Vec<Field>,
 }
 
@@ -32,6 +33,8 @@ pub(crate) struct Object {
     name: String,
     /// Whether it has a delete log.
     pub is_replicable: bool,
+    /// The field with the time of a record's last change.
+    pub time_field: &'static str,
     schema: Schema,
     fields: Vec<Field>,
 }
@@ -40,11 +43,14 @@ impl Object {
     pub(crate) async fn describe(session: &mut Session, settings: &Settings) -> Result<Self> {
         let path = session.path(&format!("sobjects/{}/describe", settings.object));
         let description = parse(session.get(&path, &[]).await?);
-        let Description { name, replicateable, mut fields } = description
+        let Description { name, replicateable, updateable, mut fields } = description
             .map_err(|error| error.context(format_args!("Cannot describe {}", settings.object)))?;
         fields.retain(|field| !OMITTED_TYPES.contains(&&*field.field_type));
-        let needed =
-            ["Id", "SystemModstamp"].into_iter().chain(settings.created_since_ms.map(|_| "CreatedDate"));
+        // Field history has no `SystemModstamp`, and its records never change.
+        let is_history = updateable == Some(false)
+            && fields.iter().all(|field| !["SystemModstamp", "LastModifiedDate"].contains(&&*field.name));
+        let time_field = if is_history { "CreatedDate" } else { "SystemModstamp" };
+        let needed = ["Id", time_field].into_iter().chain(settings.created_since_ms.map(|_| "CreatedDate"));
         let mut needed = needed.chain(settings.fields.iter().map(String::as_str));
         if let Some(missing) =
             needed.find(|needed| !fields.iter().any(|field| field.name.eq_ignore_ascii_case(needed)))
@@ -54,24 +60,27 @@ impl Object {
             )));
         }
         let is_listed = |name: &str| {
-            ALWAYS.contains(&name) || settings.fields.iter().any(|it| it.eq_ignore_ascii_case(name))
+            ALWAYS.contains(&name)
+                || name == time_field
+                || settings.fields.iter().any(|it| it.eq_ignore_ascii_case(name))
         };
         fields.retain(|field| settings.fields.is_empty() || is_listed(&field.name));
         let schema = fields
             .iter()
             .fold(SchemaBuilder::structure().name(&name), |all, it| all.field(&*it.name, it.schema()));
-        Ok(Self { schema: schema.try_build()?, name, is_replicable: replicateable, fields })
+        Ok(Self { schema: schema.try_build()?, name, is_replicable: replicateable, time_field, fields })
     }
 
     /// The SOQL for the records after `cursor` and before `end_ms`.
     pub(crate) fn query(&self, settings: &Settings, cursor: Option<&Cursor>, end_ms: i64) -> String {
         let fields = Vec::from_iter(self.fields.iter().map(|field| field.name.as_str())).join(",");
-        let mut conditions = vec![format!("SystemModstamp < {}", time_text(end_ms))];
-        conditions.extend(cursor.map(Cursor::condition));
+        let time_field = self.time_field;
+        let mut conditions = vec![format!("{time_field} < {}", time_text(end_ms))];
+        conditions.extend(cursor.map(|cursor| cursor.condition(time_field)));
         conditions
             .extend(settings.created_since_ms.map(|since| format!("CreatedDate >= {}", time_text(since))));
         format!(
-            "SELECT {fields} FROM {} WHERE {} ORDER BY SystemModstamp,Id",
+            "SELECT {fields} FROM {} WHERE {} ORDER BY {time_field},Id",
             self.name,
             conditions.join(" AND ")
         )

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use headwater_connect_data::{Config, ConnectError, Result};
+use headwater_connect_data::{ConfigProblem, ConnectError, Result};
 use headwater_connector_api::{Context, Problem};
 use headwater_http_client::{
     Client, Method, Options, Proxy, Response, Retries, StatusCode, Tls, Token, Url, origin, parse_url,
@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::authentication::Grant;
-use crate::settings::{DEFAULT_VERSION, FIELDS, INSTANCE, MAX_USAGE, TLS_PREFIX};
+use crate::settings::{DEFAULT_VERSION, FIELDS, INSTANCE, SalesforceConfig};
 
 /// Salesforce limits the URI and the headers together to 16,384 bytes.
 const MAX_URL_BYTES: usize = 15_000;
@@ -47,30 +47,27 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub(crate) fn new(config: &Config, context: &Context) -> Result<Self, Problem> {
-        let invalid = |setting: &'static str| {
-            move |error: ConnectError| Problem::error(setting, format!("Invalid {setting}: {error}"))
-        };
-        let mut token_url = parse_url(config.string(INSTANCE)).map_err(invalid(INSTANCE))?;
+    pub(crate) fn new(config: &SalesforceConfig, context: &Context) -> Result<Self, Problem> {
+        let mut token_url =
+            parse_url(&config.instance).map_err(|error| ConfigProblem::invalid(INSTANCE, error))?;
         token_url.set_path("/services/oauth2/token");
         let options = Options {
-            connect_timeout: Duration::from_millis(config.long("connection.timeout").unsigned_abs()),
+            connect_timeout: config.connect_timeout,
             request_timeout: REQUEST_TIMEOUT,
             max_response_bytes: MAX_RESPONSE_BYTES,
-            proxy: proxy(config).map_err(invalid("http.proxy"))?,
-            tls: Tls::from_config(config, TLS_PREFIX, context)
-                .map_err(|error| Problem::error(INSTANCE, error.message()))?,
+            proxy: proxy(config).map_err(|error| config.proxy.invalid(error))?,
+            tls: Tls::load(&config.tls, context)?,
         };
         // `latest`, the default of the Java connector, is the version that this one was written for.
-        let version = config.string("salesforce.version").parse().unwrap_or(DEFAULT_VERSION);
+        let version = config.version.parse().unwrap_or(DEFAULT_VERSION);
         Ok(Self {
-            client: Client::new(&options).map_err(invalid("http.proxy"))?,
+            client: Client::new(&options).map_err(|error| config.proxy.invalid(error))?,
             token_url,
             grant: Grant::new(config, context)?,
             access: None,
             root: format!("/services/data/v{version:.1}"),
             context: context.clone(),
-            max_usage_percent: config.long(MAX_USAGE),
+            max_usage_percent: config.max_usage_percent,
             is_over_budget: false,
             now_ms: 0,
         })
@@ -88,6 +85,7 @@ impl Session {
             .filter(|url| url.scheme() == self.token_url.scheme());
         let instance = instance
             .ok_or_else(|| ConnectError::fatal("The OAuth token response has an invalid instance_url"))?;
+        tracing::info!(instance = origin(&instance), "authenticated with Salesforce");
         self.access = Some(Access { token: token.field("access_token")?.to_owned(), instance });
         Ok(())
     }
@@ -136,16 +134,10 @@ impl Session {
     }
 }
 
-fn proxy(config: &Config) -> Result<Option<Proxy>> {
-    let Some(address) = config.optional_string("http.proxy") else { return Ok(None) };
+fn proxy(config: &SalesforceConfig) -> Result<Option<Proxy>> {
+    let Some(address) = &*config.proxy else { return Ok(None) };
     let url = parse_url(&format!("http://{}", address.trim_start_matches("http://")))?;
-    let password = config.string("http.proxy.password");
-    Ok(Some(Proxy {
-        url,
-        credentials: config
-            .optional_string("http.proxy.user")
-            .map(|user| (user.to_owned(), password.to_owned())),
-    }))
+    Ok(Some(Proxy::new(url, config.proxy_user.as_deref(), &config.proxy_password)))
 }
 
 /// Parses `api-usage=25/5000; per-app-api-usage=17/250(appName=sample)`.

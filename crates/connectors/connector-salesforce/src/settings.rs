@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConfigDef, Setting, Validator};
-use headwater_connector_api::Fields;
-use headwater_http_client::{Tls, check_url};
+use headwater_connect_data::{Named, Secret, choices, settings};
+use headwater_connector_api::{Fields, FilePath};
+use headwater_http_client::{TlsConfig, check_url};
 
 use crate::cursor::parse_date;
 
@@ -15,116 +15,99 @@ pub(crate) const FIELDS: &str = "salesforce.fields";
 pub(crate) const MAX_WAIT: &str = "salesforce.transaction.wait.max.ms";
 pub(crate) const MAX_USAGE: &str = "salesforce.api.usage.max.percent";
 pub(crate) const DEFAULT_VERSION: f32 = 62.0;
-pub(crate) const TLS_PREFIX: &str = "https.";
-
-/// Names become part of URLs and queries.
-fn is_name(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
-}
 
 fn require(holds: bool, otherwise: &str) -> Result<(), String> {
     if holds { Ok(()) } else { Err(otherwise.to_owned()) }
 }
 
-pub(crate) fn config_def() -> ConfigDef {
-    let name = Validator::Custom(|text| {
-        require(is_name(text), "it must be an API name, such as Account or Order__c")
-    });
-    let date = Validator::Custom(|text| {
-        require(text.is_empty() || parse_date(text).is_some(), "it must be like 2024-01-31")
-    });
-    let version = Validator::Custom(|text| {
-        require(text.parse::<f32>().is_ok_and(|it| it >= 29.0) || text == "latest", "it must be like 62.0")
-    });
-    ConfigDef::new()
-        .group("Records")
-        .define(Setting::string(OBJECT).required().validator(name))
-        .define(
-            Setting::string("kafka.topic")
-                .required()
-                .validator(Validator::NonEmpty)
-                .doc("It can have ${_ObjectType}."),
-        )
-        .define(Setting::boolean("kafka.topic.lowercase").default(true).low())
-        .define(Setting::list(FIELDS).doc("The fields to read; by default all."))
-        .define(
-            Setting::string("salesforce.since")
-                .validator(date)
-                .doc("Only records that were created on or after this day."),
-        )
-        .define(
-            Setting::long("poll.interval.ms")
-                .default(300_000)
-                .at_least(1)
-                .doc("A round takes at least three API requests."),
-        )
-        .define(
-            Setting::long(MAX_WAIT)
-                .at_least(0)
-                .low()
-                .doc("Records of transactions that are open for longer can be missed; by default no limit."),
-        )
-        .embed("", authentication())
-        .group("Connection")
-        .define(
-            Setting::string("salesforce.version")
-                .default(format!("{DEFAULT_VERSION:.1}"))
-                .validator(version)
-                .low(),
-        )
-        .define(
-            Setting::int(MAX_USAGE)
-                .default(90)
-                .validator(Validator::Between(1, 100))
-                .doc("It pauses above this share of the organization's daily requests."),
-        )
-        .define(Setting::int("connection.timeout").default(30_000).at_least(1).low())
-        .define(Setting::string("http.proxy").low().doc("HOST:PORT"))
-        .define(Setting::string("http.proxy.user").low())
-        .define(Setting::password("http.proxy.password").low())
-        .define(Setting::string("http.proxy.auth.scheme").default("NONE").one_of(&["NONE", "BASIC"]).low())
-        .embed("", Tls::config_def(TLS_PREFIX))
-        .group("Other")
-        .ignore(&[
-            "batch.enable",
-            "batch.max.rows",
-            "curl.logging",
-            "connection.max.message.size",
-            "request.max.retries.time.ms",
-            "confluent.*",
-        ])
-        .refuse(&["custom.query"], "use salesforce.fields, or a transform")
+/// Names become part of URLs and queries.
+fn check_name(text: &str) -> Result<(), String> {
+    let is_name = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    require(is_name, "it must be an API name, such as Account or Order__c")
 }
 
-fn authentication() -> ConfigDef {
-    ConfigDef::new()
-        .group("Authentication")
-        .define(
-            Setting::string(INSTANCE)
-                .default("https://login.salesforce.com")
-                .validator(Validator::Custom(check_url))
-                .high(),
-        )
-        .define(
-            Setting::string("salesforce.grant.type")
-                .default("PASSWORD")
-                .one_of(&["PASSWORD", "CLIENT_CREDENTIALS", "JWT_BEARER"])
-                .high(),
-        )
-        .define(
-            Setting::password("salesforce.consumer.key")
-                .required()
-                .doc("The client id of the connected app or external client app."),
-        )
-        .define(Setting::password("salesforce.consumer.secret").high())
-        .define(Setting::string("salesforce.username"))
-        .define(Setting::password("salesforce.password"))
-        .define(Setting::password("salesforce.password.token").doc("The user's security token."))
-        .define(
-            Setting::string("salesforce.jwt.keystore.path")
-                .doc("JKS, PKCS12 or PEM, with an RSA key and its certificate."),
-        )
-        .define(Setting::password("salesforce.jwt.keystore.password"))
+fn check_date(text: &str) -> Result<(), String> {
+    require(text.is_empty() || parse_date(text).is_some(), "it must be like 2024-01-31")
+}
+
+fn check_version(text: &str) -> Result<(), String> {
+    require(text.parse::<f32>().is_ok_and(|it| it >= 29.0) || text == "latest", "it must be like 62.0")
+}
+
+choices! {
+    pub(crate) enum GrantType {
+        Password = "PASSWORD",
+        ClientCredentials = "CLIENT_CREDENTIALS",
+        Jwt = "JWT_BEARER",
+    }
+}
+
+settings! {
+    pub(crate) struct SalesforceConfig {
+        .group("Records");
+        /// The API name of the object to read.
+        object: String = string(OBJECT).required().checked_by(check_name);
+        /// It can have ${_ObjectType}.
+        topic: String = string("kafka.topic").required().non_empty();
+        /// Whether the topic's name is changed to lower case.
+        lowercases_topic: bool = boolean("kafka.topic.lowercase").default(true).low();
+        /// The fields to read; by default all.
+        fields: Vec<String> = list(FIELDS);
+        /// Only records that were created on or after this day.
+        created_since: String = string("salesforce.since").checked_by(check_date);
+        /// A round takes at least three API requests.
+        interval: Duration = long("poll.interval.ms").default(300_000).at_least(1);
+        /// Records of transactions that are open for longer can be missed; by default no limit.
+        max_wait_ms: Option<i64> = long(MAX_WAIT).at_least(0).low();
+        .group("Authentication");
+        /// The server that issues tokens.
+        instance: String = string(INSTANCE)
+            .default("https://login.salesforce.com")
+            .checked_by(check_url)
+            .high();
+        /// The OAuth flow.
+        grant_type: Named<GrantType> = string("salesforce.grant.type").default("PASSWORD").high();
+        /// The client id of the connected app or external client app.
+        client_id: Named<Option<Secret>> = password("salesforce.consumer.key").required();
+        /// The app's secret, for PASSWORD and CLIENT_CREDENTIALS.
+        client_secret: Named<Option<Secret>> = password("salesforce.consumer.secret").high();
+        /// The user, for PASSWORD and JWT_BEARER.
+        user: Named<Option<String>> = string("salesforce.username");
+        /// The user's password.
+        password: Named<Option<Secret>> = password("salesforce.password");
+        /// The user's security token.
+        security_token: Secret = password("salesforce.password.token");
+        /// JKS, PKCS12 or PEM, with an RSA key and its certificate.
+        key_store: Named<Option<FilePath>> = string("salesforce.jwt.keystore.path");
+        /// The password of that store.
+        key_store_password: Option<Secret> = password("salesforce.jwt.keystore.password");
+        .group("Connection");
+        /// The version of the REST API.
+        version: String = string("salesforce.version")
+            .default(format!("{DEFAULT_VERSION:.1}"))
+            .checked_by(check_version)
+            .low();
+        /// It pauses above this share of the organization's daily requests.
+        max_usage_percent: i64 = int(MAX_USAGE).default(90).between(1, 100);
+        /// The time limit for connecting, in milliseconds.
+        connect_timeout: Duration = int("connection.timeout").default(30_000).at_least(1).low();
+        /// An HTTP proxy, as HOST:PORT.
+        proxy: Named<Option<String>> = string("http.proxy").low();
+        /// The user for the proxy's basic authentication.
+        proxy_user: Option<String> = string("http.proxy.user").low();
+        /// That user's password.
+        proxy_password: Secret = password("http.proxy.password").low();
+        /// With either value, a user authenticates by BASIC.
+        _proxy_scheme: String = string("http.proxy.auth.scheme")
+            .default("NONE")
+            .one_of(&["NONE", "BASIC"])
+            .low();
+        tls: TlsConfig = TlsConfig::declaration().prefixed("https.");
+        .group("Other");
+        .ignore(&["batch.enable", "batch.max.rows", "curl.logging", "connection.max.message.size"]);
+        .ignore(&["request.max.retries.time.ms", "confluent.*"]);
+        .refuse(&["custom.query"], "use salesforce.fields, or a transform");
+    }
 }
 
 pub(crate) struct Settings {
@@ -137,16 +120,15 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    pub(crate) fn new(config: &Config) -> Self {
-        let object = config.string(OBJECT).to_owned();
-        let topic = config.string("kafka.topic").replace("${_ObjectType}", &object);
+    pub(crate) fn new(config: SalesforceConfig) -> Self {
+        let topic = config.topic.replace("${_ObjectType}", &config.object);
         Self {
-            topic: if config.boolean("kafka.topic.lowercase") { topic.to_lowercase() } else { topic }.into(),
-            object,
-            fields: config.list(FIELDS).into_iter().map(String::from).collect(),
-            created_since_ms: parse_date(config.string("salesforce.since")),
-            interval: Duration::from_millis(config.long("poll.interval.ms").unsigned_abs()),
-            max_wait_ms: config.optional_long(MAX_WAIT),
+            topic: if config.lowercases_topic { topic.to_lowercase() } else { topic }.into(),
+            object: config.object,
+            fields: config.fields,
+            created_since_ms: parse_date(&config.created_since),
+            interval: config.interval,
+            max_wait_ms: config.max_wait_ms,
         }
     }
 

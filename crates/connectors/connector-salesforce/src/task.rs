@@ -165,6 +165,7 @@ impl Task {
             false => (now_ms - self.settings.max_wait_ms.unwrap_or(DEFAULT_WAIT_MS).min(now_ms), None),
         };
         self.context.set_gauge("lag_ms", now_ms - end_ms);
+        tracing::debug!(end = time_text(end_ms), "starting a round");
         let is_done = self.position.records.as_ref().is_some_and(|cursor| cursor.time_ms >= end_ms);
         let has_deletes = deletes.as_ref().is_some_and(|deletes| deletes.len() > 0);
         Ok((!is_done || has_deletes).then_some(Round {
@@ -257,6 +258,7 @@ impl Task {
         };
         if error_code(&response) == "QUERY_TIMEOUT" {
             self.max_range_ms = Some(((round.query_end_ms - start_ms) / 2 / SECOND_MS).max(1) * SECOND_MS);
+            tracing::info!(range_ms = self.max_range_ms, "a query timed out; halving its range");
         }
         let page: Page = parse(response)?;
         if is_first && page.next_records_url.is_none() {
@@ -272,7 +274,7 @@ impl Task {
         let page = self.read_page(round).await?;
         for row in &page.records {
             let text = |name: &str| row[name].as_str().unwrap_or_default();
-            let cursor = Cursor { time_ms: time(text("SystemModstamp"))?, id: text("Id").to_owned() };
+            let cursor = Cursor { time_ms: time(text(round.object.time_field))?, id: text("Id").to_owned() };
             // A row that has changed since the query began must not move the cursor. A later round reads it.
             if cursor.time_ms >= round.query_end_ms {
                 continue;

@@ -21,6 +21,8 @@ struct Org {
     now_ms: i64,
     open_transaction_ms: Option<i64>,
     has_no_delete_log: bool,
+    /// The object has `CreatedDate` in place of `SystemModstamp`.
+    is_history: bool,
     /// The time of each record's last change, and whether it is in the recycle bin.
     rows: BTreeMap<String, (i64, bool)>,
     delete_log: Vec<(String, i64)>,
@@ -68,9 +70,13 @@ impl Org {
         let date = SimpleDateFormat::new("EEE, dd MMM yyyy HH:mm:ss 'GMT'")
             .expect("a valid pattern")
             .format(self.now_ms);
-        Reply::new(status, body)
+        Reply::new(status, body.to_string().replace("SystemModstamp", self.time_field()))
             .header("date", &date)
             .header("sforce-limit-info", &format!("api-usage={}/100", self.used_requests))
+    }
+
+    fn time_field(&self) -> &str {
+        if self.is_history { "CreatedDate" } else { "SystemModstamp" }
     }
 
     fn describe(&self) -> Json {
@@ -79,7 +85,7 @@ impl Org {
             .split(' ')
             .filter_map(|it| it.split_once(':'))
             .map(|(name, kind)| json!({"name": name, "type": kind}));
-        json!({"name": "Account", "replicateable": !self.has_no_delete_log, "fields": Vec::from_iter(fields)})
+        json!({"name": "Account", "updateable": !self.is_history, "replicateable": !self.has_no_delete_log, "fields": Vec::from_iter(fields)})
     }
 
     fn deleted(&self, [start, end]: [i64; 2]) -> (u16, Json) {
@@ -96,6 +102,8 @@ impl Org {
 
     fn page(&mut self, query: Option<String>) -> (u16, Json) {
         if let Some(query) = query {
+            assert_eq!(query.contains("SystemModstamp"), !self.is_history, "{query}");
+            let query = query.replace(self.time_field(), "SystemModstamp");
             let operand =
                 |prefix: &str| Some(query.split_once(prefix)?.1.split([' ', '\'']).next()?.to_owned());
             let time = |prefix: &str| operand(prefix).map(|text| parse_time(&text).expect("a valid time"));
@@ -295,4 +303,11 @@ async fn a_query_that_times_out_is_narrowed_with_the_same_token() {
     let mut task = fixture.start().await;
     assert_eq!(fixture.poll(&mut task, 300).await, Vec::from_iter(0..200));
     assert_eq!((fixture.server.state().tokens, fixture.context.retrying()), (1, None));
+}
+
+#[tokio::test]
+async fn field_history_is_read_by_its_creation_time() {
+    let mut fixture = Fixture::new().await;
+    fixture.server.state().is_history = true;
+    check_source(&SalesforceSource, &mut fixture).await;
 }

@@ -6,13 +6,13 @@ use headwater_connect_data::json::{Members, write_string};
 use headwater_connect_data::{ConnectError, Record, Result, Value};
 use headwater_connector_api::{Partition, SinkRecord};
 
+use crate::config::{IdSource, OnNull};
 use crate::document::{self, write_document};
 use crate::indexes::Epoch;
-use crate::settings::{DataStream, IdSource, OnNull, Settings};
+use crate::settings::{DataStream, Settings, is_index_name};
 
 /// A longer id makes the server refuse the whole request.
 const MAX_ID_BYTES: usize = 512;
-const MAX_INDEX_NAME_BYTES: usize = 255;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Operation {
@@ -51,11 +51,14 @@ pub(crate) struct Action {
 pub(crate) fn index_name(settings: &Settings, topic: &str) -> Result<String> {
     let name = match &settings.data_stream {
         Some(stream) => stream.name.replace("${topic}", topic),
-        None => topic.trim_start_matches(['-', '_', '+']).to_owned(),
+        None => settings
+            .index_names
+            .get(topic)
+            .map_or(topic.trim_start_matches(['-', '_', '+']), String::as_str)
+            .to_owned(),
     };
     let name = name.to_lowercase();
-    let is_forbidden = |it: char| it.is_control() || " \"*\\<|,>/?#:".contains(it);
-    if matches!(&*name, "" | "." | "..") || name.len() > MAX_INDEX_NAME_BYTES || name.contains(is_forbidden) {
+    if !is_index_name(&name) {
         return Err(ConnectError::data(format!("The topic {topic:?} is not a valid name for an index")));
     }
     Ok(name)

@@ -1,14 +1,12 @@
 //! Authenticated requests to whichever node responds.
 
-use std::time::Duration;
-
-use headwater_connect_data::{Config, ConnectError, Result};
+use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Context;
 use headwater_http_client::header::{AUTHORIZATION, CONTENT_TYPE};
-use headwater_http_client::{Client, Method, Options, Proxy, Response, StatusCode, Tls, Url, parse_url};
+use headwater_http_client::{Client, Method, Options, Response, StatusCode, Tls, Url, parse_url};
 use serde_json::Value;
 
-use crate::settings::{TLS_PREFIX, URL};
+use crate::config::{SearchConfig, URL};
 
 /// Elasticsearch 6 needs mapping types.
 const MIN_ELASTICSEARCH_VERSION: u32 = 7;
@@ -27,30 +25,26 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) fn new(config: &Config, context: &Context) -> Result<Self> {
+    pub(crate) fn new(config: &SearchConfig, context: &Context) -> Result<Self> {
         let node = |text: &str| {
             parse_url(&if text.contains("://") { text.to_owned() } else { format!("http://{text}") })
         };
-        let nodes = config.list(URL).into_iter().map(node).collect::<Result<Vec<_>>>();
+        let nodes = config.urls.iter().map(String::as_str).map(node).collect::<Result<Vec<_>>>();
         let mut nodes = nodes.map_err(|error| error.context(URL))?;
         // Tasks start at different nodes.
         let first = (context.task_id() as usize).checked_rem(nodes.len()).unwrap_or_default();
         nodes.rotate_left(first);
-        let millis = |name| Duration::from_millis(config.long(name).unsigned_abs());
         let client = Client::new(&Options {
-            connect_timeout: millis("connection.timeout.ms"),
-            request_timeout: millis("read.timeout.ms"),
-            proxy: Proxy::from_config(config, "proxy.", "username")?,
-            ..Options::new(Tls::from_config(config, TLS_PREFIX, context)?)
+            connect_timeout: config.connect_timeout,
+            request_timeout: config.request_timeout,
+            proxy: config.proxy.proxy()?,
+            ..Options::new(Tls::load(&config.tls, context)?)
         })?;
-        let credentials =
-            match (config.optional_string("api.key.value"), config.optional_string("connection.username")) {
-                (Some(key), _) => Credentials::ApiKey(format!("ApiKey {key}")),
-                (None, Some(user)) => {
-                    Credentials::Basic(user.to_owned(), config.string("connection.password").to_owned())
-                }
-                (None, None) => Credentials::None,
-            };
+        let credentials = match (&config.api_key, &config.user) {
+            (Some(key), _) => Credentials::ApiKey(format!("ApiKey {}", key.expose())),
+            (None, Some(user)) => Credentials::Basic(user.clone(), config.password.expose().to_owned()),
+            (None, None) => Credentials::None,
+        };
         Ok(Self { client, nodes, credentials })
     }
 

@@ -154,6 +154,9 @@ async fn open(cluster: &mut Cluster, index: &str, mapping: Option<Value>) -> Res
     let mut response = cluster.send(Method::GET, &[index, "_mapping"], None).await?;
     if response.status == StatusCode::NOT_FOUND {
         response = cluster.send(Method::PUT, &[index], None).await?;
+        if response.status.is_success() {
+            tracing::info!(index, "created an index");
+        }
         let exists =
             json(&response).is_ok_and(|body| body["error"]["type"] == "resource_already_exists_exception");
         if response.status.is_success() || exists {
@@ -168,6 +171,7 @@ async fn open(cluster: &mut Cluster, index: &str, mapping: Option<Value>) -> Res
     let has_fields = concrete(&mappings).any(|(_, mapping)| mapping.get("properties").is_some());
     if let Some(mapping) = mapping.filter(|_| !has_fields) {
         cluster.send(Method::PUT, &[index, "_mapping"], Some(&mapping)).await?.success().map_err(failed)?;
+        tracing::info!(index, "added a mapping to an index");
     }
     Ok(Some(mappings))
 }
@@ -197,6 +201,7 @@ async fn store(
         META.to_owned(),
         json!({"epoch": epoch.number, "inherited": epoch.is_inherited, "topics": topics}),
     );
+    tracing::info!(index, epoch = epoch.number, "storing the epoch in the metadata of an index");
     cluster.send(Method::PUT, &[index, "_mapping"], Some(&json!({"_meta": meta}))).await
 }
 

@@ -12,17 +12,19 @@
 
 mod action;
 mod cluster;
+mod config;
 mod document;
 mod indexes;
 mod outcome;
 mod settings;
 mod task;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
 
 use cluster::Cluster;
-use settings::{Settings, URL};
+use config::{OnNull, SearchConfig, URL};
+use settings::Settings;
 use task::Task;
 
 /// The sink under the name of a Java connector. Both have the same settings and work with both servers.
@@ -30,28 +32,28 @@ pub struct SearchSink {
     class: &'static str,
     task_class: &'static str,
     /// The default of `behavior.on.null.values`.
-    on_null: &'static str,
+    on_null: OnNull,
 }
 
 /// Confluent's `ElasticsearchSinkConnector`.
 pub static ELASTICSEARCH_SINK: SearchSink = SearchSink {
     class: "io.confluent.connect.elasticsearch.ElasticsearchSinkConnector",
     task_class: "io.confluent.connect.elasticsearch.ElasticsearchSinkTask",
-    on_null: "fail",
+    on_null: OnNull::Fail,
 };
 
 /// Aiven's `OpensearchSinkConnector`.
 pub static OPENSEARCH_SINK: SearchSink = SearchSink {
     class: "io.aiven.kafka.connect.opensearch.OpensearchSinkConnector",
     task_class: "io.aiven.kafka.connect.opensearch.OpensearchSinkTask",
-    on_null: "ignore",
+    on_null: OnNull::Ignore,
 };
 
 impl SearchSink {
     fn configure(&self, properties: &Properties, context: &Context) -> Result<(Settings, Cluster), Problem> {
-        let invalid = |error: ConnectError| Problem::error(URL, error.message());
-        let config = self.config_def().parse(properties).map_err(invalid)?;
-        Ok((Settings::new(&config)?, Cluster::new(&config, context).map_err(invalid)?))
+        let config = SearchConfig::declaration(self.on_null).parse(properties)?;
+        let cluster = Cluster::new(&config, context).map_err(|error| Problem::error(URL, error.message()))?;
+        Ok((Settings::new(config)?, cluster))
     }
 }
 
@@ -66,7 +68,7 @@ impl Connector for SearchSink {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::config_def(self.on_null)
+        SearchConfig::declaration(self.on_null).config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
@@ -88,8 +90,7 @@ impl Connector for SearchSink {
 #[async_trait]
 impl SinkConnector for SearchSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        let (settings, mut cluster) =
-            self.configure(properties, &context).map_err(|problem| ConnectError::config(problem.message))?;
+        let (settings, mut cluster) = self.configure(properties, &context)?;
         cluster.check().await?;
         Ok(Box::new(Task::new(settings, cluster, context)))
     }

@@ -11,9 +11,10 @@ use headwater_http_client::Retries;
 
 use crate::action::{Action, Operation, Version, is_skipped};
 use crate::cluster::{Cluster, json};
+use crate::config::{OnError, OnNull};
 use crate::indexes::Indexes;
 use crate::outcome::{Outcome, is_refused, outcome};
-use crate::settings::{OnError, OnNull, Settings};
+use crate::settings::Settings;
 
 /// What is left to do after a bulk request.
 enum Remainder<'a> {

@@ -362,3 +362,16 @@ async fn a_repeated_id_in_a_data_stream_is_a_dead_letter_or_a_warning() {
         assert_eq!(fixture.context.report().warnings.len(), warnings);
     }
 }
+
+#[tokio::test]
+async fn the_index_map_names_the_index_of_a_topic() {
+    let fixture = Fixture::new().await;
+    let mut task = fixture.task(&[("topic.index.map", "a:b, orders : Items")]).await;
+    assert_eq!(put(&mut task, 0, [Record { topic: "orders".into(), ..fixture.record(1) }]).await, Ok(vec![]));
+    assert!(fixture.server.state().bulks[0].contains(r#""_index":"items""#));
+    for invalid in ["orders", "orders:", "orders:a*", "orders:_all"] {
+        let mut properties = fixture.properties();
+        properties.insert("topic.index.map".to_owned(), invalid.to_owned());
+        assert_eq!(ELASTICSEARCH_SINK.validate(&properties, &fixture.context)[0].setting, "topic.index.map");
+    }
+}

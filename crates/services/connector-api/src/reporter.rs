@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use headwater_connect_data::json::write_string;
-use headwater_connect_data::{Config, ConfigDef, Setting};
+use headwater_connect_data::{choices, settings};
 
 use crate::problem::Problem;
 
@@ -11,29 +11,79 @@ use crate::problem::Problem;
 const MAX_TEXT_BYTES: usize = 128 << 10;
 const SERVERS: &str = "reporter.bootstrap.servers";
 
-/// The `reporter.*` settings.
-pub fn config_def() -> ConfigDef {
-    let topic = |doc: &str| {
-        ConfigDef::new()
-            .define(Setting::string("name").doc(doc))
-            .define(Setting::int("partitions").default(1).low().doc("The partitions of a new topic."))
-            .define(Setting::short("replication.factor").low().doc("The replicas of a new topic."))
-            .define(Setting::string("value.format").default("json").one_of(&["json", "string"]).low())
-    };
-    ConfigDef::new()
-        .group("Reporter")
-        .embed("reporter.result.topic.", topic("The topic for the responses to accepted records."))
-        .embed("reporter.error.topic.", topic("The topic for the errors of refused records."))
-        .ignore(&["reporter.*"])
+choices! {
+    /// The encoding of the values in a reporter topic.
+    pub enum ValueFormat {
+        /// A JSON string.
+        Json = "json",
+        /// The text itself.
+        String = "string",
+    }
 }
 
-/// The warning for a configuration that names a cluster for its reporter topics.
-#[must_use]
-pub fn cluster_warning(config: &Config) -> Option<Problem> {
-    let message = format!(
-        "{SERVERS} is ignored: reporter topics are in the worker's cluster, and only those that are named are written."
-    );
-    config.optional_string(SERVERS).map(|_| Problem::warning(SERVERS, message))
+settings! {
+    /// The settings of one reporter topic.
+    #[allow(missing_docs, reason = "the text of `name` is a parameter")]
+    pub struct TopicConfig(purpose: &str) {
+        name: Option<String> = string("name").doc(purpose);
+        /// The partitions of a new topic.
+        partitions: i32 = int("partitions").default(1).low();
+        /// The replicas of a new topic.
+        replication_factor: Option<i16> = short("replication.factor").low();
+        /// Whether a value is a JSON string or plain text.
+        format: ValueFormat = string("value.format").default("json").low();
+    }
+}
+
+settings! {
+    /// The `reporter.*` settings.
+    pub struct ReporterConfig {
+        .group("Reporter");
+        /// The result topic.
+        results: TopicConfig = TopicConfig::declaration("The topic for the responses to accepted records.")
+            .prefixed("reporter.result.topic.");
+        /// The error topic.
+        errors: TopicConfig = TopicConfig::declaration("The topic for the errors of refused records.")
+            .prefixed("reporter.error.topic.");
+        /// The connector's name.
+        connector: String = external("name");
+        /// Read only for a warning.
+        servers: Option<String> = external(SERVERS);
+        .ignore(&["reporter.*"]);
+    }
+}
+
+impl ReporterConfig {
+    /// The warning for a configuration that names a cluster for its reporter topics.
+    #[must_use]
+    pub fn cluster_warning(&self) -> Option<Problem> {
+        let message = format!(
+            "{SERVERS} is ignored: reporter topics are in the worker's cluster, and only those that are named are written."
+        );
+        self.servers.as_ref().map(|_| Problem::warning(SERVERS, message))
+    }
+
+    /// The result topic, if the settings name one.
+    #[must_use]
+    pub fn result_topic(&self) -> Option<Arc<ReporterTopic>> {
+        self.topic(&self.results, false)
+    }
+
+    /// The error topic, if the settings name one.
+    #[must_use]
+    pub fn error_topic(&self) -> Option<Arc<ReporterTopic>> {
+        self.topic(&self.errors, true)
+    }
+
+    fn topic(&self, topic: &TopicConfig, is_for_errors: bool) -> Option<Arc<ReporterTopic>> {
+        Some(Arc::new(ReporterTopic {
+            name: topic.name.as_ref()?.replace("${connector}", &self.connector),
+            partitions: topic.partitions,
+            replication_factor: topic.replication_factor,
+            is_for_errors,
+            is_json: topic.format == ValueFormat::Json,
+        }))
+    }
 }
 
 /// A result topic or an error topic.
@@ -51,30 +101,6 @@ pub struct ReporterTopic {
 }
 
 impl ReporterTopic {
-    /// The result topic, if the settings name one.
-    #[must_use]
-    pub fn for_results(config: &Config) -> Option<Arc<Self>> {
-        Self::new(config, false)
-    }
-
-    /// The error topic, if the settings name one.
-    #[must_use]
-    pub fn for_errors(config: &Config) -> Option<Arc<Self>> {
-        Self::new(config, true)
-    }
-
-    fn new(config: &Config, is_for_errors: bool) -> Option<Arc<Self>> {
-        let kind = if is_for_errors { "error" } else { "result" };
-        let setting = |name| format!("reporter.{kind}.topic.{name}");
-        Some(Arc::new(Self {
-            name: config.optional_string(&setting("name"))?.replace("${connector}", config.string("name")),
-            partitions: config.int(&setting("partitions")),
-            replication_factor: config.string(&setting("replication.factor")).parse().ok(),
-            is_for_errors,
-            is_json: config.string(&setting("value.format")) == "json",
-        }))
-    }
-
     /// A record with this text. A long text is truncated, and the record then has the header `truncated`.
     #[must_use]
     pub fn record(self: &Arc<Self>, text: &[u8], status: Option<u16>) -> ReporterRecord {

@@ -4,7 +4,7 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, Validator};
+use headwater_connect_data::{ConfigProblem, ConnectError, Named, Result, Secret, settings};
 use headwater_macros::boxed;
 use reqwest::header::AUTHORIZATION;
 use reqwest::{Method, Request, RequestBuilder, StatusCode, Url};
@@ -26,29 +26,39 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// The settings `host`, `port`, `{user}` and `password` after `prefix`. Connectors differ in the name of the user's.
-    pub fn config_def(prefix: &str, user: &str) -> ConfigDef {
-        let settings = ConfigDef::new()
-            .group("Proxy")
-            .define(Setting::string("host").low().doc("The host of an HTTP proxy."))
-            .define(Setting::int("port").default(8080).validator(Validator::Between(0, 65535)).low())
-            .define(Setting::string(user).low())
-            .define(Setting::password("password").low());
-        ConfigDef::new().embed(prefix, settings)
+    /// The password is used only with a user.
+    #[must_use]
+    pub fn new(url: Url, user: Option<&str>, password: &Secret) -> Self {
+        Self { url, credentials: user.map(|user| (user.to_owned(), password.expose().to_owned())) }
     }
+}
 
-    /// The proxy that the settings of [`Self::config_def`] name, if any.
+settings! {
+    /// The settings of a proxy. Connectors differ in the name of the user's.
+    pub struct ProxyConfig(user_setting: &str) {
+        .group("Proxy");
+        /// The host of an HTTP proxy.
+        host: Named<Option<String>> = string("host").low();
+        /// The proxy's port.
+        port: u16 = int("port").default(8080).between(0, 65_535).low();
+        /// The user for the proxy's basic authentication.
+        user: Option<String> = string(user_setting).low();
+        /// That user's password.
+        password: Secret = password("password").low();
+    }
+}
+
+impl ProxyConfig {
+    /// The proxy, if the settings name one.
     ///
     /// # Errors
     /// The host is invalid.
-    pub fn from_config(config: &Config, prefix: &str, user: &str) -> Result<Option<Self>> {
-        let text = |name: &str| config.optional_string(&format!("{prefix}{name}"));
-        let Some(host) = text("host") else { return Ok(None) };
+    pub fn proxy(&self) -> Result<Option<Proxy>, ConfigProblem> {
+        let Some(host) = &*self.host else { return Ok(None) };
         let scheme = if host.contains("://") { "" } else { "http://" };
-        let url = parse_url(&format!("{scheme}{host}:{}", text("port").unwrap_or_default()))
-            .map_err(|_| ConnectError::config(format!("{prefix}host must be a host name without a port")))?;
-        let password = text("password").unwrap_or_default();
-        Ok(Some(Self { url, credentials: text(user).map(|user| (user.to_owned(), password.to_owned())) }))
+        let url = parse_url(&format!("{scheme}{host}:{}", self.port))
+            .map_err(|_| self.host.invalid("It must be a host name without a port"))?;
+        Ok(Some(Proxy::new(url, self.user.as_deref(), &self.password)))
     }
 }
 
@@ -171,7 +181,7 @@ impl Client {
             } else {
                 causes(error.source().unwrap_or(&error))
             };
-            ConnectError::retriable(format!("{what} {}: {why}", origin(&url)))
+            ConnectError::retriable(format!("{what} {}: {why}", origin(&url))).with_source(error)
         };
         let mut response = self.inner.execute(request).await.map_err(outage)?;
         let (status, headers) = (response.status(), std::mem::take(response.headers_mut()));

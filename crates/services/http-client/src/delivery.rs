@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use headwater_connect_data::{Config, ConnectError, ErrorKind, Result};
-use headwater_connector_api::reporter::ReporterTopic;
+use headwater_connect_data::{ConnectError, ErrorKind, Result};
+use headwater_connector_api::reporter::{ReporterConfig, ReporterTopic};
 use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask, async_trait};
 
 use crate::response::Response;
@@ -66,13 +66,13 @@ pub struct Delivery<D> {
 }
 
 impl<D: Destination> Delivery<D> {
-    /// `config` has the settings of the reporter topics.
-    pub fn new(destination: D, retries: Retries, config: &Config, context: Context) -> Self {
+    /// A task that sends its records to `destination`.
+    pub fn new(destination: D, retries: Retries, reporter: &ReporterConfig, context: Context) -> Self {
         Self {
             destination,
             context,
-            result_topic: ReporterTopic::for_results(config),
-            error_topic: ReporterTopic::for_errors(config),
+            result_topic: reporter.result_topic(),
+            error_topic: reporter.error_topic(),
             all_retries: retries,
             remaining_retries: retries,
             halves: Vec::new(),

@@ -1,6 +1,6 @@
 //! The HTTP client of the connectors: TLS settings, time limits and classified errors.
 //!
-//! A connector adds [`Tls::config_def`] to its settings, builds a [`Client`] from [`Options`], and sends reqwest's requests through
+//! A connector adds [`TlsConfig`] to its settings, builds a [`Client`] from [`Options`], and sends reqwest's requests through
 //! [`Client::send`] or [`Client::send_retrying`]. A [`Response`] of any status is a success; [`Response::error`] classifies it.
 //!
 //! Invariants
@@ -25,11 +25,11 @@ mod url;
 
 pub use reqwest::{Method, RequestBuilder, StatusCode, Url, header};
 
-pub use client::{Client, Options, Proxy};
+pub use client::{Client, Options, Proxy, ProxyConfig};
 pub use oauth::Token;
 pub use response::{Response, is_retriable};
 pub use retry::Retries;
-pub use tls::Tls;
+pub use tls::{Tls, TlsConfig};
 pub use url::{check_url, origin, parse_url, push_encoded};
 
 #[cfg(test)]

@@ -151,9 +151,10 @@ async fn tls_verifies_the_server_and_presents_the_client_certificate() {
     let mut attempt = async |settings: &[(&str, &str)]| {
         properties
             .extend(settings.iter().map(|(name, value)| (format!("x.ssl.{name}"), (*value).to_owned())));
-        let config = Tls::config_def("x.").parse(&properties).expect("valid settings");
-        let tls = Tls::from_config(&config, "x.", &Context::new("test", 0, FileAccess::Unrestricted))
-            .expect("valid settings");
+        let config =
+            crate::TlsConfig::declaration().prefixed("x.").parse(&properties).expect("valid settings");
+        let tls =
+            Tls::load(&config, &Context::new("test", 0, FileAccess::Unrestricted)).expect("valid settings");
         send(&client(|options| options.tls = tls), Method::GET, &url).await
     };
     let error = attempt(&[]).await.expect_err("the call fails");

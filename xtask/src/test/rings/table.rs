@@ -367,7 +367,7 @@ pub const RINGS: &[Suite] = &[
     },
     Suite {
         name: "connectors",
-        run: "conformance/services/connectors/run mariadb redis http salesforce mirror registry",
+        run: "conformance/services/connectors/run mariadb redis http salesforce mirror mirror-msk registry",
         ..RING
     },
     Suite {

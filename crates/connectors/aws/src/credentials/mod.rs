@@ -7,14 +7,14 @@ pub(crate) mod role;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConnectError, Properties, Result};
+use headwater_connect_data::{ConnectError, Properties, Result, Secret};
 use headwater_connector_api::async_trait;
 use headwater_http_client::{Client, Options, Proxy, Tls};
 use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredential, AwsCredentialProvider};
 use object_store::{CredentialProvider, RetryConfig, StaticCredentialProvider};
 
 use crate::environment::Environment;
-use crate::service::endpoint;
+use crate::service::{AwsConfig, endpoint};
 use crate::transport::{Transport, connect_error};
 use container::Container;
 
@@ -37,7 +37,7 @@ pub(crate) enum Source {
 
 impl Source {
     /// Sends no request.
-    pub fn find(config: &Config, environment: &Environment, region: &str) -> Result<Self> {
+    pub fn find(config: &AwsConfig, environment: &Environment, region: &str) -> Result<Self> {
         if let Some(key) = from_settings(config)? {
             return Ok(Self::Static(key));
         }
@@ -108,8 +108,10 @@ impl Source {
     }
 }
 
-pub(crate) fn from_settings(config: &Config) -> Result<Option<AwsCredential>> {
-    access_key([KEY_ID, SECRET_KEY, SESSION_TOKEN], |name| config.optional_string(name))
+pub(crate) fn from_settings(config: &AwsConfig) -> Result<Option<AwsCredential>> {
+    let [secret, token] =
+        [&config.secret_key, &config.session_token].map(|it| it.as_ref().map(Secret::expose));
+    checked_key([KEY_ID, SECRET_KEY, SESSION_TOKEN], [config.key_id.as_deref(), secret, token])
 }
 
 fn from_profile(profile: &Properties) -> Result<Option<AwsCredential>> {
@@ -123,8 +125,12 @@ fn from_profile(profile: &Properties) -> Result<Option<AwsCredential>> {
 }
 
 fn access_key<'a>(names: [&str; 3], get: impl Fn(&str) -> Option<&'a str>) -> Result<Option<AwsCredential>> {
+    checked_key(names, names.map(get))
+}
+
+fn checked_key(names: [&str; 3], values: [Option<&str>; 3]) -> Result<Option<AwsCredential>> {
     let [id_name, secret_name, token_name] = names;
-    match names.map(get) {
+    match values {
         [None, None, _] => Ok(None),
         // Both become header values.
         [id, _, token]

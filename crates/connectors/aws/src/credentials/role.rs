@@ -1,6 +1,6 @@
 //! The credentials of a role, from STS's `AssumeRole`.
 
-use headwater_connect_data::{Config, ConfigDef, Result, Setting};
+use headwater_connect_data::{Named, Result, Secret, settings};
 use headwater_connector_api::async_trait;
 use headwater_http_client::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use headwater_http_client::push_encoded;
@@ -13,31 +13,29 @@ use crate::client::Aws;
 use crate::transport::{element, refusal};
 
 pub(crate) const PROVIDER_CLASS: &str = "io.confluent.connect.s3.auth.AwsAssumeRoleCredentialsProvider";
-pub(crate) const ARN: &str = "sts.role.arn";
-const SESSION_NAME: &str = "sts.role.session.name";
-const EXTERNAL_ID: &str = "sts.role.external.id";
 
-/// The settings after a service's provider prefix.
-pub(crate) fn config_def() -> ConfigDef {
-    ConfigDef::new()
-        .define(Setting::string(ARN).low().doc("A role to assume with the other credentials."))
-        .define(
-            Setting::string(SESSION_NAME).default("headwater").low().doc("The name of the role's session."),
-        )
-        .define(
-            Setting::password(EXTERNAL_ID)
-                .low()
-                .doc("The external id that the role's trust policy requires."),
-        )
+settings! {
+    /// The settings after a service's provider prefix.
+    pub struct RoleConfig {
+        /// A role to assume with the other credentials.
+        arn: Named<Option<String>> = string("sts.role.arn").low();
+        /// The name of the role's session.
+        session_name: Option<String> = string("sts.role.session.name").default("headwater").low();
+        /// The external id that the role's trust policy requires.
+        external_id: Option<Secret> = password("sts.role.external.id").low();
+    }
 }
 
 /// `sts` has the credentials that may assume the role.
-pub(crate) fn provider(config: &Config, prefix: &str, sts: Aws) -> AwsCredentialProvider {
+pub(crate) fn provider(role: &RoleConfig, sts: Aws) -> AwsCredentialProvider {
     let mut form = "Action=AssumeRole&Version=2011-06-15".to_owned();
-    for (parameter, setting) in
-        [("RoleArn", ARN), ("RoleSessionName", SESSION_NAME), ("ExternalId", EXTERNAL_ID)]
-    {
-        if let Some(value) = config.optional_string(&format!("{prefix}.{setting}")) {
+    let parameters = [
+        ("RoleArn", role.arn.as_deref()),
+        ("RoleSessionName", role.session_name.as_deref()),
+        ("ExternalId", role.external_id.as_ref().map(Secret::expose)),
+    ];
+    for (parameter, value) in parameters {
+        if let Some(value) = value {
             form.extend(["&", parameter, "="]);
             push_encoded(&mut form, value);
         }
@@ -53,6 +51,7 @@ struct AssumeRole {
 #[async_trait]
 impl Issuer for AssumeRole {
     async fn issue(&self) -> Result<(AwsCredential, Timestamp)> {
+        tracing::info!("assuming an AWS role");
         let headers = HeaderMap::from_iter([(
             CONTENT_TYPE,
             HeaderValue::from_static("application/x-www-form-urlencoded"),

@@ -2,15 +2,16 @@
 
 mod settings;
 
-use headwater_connect_data::{Config, ConfigDef, ConnectError, Properties, Result};
+use headwater_connect_data::{ConfigDef, ConnectError, ErrorKind, Properties, Result};
+use headwater_connector_api::reporter::ReporterConfig;
 use headwater_connector_api::{
-    Connector, Context, Problem, PutContext, SinkConnector, SinkRecord, SinkTask, async_trait, reporter,
+    Connector, Context, Problem, PutContext, SinkConnector, SinkRecord, SinkTask, async_trait,
 };
 use headwater_http_client::delivery::{Delivery, Destination, Exchange};
 use headwater_http_client::{Method, Response};
 
 use crate::endpoint::{Endpoint, Head};
-use settings::{OnError, OnNull, Settings, URL};
+use settings::{OnError, OnNull, Settings, SinkConfig};
 
 /// A request gets no further record after this size.
 const MAX_BATCH_BYTES: usize = 4 << 20;
@@ -29,13 +30,12 @@ impl Connector for HttpSink {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::config_def()
+        SinkConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         Vec::from_iter(
-            configure(properties, context)
-                .map_or_else(Some, |(_, config)| reporter::cluster_warning(&config)),
+            configure(properties, context).map_or_else(Some, |(_, reporter)| reporter.cluster_warning()),
         )
     }
 
@@ -53,22 +53,20 @@ impl Connector for HttpSink {
 #[async_trait]
 impl SinkConnector for HttpSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        let (api, config) =
-            configure(properties, &context).map_err(|problem| ConnectError::config(problem.message))?;
+        let (api, reporter) = configure(properties, &context)?;
         let retries = api.endpoint.retries;
-        Ok(Box::new(Delivery::new(api, retries, &config, context)))
+        Ok(Box::new(Delivery::new(api, retries, &reporter, context)))
     }
 }
 
-fn configure(properties: &Properties, context: &Context) -> Result<(HttpApi, Config), Problem> {
-    let config =
-        settings::config_def().parse(properties).map_err(|error| Problem::error(URL, error.message()))?;
+fn configure(properties: &Properties, context: &Context) -> Result<(HttpApi, ReporterConfig), Problem> {
+    let config = SinkConfig::declaration().parse(properties)?;
     let api = HttpApi {
         settings: Settings::new(&config)?,
-        endpoint: Endpoint::new(&config, context)?,
+        endpoint: Endpoint::new(&config.endpoint, context)?,
         context: context.clone(),
     };
-    Ok((api, config))
+    Ok((api, config.reporter))
 }
 
 struct Batch {
@@ -90,7 +88,7 @@ impl Destination for HttpApi {
         let Batch { head, body, count } = match self.batch(records) {
             Ok(Some(batch)) => batch,
             Ok(None) => return Exchange::without_response(1, Ok(())),
-            Err(error) => return Exchange::without_response(1, Err(ConnectError::data(error.message()))),
+            Err(error) => return Exchange::without_response(1, Err(error.with_kind(ErrorKind::Data))),
         };
         match self.endpoint.send_authenticated(&head, &body).await {
             Ok(response) => Exchange {
@@ -164,12 +162,12 @@ impl HttpApi {
             // A replay deletes again.
             404 | 410 if head.method == Method::DELETE => return Ok(()),
             401 | 407 | 429 => false,
-            status if self.settings.bad_statuses.iter().any(|range| range.contains(&status)) => true,
+            status if self.settings.bad_statuses.contains(status) => true,
             404 | 410 | 414 | 431 => self.settings.has_variables,
             status => matches!(status, 400 | 409 | 412 | 413 | 422),
         };
         let error = response.error();
-        Err(if is_bad_record { ConnectError::data(error.message()) } else { error })
+        Err(if is_bad_record { error.with_kind(ErrorKind::Data) } else { error })
     }
 }
 

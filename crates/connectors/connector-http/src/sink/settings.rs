@@ -1,75 +1,86 @@
 //! The sink's settings, and the request that they make of a record.
 
-use std::ops::RangeInclusive;
-
 use headwater_connect_data::java::literal_text;
 use headwater_connect_data::json::{self, Members};
-use headwater_connect_data::{Config, ConfigDef, Result, SchemaAndValue, Setting, Validator, Value};
-use headwater_connector_api::{Problem, SinkRecord, reporter};
+use headwater_connect_data::{
+    ErrorTolerance, Named, Result, SchemaAndValue, Secret, Value, Verbatim, choices, settings,
+};
+use headwater_connector_api::reporter::ReporterConfig;
+use headwater_connector_api::{Problem, SinkRecord};
 use headwater_http_client::Method;
 use headwater_http_client::header::{CONTENT_TYPE, HeaderValue};
 
-use crate::endpoint::{self, Head, invalid, status_ranges};
+use crate::endpoint::{EndpointConfig, Head, Statuses, invalid};
 use crate::template::{HeaderTemplates, UrlTemplate};
 
 pub(super) const URL: &str = "http.api.url";
-const BAD_STATUSES: &str = "bad.record.status.codes";
 const ON_NULL: &str = "behavior.on.null.values";
 
-pub(super) fn config_def() -> ConfigDef {
-    ConfigDef::new()
-        .group("Requests")
-        .define(
-            Setting::string(URL)
-                .required()
-                .doc("It can have ${topic}, ${partition}, ${offset}, ${key} and ${FIELD} of the value."),
-        )
-        .define(Setting::string("request.method").default("POST").one_of(&["POST", "PUT", "PATCH"]))
-        .define(Setting::string("headers").doc("NAME:VALUE pairs, with the URL's variables."))
-        .define(Setting::password("sensitive.headers").low().doc("Further headers, which are never shown."))
-        .define(Setting::string("header.separator").default("|").low())
-        .define(Setting::string("request.body.format").default("string").one_of(&["string", "json"]))
-        .define(Setting::string(ON_NULL).default("ignore").one_of(&["ignore", "log", "delete", "fail"]))
-        .define(Setting::string("behavior.on.error").default("fail").one_of(&["ignore", "log", "fail"]))
-        .define(
-            Setting::string(BAD_STATUSES)
-                .validator(Validator::Custom(|text| status_ranges(text).map(drop)))
-                .low()
-                .doc("Further statuses that make a record bad after its retries, such as 500."),
-        )
-        .group("Batches")
-        .define(Setting::int("batch.max.size").default(1).at_least(1).doc("The most records in a request."))
-        .define(
-            Setting::boolean("batch.json.as.array")
-                .default(true)
-                .low()
-                .doc("If false, a single record is not in an array."),
-        )
-        .define(Setting::string("batch.prefix").low())
-        .define(Setting::string("batch.suffix").low())
-        .define(Setting::string("batch.separator").default(",").low())
-        .embed("", endpoint::config_def())
-        .embed("", reporter::config_def())
-        .group("Other")
-        .refuse(&["regex.patterns", "regex.replacements"], "use a transform")
-        .refuse(&["batch.key.pattern"], "a batch has the records with the same URL and headers")
-        .ignore(&["regex.separator", "report.errors.as"])
+choices! {
+    pub(super) enum BodyFormat {
+        String = "string",
+        Json = "json",
+    }
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum OnNull {
-    Ignore,
-    Log,
-    Delete,
-    Fail,
+choices! {
+    pub(super) enum OnNull {
+        Ignore = "ignore",
+        Log = "log",
+        Delete = "delete",
+        Fail = "fail",
+    }
 }
 
-#[derive(Clone, Copy)]
-pub(super) enum OnError {
-    Ignore,
-    Log,
-    /// It is a bad record, so `errors.tolerance` decides.
-    Report,
+choices! {
+    pub(super) enum OnError {
+        Ignore = "ignore",
+        Log = "log",
+        /// It is a bad record, so `errors.tolerance` decides.
+        Report = "fail",
+    }
+}
+
+settings! {
+    pub(super) struct SinkConfig {
+        .group("Requests");
+        /// It can have ${topic}, ${partition}, ${offset}, ${key} and ${FIELD} of the value.
+        url: String = string(URL).required();
+        /// The HTTP method.
+        method: String = string("request.method").default("POST").one_of(&["POST", "PUT", "PATCH"]);
+        /// NAME:VALUE pairs, with the URL's variables.
+        headers: Named<String> = string("headers");
+        /// Further headers, which are never shown.
+        sensitive_headers: Secret = password("sensitive.headers").low();
+        /// What separates headers.
+        header_separator: Verbatim = string("header.separator").default("|").low();
+        /// Whether the body is plain text or JSON.
+        body_format: BodyFormat = string("request.body.format").default("string");
+        /// Whether a tombstone is skipped, is sent as DELETE, or is a bad record.
+        on_null: OnNull = string(ON_NULL).default("ignore");
+        /// Whether a refused record is skipped, or is a bad record.
+        on_error: OnError = string("behavior.on.error").default("fail");
+        /// Further statuses that make a record bad after its retries, such as 500.
+        bad_statuses: Statuses = string("bad.record.status.codes").low();
+        .group("Batches");
+        /// The most records in a request.
+        max_records: usize = int("batch.max.size").default(1).at_least(1);
+        /// If false, a single record is not in an array.
+        is_always_array: bool = boolean("batch.json.as.array").default(true).low();
+        /// The text before the records of a body.
+        batch_prefix: Named<Verbatim> = string("batch.prefix").low();
+        /// The text after them.
+        batch_suffix: Named<Verbatim> = string("batch.suffix").low();
+        /// The text between them.
+        batch_separator: Verbatim = string("batch.separator").default(",").low();
+        endpoint: EndpointConfig = EndpointConfig::declaration();
+        reporter: ReporterConfig = ReporterConfig::declaration();
+        tolerance: ErrorTolerance = ErrorTolerance::declaration();
+        .group("Other");
+        .refuse(&["regex.patterns", "regex.replacements"], "use a transform");
+        .refuse(&["batch.key.pattern"], "a batch has the records with the same URL and headers");
+        .ignore(&["regex.separator", "report.errors.as"]);
+    }
 }
 
 pub(super) struct Settings {
@@ -84,32 +95,21 @@ pub(super) struct Settings {
     pub max_records: usize,
     pub on_null: OnNull,
     pub on_error: OnError,
-    pub bad_statuses: Vec<RangeInclusive<u16>>,
+    pub bad_statuses: Statuses,
 }
 
 impl Settings {
-    pub(super) fn new(config: &Config) -> Result<Self, Problem> {
-        // Not trimmed, because a line break is a common separator.
-        let original = |name: &str, default: &str| {
-            config.originals().get(name).map_or(default, String::as_str).to_owned()
+    pub(super) fn new(config: &SinkConfig) -> Result<Self, Problem> {
+        let separator = Some(&*config.header_separator.0).filter(|it| !it.is_empty()).unwrap_or("|");
+        let headers = [config.headers.as_str(), config.sensitive_headers.expose()].join(separator);
+        let headers = HeaderTemplates::new(&headers, separator).map_err(invalid(&config.headers.name))?;
+        let url = UrlTemplate::new(&config.url).map_err(invalid(URL))?;
+        let is_json = config.body_format == BodyFormat::Json;
+        let is_array = is_json && (config.is_always_array || config.max_records > 1);
+        let or_bracket = |text: &Named<Verbatim>, bracket: &str| {
+            if is_array && !text.is_set { bracket.to_owned() } else { text.0.clone() }
         };
-        let separator = Some(original("header.separator", ""))
-            .filter(|it| !it.is_empty())
-            .unwrap_or_else(|| "|".to_owned());
-        let headers = [config.string("headers"), config.string("sensitive.headers")].join(&separator);
-        let headers = HeaderTemplates::new(&headers, &separator).map_err(invalid("headers"))?;
-        let url = UrlTemplate::new(config.string(URL)).map_err(invalid(URL))?;
-        let (is_json, max_records) =
-            (config.string("request.body.format") == "json", config.int("batch.max.size"));
-        let is_array = is_json && (config.boolean("batch.json.as.array") || max_records > 1);
-        let (prefix, suffix) = if is_array { ("[", "]") } else { ("", "") };
-        let on_null = match config.string(ON_NULL) {
-            "log" => OnNull::Log,
-            "delete" => OnNull::Delete,
-            "fail" => OnNull::Fail,
-            _ => OnNull::Ignore,
-        };
-        if on_null == OnNull::Delete && url.names().chain(headers.names()).all(|name| name != "key") {
+        if config.on_null == OnNull::Delete && url.names().chain(headers.names()).all(|name| name != "key") {
             let message = format!(
                 "{ON_NULL}=delete needs ${{key}} in {URL} or headers, or a tombstone would delete everything."
             );
@@ -117,26 +117,21 @@ impl Settings {
         }
         let has_variables = url.names().chain(headers.names()).next().is_some();
         Ok(Self {
-            method: config.string("request.method").parse().expect("the setting lists valid methods"),
+            method: config.method.parse().expect("the setting lists valid methods"),
             has_variables,
             url,
             headers,
             is_json,
             framing: [
-                original("batch.prefix", prefix),
-                original("batch.separator", ","),
-                original("batch.suffix", suffix),
+                or_bracket(&config.batch_prefix, "["),
+                config.batch_separator.0.clone(),
+                or_bracket(&config.batch_suffix, "]"),
             ],
-            max_records: max_records.unsigned_abs() as usize,
-            on_null,
-            bad_statuses: status_ranges(config.string(BAD_STATUSES)).unwrap_or_default(),
-            on_error: match config.string("behavior.on.error") {
-                // A dead-letter queue gets the records that this setting would only skip.
-                _ if config.string("errors.tolerance") == "all" => OnError::Report,
-                "ignore" => OnError::Ignore,
-                "log" => OnError::Log,
-                _ => OnError::Report,
-            },
+            max_records: config.max_records,
+            on_null: config.on_null,
+            bad_statuses: config.bad_statuses.clone(),
+            // A dead-letter queue gets the records that `behavior.on.error` would only skip.
+            on_error: if config.tolerance == ErrorTolerance::All { OnError::Report } else { config.on_error },
         })
     }
 

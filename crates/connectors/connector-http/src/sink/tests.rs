@@ -7,6 +7,7 @@ use headwater_connector_api::suite::{
 use headwater_connector_api::{FileAccess, Partition};
 use headwater_http_client::test_server::{Reply, Request, TestServer};
 
+use super::settings::URL;
 use super::*;
 
 #[derive(Default)]

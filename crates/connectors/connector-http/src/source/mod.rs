@@ -7,7 +7,9 @@ mod settings;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue};
+use headwater_connect_data::{
+    ConfigDef, ConnectError, ErrorKind, Properties, Record, Result, SchemaAndValue,
+};
 use headwater_connector_api::{
     Connector, Context, Fields, Problem, SourceBatch, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
@@ -16,7 +18,7 @@ use tokio::time::{Instant, sleep_until};
 
 use crate::endpoint::Endpoint;
 use page::{Page, Position};
-use settings::{Settings, URL};
+use settings::{Settings, SourceConfig};
 
 const MAX_POLL_WAIT: Duration = Duration::from_millis(500);
 
@@ -34,7 +36,7 @@ impl Connector for HttpSource {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::config_def()
+        SourceConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
@@ -56,8 +58,7 @@ impl SourceConnector for HttpSource {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        let (settings, endpoint) =
-            configure(properties, &context).map_err(|problem| ConnectError::config(problem.message))?;
+        let (settings, endpoint) = configure(properties, &context)?;
         let entity = |name: &String| {
             let position = match offsets.get(&partition(name)) {
                 Some(stored) => position(stored)?,
@@ -76,7 +77,7 @@ impl SourceConnector for HttpSource {
 
     /// It holds if the API returns the same records in the same order for an offset.
     fn supports_exactly_once(&self, properties: &Properties) -> bool {
-        let config = settings::config_def().parse(properties);
+        let config = SourceConfig::declaration().parse(properties);
         config.is_ok_and(|config| Settings::new(&config).is_ok_and(|settings| settings.has_offset))
     }
 
@@ -90,9 +91,8 @@ impl SourceConnector for HttpSource {
 }
 
 fn configure(properties: &Properties, context: &Context) -> Result<(Settings, Endpoint), Problem> {
-    let config =
-        settings::config_def().parse(properties).map_err(|error| Problem::error(URL, error.message()))?;
-    Ok((Settings::new(&config)?, Endpoint::new(&config, context)?))
+    let config = SourceConfig::declaration().parse(properties)?;
+    Ok((Settings::new(&config)?, Endpoint::new(&config.endpoint, context)?))
 }
 
 fn partition(entity: &str) -> Fields {
@@ -129,10 +129,11 @@ impl SourceTask for Task {
             return Ok(batch);
         }
         let request = self.settings.request(&entity.name, &entity.position.offset);
-        let (head, body) = request.map_err(|error| ConnectError::fatal(error.message()))?;
+        let (head, body) = request.map_err(|error| error.with_kind(ErrorKind::Fatal))?;
         let response = self.endpoint.send(&head, body.as_bytes()).await?.success()?;
         let Page { records, next, warnings } = read(&self.settings, &entity.position, &response)?;
         warnings.into_iter().for_each(|warning| self.context.warn(warning));
+        tracing::debug!(entity = entity.name, records = records.len(), "read a page");
         let has_moved = self.settings.has_offset && next.offset != entity.position.offset;
         // An API can return a new cursor with every empty page.
         let wait = if has_moved && !records.is_empty() { Duration::ZERO } else { self.settings.interval };

@@ -2,92 +2,76 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConfigDef, Result, Setting, Validator};
+use headwater_connect_data::{Named, Result, Secret, choices, settings};
 use headwater_connector_api::Problem;
 use headwater_http_client::header::{ACCEPT, CONTENT_TYPE, HeaderValue};
 use headwater_http_client::{Method, push_encoded};
 
-use crate::endpoint::{self, Head, invalid};
+use crate::endpoint::{EndpointConfig, Head, invalid};
 use crate::template::{HeaderTemplates, Template, UrlTemplate, push_json};
 
 pub(super) const URL: &str = "url";
-const HEADERS: &str = "http.request.headers";
-const MODE: &str = "http.offset.mode";
-const INITIAL_OFFSET: &str = "http.initial.offset";
-const OFFSET_POINTER: &str = "http.offset.json.pointer";
-const NEXT_PAGE_POINTER: &str = "http.next.page.json.pointer";
 
-fn pointer(name: &str) -> Setting {
-    let check = |text: &str| {
-        if text.is_empty() || text.starts_with('/') {
-            Ok(())
-        } else {
-            Err("a JSON pointer begins with /".to_owned())
-        }
-    };
-    Setting::string(name).validator(Validator::Custom(check))
+fn check_pointer(text: &str) -> Result<(), String> {
+    if text.is_empty() || text.starts_with('/') {
+        Ok(())
+    } else {
+        Err("a JSON pointer begins with /".to_owned())
+    }
 }
 
-pub(super) fn config_def() -> ConfigDef {
-    ConfigDef::new()
-        .group("Requests")
-        .define(
-            Setting::string(URL)
-                .required()
-                .doc("It can have ${offset} and ${entityName}, as can parameters, headers and body."),
-        )
-        .define(
-            Setting::string("topic.name.pattern")
-                .required()
-                .validator(Validator::NonEmpty)
-                .doc("It can have ${entityName}."),
-        )
-        .define(Setting::list("entity.names").doc("Each is polled separately, with its own offset."))
-        .define(Setting::string("http.request.method").default("GET").one_of(&["GET", "POST"]))
-        .define(Setting::string("http.request.parameters").doc("NAME=VALUE pairs for the URL's query."))
-        .define(
-            Setting::string("http.request.parameters.separator")
-                .default("&")
-                .validator(Validator::NonEmpty)
-                .low(),
-        )
-        .define(Setting::string(HEADERS).doc("NAME:VALUE pairs."))
-        .define(
-            Setting::password("http.request.sensitive.headers")
-                .low()
-                .doc("Further headers, which are never shown."),
-        )
-        .define(
-            Setting::string("http.request.headers.separator")
-                .default("|")
-                .validator(Validator::NonEmpty)
-                .low(),
-        )
-        .define(Setting::string("http.request.body").low())
-        .define(
-            Setting::long("request.interval.ms")
-                .default(60_000)
-                .at_least(1)
-                .doc("The wait after a response without new records."),
-        )
-        .group("Responses")
-        .define(
-            Setting::string(MODE)
-                .default("SIMPLE_INCREMENTING")
-                .one_of(&["SIMPLE_INCREMENTING", "CHAINING", "CURSOR_PAGINATION"])
-                .high(),
-        )
-        .define(Setting::string(INITIAL_OFFSET).doc("The offset of the first request."))
-        .define(
-            pointer("http.response.data.json.pointer")
-                .doc("The array of records in a response; by default the whole response."),
-        )
-        .define(pointer(OFFSET_POINTER).doc("For CHAINING: the offset in each record."))
-        .define(
-            pointer(NEXT_PAGE_POINTER).doc("For CURSOR_PAGINATION: the next page's cursor in a response."),
-        )
-        .define(pointer("http.key.json.pointer").doc("The key in each record."))
-        .embed("", endpoint::config_def())
+choices! {
+    pub(super) enum OffsetMode {
+        Count = "SIMPLE_INCREMENTING",
+        Chaining = "CHAINING",
+        Cursor = "CURSOR_PAGINATION",
+    }
+}
+
+settings! {
+    pub(super) struct SourceConfig {
+        .group("Requests");
+        /// It can have ${offset} and ${entityName}, as can parameters, headers and body.
+        url: String = string(URL).required();
+        /// It can have ${entityName}.
+        topic: String = string("topic.name.pattern").required().non_empty();
+        /// Each is polled separately, with its own offset.
+        entities: Vec<String> = list("entity.names");
+        /// The HTTP method.
+        method: String = string("http.request.method").default("GET").one_of(&["GET", "POST"]);
+        /// NAME=VALUE pairs for the URL's query.
+        parameters: String = string("http.request.parameters");
+        /// What separates parameters.
+        parameter_separator: String = string("http.request.parameters.separator")
+            .default("&")
+            .non_empty()
+            .low();
+        /// NAME:VALUE pairs.
+        headers: Named<String> = string("http.request.headers");
+        /// Further headers, which are never shown.
+        sensitive_headers: Secret = password("http.request.sensitive.headers").low();
+        /// What separates headers.
+        header_separator: String = string("http.request.headers.separator").default("|").non_empty().low();
+        /// The body, as JSON or as a form.
+        body: String = string("http.request.body").low();
+        /// The wait after a response without new records.
+        interval: Duration = long("request.interval.ms").default(60_000).at_least(1);
+        .group("Responses");
+        /// How the offset of the next request follows from a response.
+        mode: Named<OffsetMode> = string("http.offset.mode").default("SIMPLE_INCREMENTING").high();
+        /// The offset of the first request.
+        initial_offset: Named<Option<String>> = string("http.initial.offset");
+        /// The array of records in a response; by default the whole response.
+        data_pointer: String = string("http.response.data.json.pointer").checked_by(check_pointer);
+        /// For CHAINING: the offset in each record.
+        offset_pointer: Named<Option<String>> = string("http.offset.json.pointer").checked_by(check_pointer);
+        /// For CURSOR_PAGINATION: the next page's cursor in a response.
+        next_page_pointer: Named<Option<String>> = string("http.next.page.json.pointer")
+            .checked_by(check_pointer);
+        /// The key in each record.
+        key_pointer: Option<String> = string("http.key.json.pointer").checked_by(check_pointer);
+        endpoint: EndpointConfig = EndpointConfig::declaration();
+    }
 }
 
 /// How the next request's offset follows from a response.
@@ -120,13 +104,12 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    pub(super) fn new(config: &Config) -> Result<Self, Problem> {
-        let separator = config.string("http.request.headers.separator");
-        let headers =
-            [config.string(HEADERS), config.string("http.request.sensitive.headers")].join(separator);
-        let headers = HeaderTemplates::new(&headers, separator).map_err(invalid(HEADERS))?;
+    pub(super) fn new(config: &SourceConfig) -> Result<Self, Problem> {
+        let separator = &config.header_separator;
+        let headers = [config.headers.as_str(), config.sensitive_headers.expose()].join(separator);
+        let headers = HeaderTemplates::new(&headers, separator).map_err(invalid(&config.headers.name))?;
         let url = UrlTemplate::new(&url_with_parameters(config)).map_err(invalid(URL))?;
-        let body = Template::new(config.string("http.request.body"));
+        let body = Template::new(&config.body);
         let names = Vec::from_iter(url.names().chain(headers.names()).chain(body.names()));
         if let Some(name) = names.iter().find(|name| !matches!(**name, "offset" | "entityName")) {
             return Err(Problem::error(
@@ -137,24 +120,24 @@ impl Settings {
         let has_offset = names.contains(&"offset");
         let mode = mode(config, has_offset)?;
         let default_offset = if matches!(mode, Mode::Count) { "0" } else { "" };
-        let mut entities = Vec::from_iter(config.list("entity.names").into_iter().map(String::from));
+        let mut entities = config.entities.clone();
         entities.sort();
         entities.dedup();
         entities.resize(entities.len().max(1), String::new());
         Ok(Self {
-            method: config.string("http.request.method").parse().expect("the setting lists valid methods"),
+            method: config.method.parse().expect("the setting lists valid methods"),
             url,
             headers,
             body,
-            has_json_body: config.string("http.request.body").starts_with(['{', '[']),
-            topic: config.string("topic.name.pattern").to_owned(),
+            has_json_body: config.body.starts_with(['{', '[']),
+            topic: config.topic.clone(),
             entities,
             has_offset,
-            initial_offset: config.optional_string(INITIAL_OFFSET).unwrap_or(default_offset).to_owned(),
+            initial_offset: config.initial_offset.as_deref().unwrap_or(default_offset).to_owned(),
             mode,
-            data_pointer: config.string("http.response.data.json.pointer").to_owned(),
-            key_pointer: config.optional_string("http.key.json.pointer").map(String::from),
-            interval: Duration::from_millis(config.long("request.interval.ms").unsigned_abs()),
+            data_pointer: config.data_pointer.clone(),
+            key_pointer: config.key_pointer.clone(),
+            interval: config.interval,
         })
     }
 
@@ -176,10 +159,9 @@ impl Settings {
     }
 }
 
-fn url_with_parameters(config: &Config) -> String {
-    let mut url = config.string(URL).to_owned();
-    let parameters =
-        config.string("http.request.parameters").split(config.string("http.request.parameters.separator"));
+fn url_with_parameters(config: &SourceConfig) -> String {
+    let mut url = config.url.clone();
+    let parameters = config.parameters.split(&config.parameter_separator);
     for parameter in parameters.map(str::trim).filter(|it| !it.is_empty()) {
         url.push(if url.contains('?') { '&' } else { '?' });
         url.push_str(&parameter.replace('&', "%26").replace('#', "%23").replace('+', "%2B"));
@@ -187,21 +169,16 @@ fn url_with_parameters(config: &Config) -> String {
     url
 }
 
-fn mode(config: &Config, has_offset: bool) -> Result<Mode, Problem> {
-    let name = config.string(MODE);
-    let pointer = |setting: &str| match config.optional_string(setting) {
-        _ if !has_offset => {
-            Err(Problem::error(URL, format!("{MODE}={name} needs ${{offset}} in the request.")))
+fn mode(config: &SourceConfig, has_offset: bool) -> Result<Mode, Problem> {
+    let cause = format!("{}={}", config.mode.name, *config.mode);
+    let initial = &config.initial_offset;
+    match *config.mode {
+        OffsetMode::Count if initial.as_ref().is_some_and(|it| it.parse::<u64>().is_err()) => {
+            Err(Problem::error(&initial.name, format!("{cause} needs a number in {}.", initial.name)))
         }
-        Some(pointer) => Ok(pointer.to_owned()),
-        None => Err(Problem::error(setting, format!("{MODE}={name} needs {setting}."))),
-    };
-    match name {
-        "CHAINING" => pointer(OFFSET_POINTER).map(Mode::Chaining),
-        "CURSOR_PAGINATION" => pointer(NEXT_PAGE_POINTER).map(Mode::Cursor),
-        _ if config.optional_string(INITIAL_OFFSET).is_some_and(|it| it.parse::<u64>().is_err()) => {
-            Err(Problem::error(INITIAL_OFFSET, format!("{MODE}={name} needs a number in {INITIAL_OFFSET}.")))
-        }
-        _ => Ok(Mode::Count),
+        OffsetMode::Count => Ok(Mode::Count),
+        _ if !has_offset => Err(Problem::error(URL, format!("{cause} needs ${{offset}} in the request."))),
+        OffsetMode::Chaining => Ok(Mode::Chaining(config.offset_pointer.required_by(cause)?.clone())),
+        OffsetMode::Cursor => Ok(Mode::Cursor(config.next_page_pointer.required_by(cause)?.clone())),
     }
 }

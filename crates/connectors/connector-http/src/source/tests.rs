@@ -5,6 +5,7 @@ use headwater_connector_api::suite::{SourceFixture, check_source};
 use headwater_http_client::test_server::{Reply, Request, TestServer};
 use serde_json::json;
 
+use super::settings::URL;
 use super::*;
 
 /// Pages of 30 items. Three consecutive items have the same time.

@@ -3,6 +3,7 @@
 use headwater_connect_data::{ConnectError, Result};
 use mongodb::bson::{Bson, Document, doc};
 
+use super::definition::HandlerClass;
 use super::documents::{Documents, Part};
 use super::write::Write;
 use crate::extended_json::{parse, parse_document};
@@ -16,12 +17,12 @@ pub enum Handler {
 }
 
 impl Handler {
-    pub fn parse(class: &str) -> Option<Self> {
+    pub fn of(class: HandlerClass) -> Option<Self> {
         match class {
-            "" => None,
-            _ if class.contains(".debezium.mongodb.") => Some(Self::DebeziumMongoDb),
-            _ if class.contains(".debezium.rdbms.") => Some(Self::DebeziumSql),
-            _ => Some(Self::ChangeStream),
+            HandlerClass::None => None,
+            HandlerClass::ChangeStream => Some(Self::ChangeStream),
+            HandlerClass::DebeziumMongoDb => Some(Self::DebeziumMongoDb),
+            HandlerClass::DebeziumSql => Some(Self::DebeziumSql),
         }
     }
 

@@ -1,15 +1,14 @@
 //! `document.id.strategy`: the `_id` of a record's document.
 
-use headwater_connect_data::{Config, ConnectError, Result};
-use headwater_connector_api::{Problem, SinkRecord};
+use headwater_connect_data::{ConfigProblem, ConnectError, Result};
+use headwater_connector_api::SinkRecord;
 use mongodb::bson::oid::ObjectId;
 use mongodb::bson::spec::BinarySubtype;
 use mongodb::bson::{Bson, Uuid};
 
-use super::definition::class;
+use super::definition::{IdClass, ProjectionType, SinkConfig, UuidFormat};
 use super::documents::{Documents, Part};
 use super::projection::Projection;
-use crate::connection::invalid;
 
 #[derive(Clone, Debug)]
 pub enum IdStrategy {
@@ -23,36 +22,33 @@ pub enum IdStrategy {
 }
 
 impl IdStrategy {
-    pub fn parse(config: &Config) -> Result<Self, Problem> {
-        let name = class(config, "document.id.strategy");
-        let part = if name.contains("Key") { Part::Key } else { Part::Value };
-        Ok(match name {
-            "BsonOidStrategy" => Self::ObjectId,
-            "UuidStrategy" => {
-                Self::Uuid { is_binary: config.string("document.id.strategy.uuid.format") == "binary" }
-            }
-            "KafkaMetaDataStrategy" => Self::Coordinates,
-            "FullKeyStrategy" => Self::FullKey,
-            "ProvidedInKeyStrategy" | "ProvidedInValueStrategy" => Self::Provided(part),
-            "UuidProvidedInKeyStrategy" | "UuidProvidedInValueStrategy" => Self::UuidProvided(part),
-            _ => {
-                let setting = |suffix| {
-                    let general = format!("{}.projection.{suffix}", part.name());
-                    let own = format!("document.id.strategy.partial.{general}");
-                    if config.string(&own).is_empty() && !config.string(&general).is_empty() {
-                        general
-                    } else {
-                        own
-                    }
-                };
-                let projection =
-                    Projection::new(config.string(&setting("type")), &config.list(&setting("list")));
-                Self::Partial(
-                    part,
-                    projection.ok_or_else(|| invalid(&setting("type"), "Expected AllowList or BlockList"))?,
-                )
-            }
+    pub fn parse(config: &SinkConfig) -> Result<Self, ConfigProblem> {
+        Ok(match config.id_class {
+            IdClass::ObjectId => Self::ObjectId,
+            IdClass::Uuid => Self::Uuid { is_binary: config.uuid_format == UuidFormat::Binary },
+            IdClass::Coordinates => Self::Coordinates,
+            IdClass::FullKey => Self::FullKey,
+            IdClass::InKey => Self::Provided(Part::Key),
+            IdClass::InValue => Self::Provided(Part::Value),
+            IdClass::UuidInKey => Self::UuidProvided(Part::Key),
+            IdClass::UuidInValue => Self::UuidProvided(Part::Value),
+            IdClass::PartialKey => Self::partial(config, Part::Key)?,
+            IdClass::PartialValue => Self::partial(config, Part::Value)?,
         })
+    }
+
+    /// The processors' projection applies where the strategy has none.
+    fn partial(config: &SinkConfig, part: Part) -> Result<Self, ConfigProblem> {
+        let own = config.id_projections.of(part);
+        let general = config.projections.of(part);
+        let paths = if own.paths.is_empty() { &general.paths } else { &own.paths };
+        match if *own.kind == ProjectionType::Unset { *general.kind } else { *own.kind } {
+            ProjectionType::Allow => Ok(Self::Partial(part, Projection::allow(paths))),
+            ProjectionType::Block => Ok(Self::Partial(part, Projection::block(paths))),
+            ProjectionType::Unset | ProjectionType::None => {
+                Err(own.kind.or_alias(&general.kind).invalid("Expected AllowList or BlockList"))
+            }
+        }
     }
 
     /// Whether a tombstone's key identifies a document.

@@ -12,7 +12,7 @@ mod task;
 mod tests;
 mod write;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
 
 use settings::Settings;
@@ -32,7 +32,7 @@ impl Connector for MongoSink {
     }
 
     fn config_def(&self) -> ConfigDef {
-        definition::definition()
+        definition::SinkConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
@@ -54,8 +54,7 @@ impl Connector for MongoSink {
 #[async_trait]
 impl SinkConnector for MongoSink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        let settings =
-            Settings::parse(properties, &context).map_err(|problem| ConnectError::config(problem.message))?;
-        Ok(Box::new(Task::start(settings).await?))
+        let settings = Settings::parse(properties, &context)?;
+        Ok(Box::new(Task::start(settings, context).await?))
     }
 }

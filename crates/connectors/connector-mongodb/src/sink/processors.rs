@@ -1,15 +1,15 @@
 //! `post.processor.chain`: what changes a record's documents before they are written.
 
 use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{Config, Result};
+use headwater_connect_data::{Named, Result};
 use headwater_connector_api::{Problem, SinkRecord};
 use mongodb::bson::{Bson, DateTime, Document};
 use regex::Regex;
 
+use super::definition::{ProcessorClass, SinkConfig};
 use super::documents::{Documents, Part, each_document, retain};
 use super::ids::IdStrategy;
 use super::projection::Projection;
-use crate::connection::invalid;
 use crate::extended_json::{parse_date, parse_documents};
 
 pub enum Processor {
@@ -29,45 +29,40 @@ pub struct Renaming {
 }
 
 impl Processor {
-    pub fn parse_chain(config: &Config, ids: &IdStrategy) -> Result<Vec<Self>, Problem> {
-        let mut names: Vec<&str> =
-            config.list("post.processor.chain").iter().filter_map(|class| class.rsplit('.').next()).collect();
-        if !names.contains(&"DocumentIdAdder") {
-            names.insert(0, "DocumentIdAdder");
+    pub fn parse_chain(config: &SinkConfig, ids: &IdStrategy) -> Result<Vec<Self>, Problem> {
+        let mut classes = config.processors.clone();
+        if !classes.contains(&ProcessorClass::AddId) {
+            classes.insert(0, ProcessorClass::AddId);
         }
-        let mut chain =
-            names.iter().map(|name| Self::parse(name, config, ids)).collect::<Result<Vec<_>, _>>()?;
-        let time_field = config
-            .optional_string("timeseries.timefield")
-            .filter(|_| config.boolean("timeseries.timefield.auto.convert"));
+        let mut chain = classes
+            .into_iter()
+            .map(|class| Self::parse(class, config, ids))
+            .collect::<Result<Vec<_>, _>>()?;
+        let time_field = config.time_field.as_ref().filter(|_| config.converts_time);
         chain.extend(time_field.map(|field| Self::ConvertTime { field: field.to_owned() }));
         Ok(chain)
     }
 
-    fn parse(name: &str, config: &Config, ids: &IdStrategy) -> Result<Self, Problem> {
-        Ok(match name {
-            "DocumentIdAdder" => Self::AddId {
-                strategy: ids.clone(),
-                overwrites: config.boolean("document.id.strategy.overwrite.existing"),
-            },
-            "KafkaMetaAdder" => Self::AddCoordinates,
-            "NullFieldValueRemover" => Self::RemoveNulls,
-            "RenameByMapping" => renamings(config, "field.renamer.mapping", |entry| {
+    fn parse(class: ProcessorClass, config: &SinkConfig, ids: &IdStrategy) -> Result<Self, Problem> {
+        let paths = |part| &config.projections.of(part).paths;
+        Ok(match class {
+            ProcessorClass::AddId => Self::AddId { strategy: ids.clone(), overwrites: config.overwrites_ids },
+            ProcessorClass::AddCoordinates => Self::AddCoordinates,
+            ProcessorClass::RemoveNulls => Self::RemoveNulls,
+            ProcessorClass::RenameByMapping => renamings(&config.renamed_fields, |entry| {
                 let replacement = member(entry, "newName")?.replace('$', "$$");
                 Renaming::new(&regex::escape(member(entry, "oldName")?), "(?s)^.*$", replacement)
             })?,
-            "RenameByRegExp" => renamings(config, "field.renamer.regexp", |entry| {
+            ProcessorClass::RenameByPattern => renamings(&config.renaming_patterns, |entry| {
                 // In Java, `$1a` is the first group and a letter.
                 let groups = Regex::new(r"\$(\d)").map_err(|error| error.to_string())?;
                 let replacement = groups.replace_all(member(entry, "replace")?, "$${${1}}").into_owned();
                 Renaming::new(member(entry, "regexp")?, member(entry, "pattern")?, replacement)
             })?,
-            projector => {
-                let part = if projector.contains("Key") { Part::Key } else { Part::Value };
-                let kind = if projector.starts_with('B') { "BlockList" } else { "AllowList" };
-                let paths = config.list(&format!("{}.projection.list", part.name()));
-                Self::Project(part, Projection::new(kind, &paths).expect("both kinds exist"))
-            }
+            ProcessorClass::AllowKey => Self::Project(Part::Key, Projection::allow(paths(Part::Key))),
+            ProcessorClass::AllowValue => Self::Project(Part::Value, Projection::allow(paths(Part::Value))),
+            ProcessorClass::BlockKey => Self::Project(Part::Key, Projection::block(paths(Part::Key))),
+            ProcessorClass::BlockValue => Self::Project(Part::Value, Projection::block(paths(Part::Value))),
         })
     }
 
@@ -116,13 +111,11 @@ impl Renaming {
 }
 
 fn renamings(
-    config: &Config,
-    name: &str,
+    setting: &Named<String>,
     parse: fn(&Document) -> Result<Renaming, String>,
 ) -> Result<Processor, Problem> {
-    let renamings =
-        parse_documents(config.string(name)).and_then(|entries| entries.iter().map(parse).collect());
-    renamings.map(Processor::Rename).map_err(|reason| invalid(name, reason))
+    let renamings = parse_documents(setting).and_then(|entries| entries.iter().map(parse).collect());
+    renamings.map(Processor::Rename).map_err(|reason| setting.invalid(reason).into())
 }
 
 fn member<'a>(entry: &'a Document, name: &str) -> Result<&'a str, String> {

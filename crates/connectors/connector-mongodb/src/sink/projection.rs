@@ -11,14 +11,12 @@ pub struct Projection {
 }
 
 impl Projection {
-    /// None for the type `none`.
-    pub fn new(kind: &str, paths: &[&str]) -> Option<Self> {
-        let is_allow_list = match kind {
-            "AllowList" | "whitelist" => true,
-            "BlockList" | "blacklist" => false,
-            _ => return None,
-        };
-        Some(Self { is_allow_list, paths: paths.iter().map(ToString::to_string).collect() })
+    pub fn allow(paths: &[String]) -> Self {
+        Self { is_allow_list: true, paths: paths.to_vec() }
+    }
+
+    pub fn block(paths: &[String]) -> Self {
+        Self { is_allow_list: false, paths: paths.to_vec() }
     }
 
     pub fn apply(&self, document: &mut Document) {

@@ -3,22 +3,24 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ConnectError, Properties, Result};
+use headwater_connect_data::{ConfigProblem, ConnectError, ErrorTolerance, Properties, Result};
 use headwater_connector_api::{Context, Problem, SinkRecord};
 use mongodb::bson::{Bson, DateTime, Document, doc};
 
 use super::cdc::Handler;
-use super::definition::{OVERRIDE, class, definition};
+use super::definition::{DeleteModel, Mapper, MongoTolerance, NameFields, OVERRIDE, SinkConfig, WriteModel};
 use super::documents::{Documents, Part, lookup};
 use super::ids::IdStrategy;
 use super::processors::Processor;
 use super::write::Write;
-use crate::connection::{Deployment, Namespace, URI, invalid, parse_config};
+use crate::connection::{Deployment, Namespace, invalid};
 
 const DEFAULT_BATCH_SIZE: usize = 2000;
 
 pub struct Settings {
     pub deployment: Deployment,
+    /// Whether the task skips bad records, because the worker would fail at them.
+    pub skips_bad_records: bool,
     /// None if only the overrides name a database.
     default: Option<TopicSettings>,
     overridden: BTreeMap<String, TopicSettings>,
@@ -26,25 +28,16 @@ pub struct Settings {
 
 impl Settings {
     pub fn parse(properties: &Properties, context: &Context) -> Result<Self, Problem> {
-        let definition = definition();
-        let config = parse_config(&definition, properties)?;
-        let is_tolerant =
-            |name| config.optional_string(name).is_some_and(|it| !it.eq_ignore_ascii_case("none"));
-        if config.is_set("mongo.errors.tolerance")
-            && is_tolerant("mongo.errors.tolerance") != is_tolerant("errors.tolerance")
-        {
-            return Err(invalid(
-                "mongo.errors.tolerance",
-                "Set errors.tolerance to match. An outage is never tolerated",
-            ));
-        }
+        let declaration = SinkConfig::declaration();
+        let definition = SinkConfig::declaration().config_def();
+        let config = declaration.parse(properties)?;
         let mut by_topic: BTreeMap<String, Properties> = BTreeMap::new();
-        for (name, value) in config.with_prefix(OVERRIDE) {
+        for (name, value) in config.untyped.with_prefix(OVERRIDE) {
             // Topics and settings both contain dots.
             let mut splits = name.match_indices('.').map(|(at, _)| (&name[..at], &name[at + 1..]));
             let split = splits.find(|(_, setting)| definition.setting(setting).is_some());
-            let Some((topic, setting)) =
-                split.filter(|(_, setting)| *setting != URI && !setting.contains("errors."))
+            let Some((topic, setting)) = split
+                .filter(|(_, setting)| !setting.starts_with("connection.") && !setting.contains("errors."))
             else {
                 return Err(invalid(
                     &format!("{OVERRIDE}{name}"),
@@ -56,14 +49,14 @@ impl Settings {
                 .or_insert_with(|| properties.clone())
                 .insert(setting.to_owned(), value);
         }
-        let topics = config.list("topics");
-        let has_default = topics.is_empty() || topics.iter().any(|topic| !by_topic.contains_key(*topic));
-        let parse = |(topic, properties)| {
-            Ok((topic, TopicSettings::parse(&parse_config(&definition, &properties)?)?))
-        };
+        let topics = &config.topics;
+        let has_default = topics.is_empty() || topics.iter().any(|topic| !by_topic.contains_key(topic));
+        let parse =
+            |(topic, properties)| Ok((topic, TopicSettings::parse(&declaration.parse(&properties)?)?));
         Ok(Self {
-            deployment: Deployment::parse(&config, URI, context)?,
-            default: (has_default || config.is_set("database"))
+            deployment: config.connection.deployment(context)?,
+            skips_bad_records: skips_bad_records(&config)?,
+            default: (has_default || config.database.is_set)
                 .then(|| TopicSettings::parse(&config))
                 .transpose()?,
             overridden: by_topic.into_iter().map(parse).collect::<Result<_, Problem>>()?,
@@ -73,6 +66,19 @@ impl Settings {
     pub fn of_topic(&self, topic: &str) -> Result<&TopicSettings> {
         let settings = self.overridden.get(topic).or(self.default.as_ref());
         settings.ok_or_else(|| ConnectError::config(format!("No database is set for the topic {topic}.")))
+    }
+}
+
+fn skips_bad_records(config: &SinkConfig) -> Result<bool, ConfigProblem> {
+    match (*config.mongo_tolerance, config.tolerance) {
+        (None, _)
+        | (Some(MongoTolerance::None), ErrorTolerance::None)
+        | (Some(MongoTolerance::Data), ErrorTolerance::All) => Ok(false),
+        // Only the worker writes dead letters.
+        (Some(MongoTolerance::Data), ErrorTolerance::None) if config.dead_letter_topic.is_none() => Ok(true),
+        _ => {
+            Err(config.mongo_tolerance.invalid("Set errors.tolerance to match. An outage is never tolerated"))
+        }
     }
 }
 
@@ -94,20 +100,24 @@ struct Name {
 }
 
 impl Name {
-    fn parse(config: &Config, kind: &str) -> Result<Self, Problem> {
-        let setting = |part: Part| format!("namespace.mapper.{}.{kind}.field", part.name());
-        let [key, value] = [Part::Key, Part::Value]
-            .map(|part| Some((part, config.optional_string(&setting(part))?.to_owned())));
-        if key.is_some() && value.is_some() {
-            return Err(invalid(
-                &setting(Part::Key),
-                format_args!("It cannot be combined with {}", setting(Part::Value)),
-            ));
-        }
+    fn parse(
+        config: &SinkConfig,
+        fixed: Option<&String>,
+        fields: &NameFields,
+    ) -> Result<Self, ConfigProblem> {
+        let field = match (&*fields.key, &*fields.value) {
+            (Some(_), Some(_)) => {
+                return Err(fields
+                    .key
+                    .invalid(format_args!("It cannot be combined with {}", fields.value.name)));
+            }
+            (Some(path), None) => Some((Part::Key, path.clone())),
+            (None, path) => path.clone().map(|path| (Part::Value, path)),
+        };
         Ok(Self {
-            fixed: config.optional_string(kind).map(str::to_owned),
-            field: key.or(value).filter(|_| class(config, "namespace.mapper") == "FieldPathNamespaceMapper"),
-            is_field_required: config.boolean("namespace.mapper.error.if.invalid"),
+            fixed: fixed.cloned(),
+            field: field.filter(|_| config.mapper == Mapper::FieldPath),
+            is_field_required: config.requires_name_fields,
         })
     }
 
@@ -147,51 +157,45 @@ pub struct TopicSettings {
 }
 
 impl TopicSettings {
-    fn parse(config: &Config) -> Result<Self, Problem> {
-        if config.string("database").is_empty() {
+    fn parse(config: &SinkConfig) -> Result<Self, Problem> {
+        if config.database.is_none() {
             return Err(Problem::error(
                 "database",
                 "Missing required configuration \"database\" which has no default value.",
             ));
         }
-        let (ids, time_series) = (IdStrategy::parse(config)?, time_series(config));
-        let deletes_by_business_key = class(config, "delete.writemodel.strategy").contains("BusinessKey");
-        let tombstones = config.boolean("delete.on.null.values").then_some(deletes_by_business_key);
-        if tombstones.is_some() && !ids.uses_key() {
-            return Err(invalid(
-                "delete.on.null.values",
-                "It needs a document.id.strategy that uses the record's key",
-            ));
+        let ids = IdStrategy::parse(config)?;
+        let time_series = time_series(config);
+        if *config.deletes && !ids.uses_key() {
+            return Err(config
+                .deletes
+                .invalid("It needs a document.id.strategy that uses the record's key")
+                .into());
         }
-        let strategy = class(config, "writemodel.strategy");
-        let count = |name| config.long(name).unsigned_abs();
+        let (action, has_business_key) = match config.write_model {
+            WriteModel::Default if time_series.is_some() => (Action::Insert, false),
+            WriteModel::Insert => (Action::Insert, false),
+            WriteModel::Default | WriteModel::Replace => (Action::Replace, false),
+            WriteModel::ReplaceByBusinessKey => (Action::Replace, true),
+            WriteModel::Update => (Action::Update { has_timestamps: false }, false),
+            WriteModel::UpdateWithTimestamps => (Action::Update { has_timestamps: true }, false),
+            WriteModel::UpdateByBusinessKey => (Action::Update { has_timestamps: true }, true),
+            WriteModel::Delete => (Action::DeleteByRecordKey, false),
+            WriteModel::DeleteByBusinessKey => (Action::Delete, true),
+        };
         Ok(Self {
-            database: Name::parse(config, "database")?,
-            collection: Name::parse(config, "collection")?,
-            handler: Handler::parse(config.string("change.data.capture.handler")),
+            database: Name::parse(config, config.database.as_ref(), &config.database_fields)?,
+            collection: Name::parse(config, config.collection.as_ref(), &config.collection_fields)?,
+            handler: Handler::of(config.handler),
             processors: Processor::parse_chain(config, &ids)?,
             ids,
-            action: match strategy {
-                "DefaultWriteModelStrategy" if time_series.is_some() => Action::Insert,
-                "InsertOneDefaultStrategy" => Action::Insert,
-                "DeleteOneDefaultStrategy" => Action::DeleteByRecordKey,
-                "DeleteOneBusinessKeyStrategy" => Action::Delete,
-                _ if strategy.starts_with("Update") => {
-                    Action::Update { has_timestamps: strategy.contains("Timestamp") }
-                }
-                _ => Action::Replace,
-            },
-            has_business_key: strategy.contains("BusinessKey"),
-            tombstones,
+            action,
+            has_business_key,
+            tombstones: config.deletes.then_some(config.delete_model == DeleteModel::BusinessKey),
             time_series,
-            batch_size: Some(count("max.batch.size") as usize)
-                .filter(|size| *size > 0)
-                .unwrap_or(DEFAULT_BATCH_SIZE),
-            rate_limit: Some((
-                count("rate.limiting.every.n"),
-                Duration::from_millis(count("rate.limiting.timeout")),
-            ))
-            .filter(|(commands, _)| *commands > 0),
+            batch_size: if config.batch_size == 0 { DEFAULT_BATCH_SIZE } else { config.batch_size },
+            rate_limit: (config.commands_between_pauses > 0)
+                .then_some((config.commands_between_pauses, config.pause)),
         })
     }
 
@@ -279,13 +283,13 @@ fn flatten(fields: Document) -> Document {
     flat
 }
 
-fn time_series(config: &Config) -> Option<Document> {
-    let mut series = doc! { "timeField": config.optional_string("timeseries.timefield")? };
-    for (option, name) in [("metaField", "timeseries.metafield"), ("granularity", "timeseries.granularity")] {
-        series.extend(config.optional_string(name).map(|value| (option.to_owned(), value.into())));
+fn time_series(config: &SinkConfig) -> Option<Document> {
+    let mut series = doc! { "timeField": config.time_field.as_deref()? };
+    for (option, value) in [("metaField", &config.meta_field), ("granularity", &config.granularity)] {
+        series.extend(value.as_deref().map(|value| (option.to_owned(), value.into())));
     }
     let mut options = doc! { "timeseries": series };
-    let seconds = config.long("timeseries.expire.after.seconds");
+    let seconds = config.expiry_s;
     options.extend((seconds > 0).then(|| ("expireAfterSeconds".to_owned(), seconds.into())));
     Some(options)
 }

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::ops::ControlFlow;
 
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{Durable, PutContext, SinkRecord, SinkTask, async_trait};
+use headwater_connector_api::{Context, Durable, PutContext, SinkRecord, SinkTask, async_trait};
 use mongodb::Client;
 use mongodb::bson::{Document, RawArrayBuf, RawDocumentBuf, doc, rawdoc, serialize_to_raw_document_buf};
 use mongodb::options::{Acknowledgment, WriteConcern};
@@ -53,10 +53,12 @@ struct Writer {
     write_concern: RawDocumentBuf,
     created_series: HashSet<Namespace>,
     command_count: u64,
+    skips_bad_records: bool,
+    context: Context,
 }
 
 impl Task {
-    pub async fn start(settings: Settings) -> Result<Self> {
+    pub async fn start(settings: Settings, context: Context) -> Result<Self> {
         let client = settings.deployment.connect().await?.client;
         // Offsets are committed after the response, so a write must survive a failover and a crash.
         let mut concern: WriteConcern = client.write_concern().cloned().unwrap_or_default();
@@ -66,8 +68,15 @@ impl Task {
         }
         let write_concern = serialize_to_raw_document_buf(&concern).map_err(invalid_bson)?;
         Ok(Self {
+            writer: Writer {
+                client,
+                write_concern,
+                created_series: HashSet::new(),
+                command_count: 0,
+                skips_bad_records: settings.skips_bad_records,
+                context,
+            },
             settings,
-            writer: Writer { client, write_concern, created_series: HashSet::new(), command_count: 0 },
         })
     }
 }
@@ -88,7 +97,7 @@ impl SinkTask for Task {
                         prefix: None,
                     }));
                 }
-                Err(error) => put.report(index, error.message())?,
+                Err(error) => self.writer.reject(put, index, error.message())?,
             }
         }
         // A stable sort: the order matters only within a collection.
@@ -123,6 +132,15 @@ pub(super) fn prefixes(indexes: &[usize]) -> Vec<Option<usize>> {
 }
 
 impl Writer {
+    fn reject(&self, put: &mut PutContext, index: usize, reason: &str) -> Result<()> {
+        if !self.skips_bad_records {
+            return put.report(index, reason);
+        }
+        self.context.warn(format!("A record was skipped (mongo.errors.tolerance): {reason}"));
+        self.context.add_to_gauge("skipped_records", 1);
+        Ok(())
+    }
+
     /// Breaks if the `put` is to end here.
     async fn write_run(&mut self, mut run: &[Planned<'_>], put: &mut PutContext) -> Result<ControlFlow<()>> {
         let settings = run[0].settings;
@@ -143,7 +161,7 @@ impl Writer {
                 Outcome::Rejected(message) => (usize::from(count == 1), (count == 1).then_some(message)),
             };
             if let Some(message) = refusal {
-                put.report(run[done - 1].index, format!("MongoDB refuses the record: {message}"))?;
+                self.reject(put, run[done - 1].index, &format!("MongoDB refuses the record: {message}"))?;
             }
             // After a refusal the commands are smaller, so that many bad records do not resend the same statements many times.
             limit = if done == count { (limit * 2).min(settings.batch_size) } else { (count / 2).max(1) };
@@ -191,6 +209,7 @@ impl Writer {
 
     async fn create_series(&mut self, namespace: &Namespace, options: &Document) -> Result<()> {
         if self.created_series.insert(namespace.clone()) {
+            tracing::info!(%namespace, "creating a time series collection unless it exists");
             let mut command = doc! { "create": &namespace.collection };
             command.extend(options.clone());
             match self.client.database(&namespace.database).run_command(command).await {

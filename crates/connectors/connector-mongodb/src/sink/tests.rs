@@ -62,7 +62,6 @@ fn an_update_truncates_arrays_before_it_sets_their_items() {
 fn settings_that_cannot_work_are_refused_by_name() {
     for (name, value) in [
         ("delete.on.null.values", "true"),
-        ("mongo.errors.tolerance", "all"),
         ("csfle.enabled", "true"),
         ("field.value.transformer", "com.example.Custom"),
         ("topic.override.t.connection.uri", "mongodb://other"),
@@ -76,4 +75,15 @@ fn settings_that_cannot_work_are_refused_by_name() {
 #[test]
 fn a_put_is_acknowledged_only_where_the_written_records_are_a_prefix() {
     assert_eq!(super::task::prefixes(&[0, 0, 2, 1, 4]), [None, Some(1), None, Some(3), Some(5)]);
+}
+
+#[test]
+fn the_task_skips_bad_records_only_if_the_worker_would_fail_and_no_dead_letters_are_expected() {
+    let skips = |other| settings(&[("mongo.errors.tolerance", "all"), other]).map(|it| it.skips_bad_records);
+    assert_eq!(skips(("errors.tolerance", "none")), Ok(true));
+    assert_eq!(skips(("errors.tolerance", "all")), Ok(false));
+    assert_eq!(
+        skips(("errors.deadletterqueue.topic.name", "dead")),
+        Err("mongo.errors.tolerance".to_owned())
+    );
 }

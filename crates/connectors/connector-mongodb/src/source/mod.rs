@@ -10,7 +10,7 @@ mod task;
 
 use std::time::Duration;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Record, Result};
+use headwater_connect_data::{ConfigDef, ConnectError, Properties, Record, Result, choices};
 use headwater_connector_api::{
     Connector, Context, Fields, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
@@ -27,14 +27,15 @@ pub struct DebeziumSource;
 /// MongoDB's `MongoSourceConnector`.
 pub struct MongoSource;
 
-/// When a task reads a snapshot. The names are Debezium's.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum SnapshotMode {
-    Initial,
-    InitialOnly,
-    Always,
-    WhenNeeded,
-    NoData,
+choices! {
+    /// When a task reads a snapshot. The names are Debezium's.
+    pub enum SnapshotMode {
+        Initial = "initial",
+        InitialOnly = "initial_only",
+        Always = "always",
+        WhenNeeded = "when_needed",
+        NoData = "no_data" | "never",
+    }
 }
 
 /// What a connector's settings ask for.
@@ -89,7 +90,7 @@ async fn check(source: Source) -> Vec<Problem> {
 }
 
 macro_rules! source_connector {
-    ($connector:ty, $flavor:ident, $class:literal, $task_class:literal) => {
+    ($connector:ty, $flavor:ident, $class:literal, $task_class:literal $(, $implied:path)?) => {
         #[async_trait]
         impl Connector for $connector {
             fn class(&self) -> &'static str {
@@ -101,8 +102,12 @@ macro_rules! source_connector {
             }
 
             fn config_def(&self) -> ConfigDef {
-                $flavor::definition()
+                $flavor::SourceConfig::declaration().config_def()
             }
+
+            $(fn implied_settings(&self, properties: &Properties) -> Properties {
+                $implied(properties)
+            })?
 
             fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
                 $flavor::parse(properties, context).err().into_iter().collect()
@@ -124,8 +129,7 @@ macro_rules! source_connector {
                 offsets: &SourceOffsets,
                 context: Context,
             ) -> Result<Box<dyn SourceTask>> {
-                let source = $flavor::parse(properties, &context);
-                let source = source.map_err(|problem| ConnectError::config(problem.message))?;
+                let source = $flavor::parse(properties, &context)?;
                 Ok(Box::new(Task::start(source, offsets, context).await?))
             }
 
@@ -140,7 +144,8 @@ source_connector!(
     DebeziumSource,
     debezium,
     "io.debezium.connector.mongodb.MongoDbConnector",
-    "io.debezium.connector.mongodb.MongoDbConnectorTask"
+    "io.debezium.connector.mongodb.MongoDbConnectorTask",
+    debezium::implied_settings
 );
 source_connector!(
     MongoSource,

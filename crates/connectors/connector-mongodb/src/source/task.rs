@@ -46,6 +46,11 @@ impl Task {
         if source.stream.looks_up_documents() && source.snapshot_mode != SnapshotMode::InitialOnly {
             context.warn(LOOKUP_WARNING);
         }
+        tracing::info!(
+            has_offset = stored.is_some(),
+            needs_snapshot = position.snapshot.is_some(),
+            "connected to MongoDB"
+        );
         let last_heartbeat = Instant::now();
         Ok(Self {
             source,
@@ -68,6 +73,9 @@ impl Task {
         snapshot.poll(client, format, out).await?;
         self.context.set_progress(snapshot.progress.clone());
         self.position.snapshot.clone_from(&snapshot.position);
+        if snapshot.position.is_none() {
+            tracing::info!("the snapshot is complete");
+        }
         self.snapshot = snapshot.position.is_some().then_some(snapshot);
         Ok(())
     }
@@ -75,7 +83,10 @@ impl Task {
     async fn poll_stream(&mut self, out: &mut Vec<Record>) -> Result<(), StreamError> {
         let mut stream = match self.stream.take() {
             Some(stream) if !stream.is_closed() => stream,
-            _ => Stream::open(&self.connection, &self.source.stream, Some(&self.position.resume)).await?,
+            _ => {
+                tracing::info!("opening the change stream");
+                Stream::open(&self.connection, &self.source.stream, Some(&self.position.resume)).await?
+            }
         };
         for event in stream.next_events().await? {
             self.source.format.change(&event, out)?;

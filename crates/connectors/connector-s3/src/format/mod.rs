@@ -7,18 +7,20 @@ mod json;
 mod parquet;
 
 use bytes::Bytes;
-use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, Value};
+use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, Value, choices};
 use serde::{Deserialize, Serialize};
 
 /// The most that a file, or a block of one, may decompress to. It exceeds the largest buffer of the sink.
 const MAX_DECOMPRESSED_BYTES: u64 = 2 << 30;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Format {
-    Json,
-    Avro,
-    Parquet,
+choices! {
+    #[derive(Serialize, Deserialize)]
+    #[serde(rename_all = "lowercase")]
+    pub(crate) enum Format in "io.confluent.connect.s3.format." {
+        Json = "json.JsonFormat",
+        Avro = "avro.AvroFormat",
+        Parquet = "parquet.ParquetFormat",
+    }
 }
 
 /// What a file has of each record.

@@ -8,11 +8,12 @@ mod settings;
 mod task;
 mod writer;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
+use object_store::aws::Checksum;
 
-use crate::bucket::{self, Bucket};
-use settings::Settings;
+use crate::bucket::Bucket;
+use settings::{Settings, SinkConfig};
 use task::Task;
 
 /// Confluent's `S3SinkConnector`.
@@ -29,21 +30,20 @@ impl Connector for S3Sink {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::config_def()
+        SinkConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker reports what the definitions refuse.
-        let Ok(config) = self.config_def().parse(properties) else { return Vec::new() };
-        [bucket::validate(&config, context).err(), Settings::new(&config).err()]
-            .into_iter()
-            .flatten()
-            .collect()
+        let config = match SinkConfig::declaration().parse(properties) {
+            Ok(config) => config,
+            Err(problem) => return vec![problem.into()],
+        };
+        [config.bucket.validate(context).err(), Settings::new(&config).err()].into_iter().flatten().collect()
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let Ok(config) = self.config_def().parse(properties) else { return Vec::new() };
-        Bucket::check(&config, context).await.err().into_iter().collect()
+        let Ok(config) = SinkConfig::declaration().parse(properties) else { return Vec::new() };
+        Bucket::check(&config.bucket, context).await.err().into_iter().collect()
     }
 
     async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
@@ -54,9 +54,9 @@ impl Connector for S3Sink {
 #[async_trait]
 impl SinkConnector for S3Sink {
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
-        let config = self.config_def().parse(properties)?;
-        let settings = Settings::new(&config).map_err(|problem| ConnectError::config(problem.message))?;
-        let bucket = Bucket::new(&config, &context)?;
+        let config = SinkConfig::declaration().parse(properties)?;
+        let settings = Settings::new(&config)?;
+        let bucket = Bucket::new(&config.bucket, config.sends_digest.then_some(Checksum::SHA256), &context)?;
         // During an outage the task stays out of its consumer group.
         bucket.list(&settings.topics_dir, 1, None).await?;
         Ok(Box::new(Task::new(bucket, settings, context)))

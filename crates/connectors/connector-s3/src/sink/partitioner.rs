@@ -1,7 +1,7 @@
 //! The directory of a record below its topic's: by Kafka partition, by fields or by time.
 
 use headwater_connect_data::java::{SimpleDateFormat, literal_text};
-use headwater_connect_data::{Config, ConfigDef, ConnectError, Result, Setting, Validator, Value};
+use headwater_connect_data::{ConnectError, Named, Result, Value, choices, settings};
 use headwater_connector_api::{Problem, SinkRecord};
 use jiff::Timestamp;
 use jiff::fmt::temporal::DateTimeParser;
@@ -9,54 +9,51 @@ use jiff::tz::TimeZone;
 
 use crate::key;
 
-const DEFAULT: &str = "io.confluent.connect.storage.partitioner.DefaultPartitioner";
-const FIELD: &str = "io.confluent.connect.storage.partitioner.FieldPartitioner";
-const TIME_BASED: &str = "io.confluent.connect.storage.partitioner.TimeBasedPartitioner";
-const DAILY: &str = "io.confluent.connect.storage.partitioner.DailyPartitioner";
-const HOURLY: &str = "io.confluent.connect.storage.partitioner.HourlyPartitioner";
-const FIELD_NAMES: &str = "partition.field.name";
-const PATH_FORMAT: &str = "path.format";
-const DURATION: &str = "partition.duration.ms";
 const HOUR_MS: i64 = 3_600_000;
 const DAY_MS: i64 = 24 * HOUR_MS;
 /// The directory name that query engines read as null.
 const NULL: &str = "__HIVE_DEFAULT_PARTITION__";
 
-pub(super) fn config_def() -> ConfigDef {
-    let zone = |name: &str| time_zone(name).map(drop).map_err(|_| "Not the name of a time zone".to_owned());
-    ConfigDef::new()
-        .group("Partitioner")
-        .define(
-            Setting::class("partitioner.class")
-                .default(DEFAULT)
-                .one_of(&[DEFAULT, FIELD, TIME_BASED, DAILY, HOURLY])
-                .high()
-                .doc("How records are divided into directories."),
-        )
-        .define(Setting::list(FIELD_NAMES).doc("The fields of FieldPartitioner; a dot selects a nested one."))
-        .define(
-            Setting::string(PATH_FORMAT)
-                .doc("The directory of TimeBasedPartitioner, as a Joda-Time pattern."),
-        )
-        .define(
-            Setting::long(DURATION)
-                .default(-1)
-                .doc("The time that a directory of TimeBasedPartitioner covers."),
-        )
-        .define(
-            Setting::string("timezone")
-                .default("UTC")
-                .validator(Validator::Custom(zone))
-                .doc("The time zone of directories and of scheduled rotation."),
-        )
-        .define(Setting::string("locale").low().doc("The language of names in path.format: only English."))
-        .define(
-            Setting::string("timestamp.extractor")
-                .default("Wallclock")
-                .one_of(&["Wallclock", "Record", "RecordField"])
-                .doc("Where a record's time comes from."),
-        )
-        .define(Setting::string("timestamp.field").default("timestamp").doc("The field of RecordField."))
+choices! {
+    pub(super) enum PartitionerClass in "io.confluent.connect.storage.partitioner." {
+        Default = "DefaultPartitioner",
+        Field = "FieldPartitioner",
+        TimeBased = "TimeBasedPartitioner",
+        Daily = "DailyPartitioner",
+        Hourly = "HourlyPartitioner",
+    }
+}
+
+choices! {
+    pub(super) enum TimeSource {
+        Wallclock = "Wallclock",
+        Record = "Record",
+        Field = "RecordField",
+    }
+}
+
+settings! {
+    pub(super) struct PartitionerConfig {
+        .group("Partitioner");
+        /// How records are divided into directories.
+        class: PartitionerClass = class("partitioner.class").default(PartitionerClass::Default).high();
+        /// The fields of FieldPartitioner; a dot selects a nested one.
+        fields: Named<Vec<String>> = list("partition.field.name");
+        /// The directory of TimeBasedPartitioner, as a Joda-Time pattern.
+        path_format: Named<String> = string("path.format");
+        /// The time that a directory of TimeBasedPartitioner covers.
+        duration_ms: Named<i64> = long("partition.duration.ms").default(-1);
+        /// The time zone of directories and of scheduled rotation.
+        zone: String = string("timezone")
+            .default("UTC")
+            .checked_by(|name| time_zone(name).map(drop).map_err(|_| "Not the name of a time zone".to_owned()));
+        /// The language of names in path.format: only English.
+        locale: String = string("locale").low();
+        /// Where a record's time comes from.
+        time_source: TimeSource = string("timestamp.extractor").default("Wallclock");
+        /// The field of RecordField.
+        time_field: String = string("timestamp.field").default("timestamp");
+    }
 }
 
 fn time_zone(name: &str) -> Result<TimeZone, jiff::Error> {
@@ -86,29 +83,29 @@ pub(super) struct Partitioner {
 }
 
 impl Partitioner {
-    pub fn new(config: &Config) -> Result<Self, Problem> {
-        let time = |pattern, duration_ms| {
-            let format = date_format(pattern, config.string("locale"))
-                .map_err(|reason| Problem::error(PATH_FORMAT, format!("Invalid {PATH_FORMAT}: {reason}.")))?;
+    pub fn new(config: &PartitionerConfig) -> Result<Self, Problem> {
+        let time = |pattern: &str, duration_ms| {
+            let format =
+                date_format(pattern, &config.locale).map_err(|reason| config.path_format.invalid(reason))?;
             Ok(Scheme::Time { format, duration_ms })
         };
         let missing = |name| Err(Problem::error(name, format!("This partitioner needs {name}.")));
-        let scheme = match config.string("partitioner.class") {
-            FIELD if config.list(FIELD_NAMES).is_empty() => missing(FIELD_NAMES),
-            FIELD => Ok(Scheme::Fields(config.list(FIELD_NAMES).into_iter().map(str::to_owned).collect())),
-            TIME_BASED if config.string(PATH_FORMAT).is_empty() => missing(PATH_FORMAT),
-            TIME_BASED if config.long(DURATION) <= 0 => missing(DURATION),
-            TIME_BASED => time(config.string(PATH_FORMAT), config.long(DURATION)),
-            DAILY => time("'year'=YYYY/'month'=MM/'day'=dd", DAY_MS),
-            HOURLY => time("'year'=YYYY/'month'=MM/'day'=dd/'hour'=HH", HOUR_MS),
-            _ => Ok(Scheme::KafkaPartition),
+        let scheme = match config.class {
+            PartitionerClass::Field if config.fields.is_empty() => missing(&config.fields.name),
+            PartitionerClass::Field => Ok(Scheme::Fields(config.fields.to_vec())),
+            PartitionerClass::TimeBased if config.path_format.is_empty() => missing(&config.path_format.name),
+            PartitionerClass::TimeBased if *config.duration_ms <= 0 => missing(&config.duration_ms.name),
+            PartitionerClass::TimeBased => time(&config.path_format, *config.duration_ms),
+            PartitionerClass::Daily => time("'year'=YYYY/'month'=MM/'day'=dd", DAY_MS),
+            PartitionerClass::Hourly => time("'year'=YYYY/'month'=MM/'day'=dd/'hour'=HH", HOUR_MS),
+            PartitionerClass::Default => Ok(Scheme::KafkaPartition),
         }?;
-        let extractor = match config.string("timestamp.extractor") {
-            "Record" => Extractor::Record,
-            "RecordField" => Extractor::Field(config.string("timestamp.field").to_owned()),
-            _ => Extractor::Wallclock,
+        let extractor = match config.time_source {
+            TimeSource::Record => Extractor::Record,
+            TimeSource::Field => Extractor::Field(config.time_field.clone()),
+            TimeSource::Wallclock => Extractor::Wallclock,
         };
-        let zone = time_zone(config.string("timezone")).expect("the setting's validator has found the zone");
+        let zone = time_zone(&config.zone).expect("the setting's validator has found the zone");
         Ok(Self { scheme, extractor, zone })
     }
 

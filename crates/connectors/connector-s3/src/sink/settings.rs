@@ -1,181 +1,118 @@
 //! The sink's settings.
 
-use headwater_connect_data::{Config, ConfigDef, Setting, Validator};
+use headwater_connect_data::{choices, settings};
 use headwater_connector_api::Problem;
 
-use super::partitioner::{self, Partitioner};
-use crate::bucket;
+use super::partitioner::{Partitioner, PartitionerConfig};
+use crate::bucket::BucketConfig;
 use crate::format::{Codec, Encoding, Format};
 use crate::key;
 
-const JSON: &str = "io.confluent.connect.s3.format.json.JsonFormat";
-const AVRO: &str = "io.confluent.connect.s3.format.avro.AvroFormat";
-const PARQUET: &str = "io.confluent.connect.s3.format.parquet.ParquetFormat";
-const FORMATS: &[&str] = &[JSON, AVRO, PARQUET];
 const ON_NULL: &str = "behavior.on.null.values";
 const TAGS: &str = "s3.object.tagging.key.value.pairs";
 /// S3 allows ten, and the sink sets three.
 const MAX_EXTRA_TAGS: usize = 7;
 
-pub(super) fn config_def() -> ConfigDef {
-    bucket::config_def()
-        .embed("", format_def())
-        .embed("", partitioner::config_def())
-        .embed("", rotation_def())
-        .embed("", objects_def())
+fn check_delimiter(text: &str) -> Result<(), String> {
+    let is_valid = !text.is_empty() && key::escape(text) == text || text == "#";
+    if is_valid { Ok(()) } else { Err("Use a character such as + or _".to_owned()) }
 }
 
-fn format_def() -> ConfigDef {
-    let format = |name| Setting::class(name).one_of(FORMATS);
-    ConfigDef::new()
-        .group("Format")
-        .define(format("format.class").required().doc("The format of the files with values."))
-        .define(Setting::boolean("store.kafka.keys").default(false).doc("Whether keys are written too."))
-        .define(format("keys.format.class").default(AVRO).low().doc("The format of the files with keys."))
-        .define(
-            Setting::boolean("store.kafka.headers").default(false).doc("Whether headers are written too."),
-        )
-        .define(
-            format("headers.format.class").default(AVRO).low().doc("The format of the files with headers."),
-        )
-        .define(Setting::string(ON_NULL).default("fail").one_of(&["fail", "ignore", "write"]).doc(
-            "Whether a tombstone is a bad record, is skipped, or has its key written to its own directory.",
-        ))
-        .define(
-            Setting::string("tombstone.encoded.partition")
-                .default("tombstone")
-                .validator(Validator::NonEmpty)
-                .low()
-                .doc("The directory of tombstones."),
-        )
-        .define(
-            Setting::string("s3.compression.type")
-                .default("none")
-                .one_of(&["none", "gzip"])
-                .doc("The compression of JSON files."),
-        )
-        .define(
-            Setting::int("s3.compression.level")
-                .default(-1)
-                .validator(Validator::Between(-1, 9))
-                .low()
-                .doc("The level of gzip for JSON files; -1 is 6."),
-        )
-        .define(
-            Setting::string("avro.codec")
-                .default("null")
-                .one_of(&["null", "deflate", "snappy", "zstandard"])
-                .doc("The compression of Avro files."),
-        )
-        .define(
-            Setting::string("parquet.codec")
-                .default("snappy")
-                .one_of(&["none", "uncompressed", "snappy", "gzip", "zstd"])
-                .doc("The compression of Parquet files."),
-        )
-        .define(
-            Setting::string("json.decimal.format")
-                .default("BASE64")
-                .one_of(&["BASE64", "NUMERIC"])
-                .low()
-                .doc("How JSON files have decimals."),
-        )
-        .define(
-            Setting::boolean("connect.meta.data")
-                .default(true)
-                .low()
-                .doc("Whether Avro schemas have Connect's names, versions and parameters."),
-        )
-        .define(
-            Setting::string("schema.compatibility")
-                .default("NONE")
-                .refused("records are not projected to another schema; each schema has its own files"),
-        )
-        .ignore(&["enhanced.avro.schema.support", "allow.optional.map.keys", "schemas.cache.*"])
-        .ignore(&["report.null.values.to.dlq", "format.bytearray.*"])
+choices! {
+    pub(super) enum NullBehavior {
+        Fail = "fail",
+        Ignore = "ignore",
+        Write = "write",
+    }
 }
 
-fn rotation_def() -> ConfigDef {
-    ConfigDef::new()
-        .group("Rotation")
-        .define(
-            Setting::int("flush.size")
-                .required()
-                .at_least(1)
-                .doc("A Kafka partition's files are committed when they have this many records."),
-        )
-        .define(Setting::long("rotate.interval.ms").default(-1).high().doc(
-            "Files are committed when their records span this time, or when they have been open that long.",
-        ))
-        .define(
-            Setting::long("rotate.schedule.interval.ms")
-                .default(-1)
-                .doc("Files are committed at multiples of this time since midnight."),
-        )
-        .define(
-            Setting::long("s3.buffer.memory")
-                .default(64 << 20)
-                .validator(Validator::Between(1024, 1 << 30))
-                .doc("The bytes that a task buffers for all its partitions. Beyond it, the largest is committed."),
-        )
-        .ignore(&["rotate.file.on.partition.change", "partitioner.max.open.files", "max.write.duration.ms"])
-        .ignore(&["s3.elastic.buffer.*", "retry.backoff.ms", "max.files.scan.limit"])
+choices! {
+    pub(super) enum CodecName {
+        None = "none" | "null" | "uncompressed",
+        Deflate = "gzip" | "deflate",
+        Snappy = "snappy",
+        Zstd = "zstd" | "zstandard",
+    }
 }
 
-fn objects_def() -> ConfigDef {
-    let delimiter = |text: &str| match !text.is_empty() && key::escape(text) == text || text == "#" {
-        true => Ok(()),
-        false => Err("Use a character such as + or _".to_owned()),
-    };
-    ConfigDef::new()
-        .group("Objects")
-        .define(
-            Setting::string("file.delim")
-                .default("+")
-                .validator(Validator::Custom(delimiter))
-                .low()
-                .doc("What separates topic, partition and offset in a file's name."),
-        )
-        .define(
-            Setting::int("filename.offset.zero.pad.width")
-                .default(10)
-                .validator(Validator::Between(0, 40))
-                .low()
-                .doc("The digits of the offset in a file's name."),
-        )
-        .define(
-            Setting::int("s3.part.size")
-                .default(25 << 20)
-                .at_least(5 << 20)
-                .low()
-                .doc("The size of the parts of a multipart upload."),
-        )
-        .define(
-            Setting::boolean("enable.conditional.writes")
-                .default(true)
-                .low()
-                .doc("Whether commits use If-None-Match, which fences a task that has lost its partitions."),
-        )
-        .define(
-            Setting::boolean("s3.object.tagging")
-                .default(false)
-                .low()
-                .doc("Whether files have the tags startOffset, endOffset and recordCount."),
-        )
-        .define(Setting::list(TAGS).low().doc("Further tags, as key:value."))
-        .define(
-            Setting::string("s3.schema.partition.affix.type")
-                .default("NONE")
-                .refused("schema names are not part of object keys"),
-        )
-        .refuse(&["s3.acl.canned"], "use a bucket policy, or the object ownership \"bucket owner enforced\"")
-        .define(
-            Setting::boolean(bucket::SEND_DIGEST)
-                .default(true)
-                .low()
-                .doc("Whether uploads have a SHA-256 checksum, which Object Lock requires."),
-        )
-        .ignore(&["s3.object.behavior.on.tagging.error"])
+choices! {
+    pub(super) enum DecimalFormat {
+        Base64 = "BASE64",
+        Numeric = "NUMERIC",
+    }
+}
+
+settings! {
+    pub(super) struct SinkConfig {
+        bucket: BucketConfig = BucketConfig::declaration();
+        .group("Format");
+        /// The format of the files with values.
+        value_format: Format = class("format.class").required();
+        /// Whether keys are written too.
+        stores_keys: bool = boolean("store.kafka.keys").default(false);
+        /// The format of the files with keys.
+        key_format: Format = class("keys.format.class").default(Format::Avro).low();
+        /// Whether headers are written too.
+        stores_headers: bool = boolean("store.kafka.headers").default(false);
+        /// The format of the files with headers.
+        header_format: Format = class("headers.format.class").default(Format::Avro).low();
+        /// Whether a tombstone is a bad record, is skipped, or has its key written to its own directory.
+        on_null: NullBehavior = string(ON_NULL).default("fail");
+        /// The directory of tombstones.
+        tombstone_directory: String = string("tombstone.encoded.partition")
+            .default("tombstone")
+            .non_empty()
+            .low();
+        /// The compression of JSON files.
+        json_codec: CodecName = string("s3.compression.type").default("none").one_of(&["none", "gzip"]);
+        /// The level of gzip for JSON files; -1 is 6.
+        gzip_level: i32 = int("s3.compression.level").default(-1).between(-1, 9).low();
+        /// The compression of Avro files.
+        avro_codec: CodecName = string("avro.codec")
+            .default("null")
+            .one_of(&["null", "deflate", "snappy", "zstandard"]);
+        /// The compression of Parquet files.
+        parquet_codec: CodecName = string("parquet.codec")
+            .default("snappy")
+            .one_of(&["none", "uncompressed", "snappy", "gzip", "zstd"]);
+        /// How JSON files have decimals.
+        decimal_format: DecimalFormat = string("json.decimal.format").default("BASE64").low();
+        /// Whether Avro schemas have Connect's names, versions and parameters.
+        has_connect_metadata: bool = boolean("connect.meta.data").default(true).low();
+        .only("schema.compatibility", "NONE", "records are not projected to another schema; each schema has its own files");
+        .ignore(&["enhanced.avro.schema.support", "allow.optional.map.keys", "schemas.cache.*"]);
+        .ignore(&["report.null.values.to.dlq", "format.bytearray.*"]);
+        partitioner: PartitionerConfig = PartitionerConfig::declaration();
+        .group("Rotation");
+        /// A Kafka partition's files are committed when they have this many records.
+        flush_size: usize = int("flush.size").required().at_least(1);
+        /// Files are committed when their records span this time, or when they have been open that long.
+        rotate_interval_ms: i64 = long("rotate.interval.ms").default(-1).high();
+        /// Files are committed at multiples of this time since midnight.
+        schedule_interval_ms: i64 = long("rotate.schedule.interval.ms").default(-1);
+        /// The bytes that a task buffers for all its partitions. Beyond it, the largest is committed.
+        buffer_memory: usize = long("s3.buffer.memory").default(64 << 20).between(1024, 1 << 30);
+        .ignore(&["rotate.file.on.partition.change", "partitioner.max.open.files", "max.write.duration.ms"]);
+        .ignore(&["s3.elastic.buffer.*", "retry.backoff.ms", "max.files.scan.limit"]);
+        .group("Objects");
+        /// What separates topic, partition and offset in a file's name.
+        file_delimiter: String = string("file.delim").default("+").checked_by(check_delimiter).low();
+        /// The digits of the offset in a file's name.
+        offset_width: usize = int("filename.offset.zero.pad.width").default(10).between(0, 40).low();
+        /// The size of the parts of a multipart upload.
+        part_size: usize = int("s3.part.size").default(25 << 20).at_least(5 << 20).low();
+        /// Whether commits use If-None-Match, which fences a task that has lost its partitions.
+        has_conditional_writes: bool = boolean("enable.conditional.writes").default(true).low();
+        /// Whether files have the tags startOffset, endOffset and recordCount.
+        has_tags: bool = boolean("s3.object.tagging").default(false).low();
+        /// Further tags, as key:value.
+        tags: Vec<String> = list(TAGS).low();
+        .only("s3.schema.partition.affix.type", "NONE", "schema names are not part of object keys");
+        .refuse(&["s3.acl.canned"], "use a bucket policy, or the object ownership \"bucket owner enforced\"");
+        /// Whether uploads have a SHA-256 checksum, which Object Lock requires.
+        sends_digest: bool = boolean("s3.send.digest").default(true).low();
+        .ignore(&["s3.object.behavior.on.tagging.error"]);
+    }
 }
 
 pub(super) enum OnNull {
@@ -204,66 +141,63 @@ pub(super) struct Settings {
 }
 
 impl Settings {
-    pub fn new(config: &Config) -> Result<Self, Problem> {
-        let size = |name| config.long(name).unsigned_abs() as usize;
-        let interval = |name| Some(config.long(name)).filter(|ms| *ms > 0);
-        let optional_encoding = |switch, class| config.boolean(switch).then(|| encoding(config, class));
-        let on_null = match config.string(ON_NULL) {
-            "fail" => OnNull::Fail,
-            "ignore" => OnNull::Ignore,
-            _ if config.boolean("store.kafka.keys") => {
-                OnNull::Write(key::escape(config.string("tombstone.encoded.partition")))
+    pub fn new(config: &SinkConfig) -> Result<Self, Problem> {
+        let on_null = match config.on_null {
+            NullBehavior::Fail => OnNull::Fail,
+            NullBehavior::Ignore => OnNull::Ignore,
+            NullBehavior::Write if config.stores_keys => {
+                OnNull::Write(key::escape(&config.tombstone_directory))
             }
-            _ => {
+            NullBehavior::Write => {
                 return Err(Problem::error(ON_NULL, format!("{ON_NULL}=write needs store.kafka.keys=true.")));
             }
         };
         Ok(Self {
-            topics_dir: bucket::topics_dir(config),
-            partitioner: Partitioner::new(config)?,
+            topics_dir: config.bucket.topics_dir().to_owned(),
+            partitioner: Partitioner::new(&config.partitioner)?,
             encodings: [
-                Some(encoding(config, "format.class")),
-                optional_encoding("store.kafka.keys", "keys.format.class"),
-                optional_encoding("store.kafka.headers", "headers.format.class"),
+                Some(encoding(config, config.value_format)),
+                config.stores_keys.then(|| encoding(config, config.key_format)),
+                config.stores_headers.then(|| encoding(config, config.header_format)),
             ],
             on_null,
-            flush_size: size("flush.size"),
-            rotate_interval_ms: interval("rotate.interval.ms"),
-            schedule_interval_ms: interval("rotate.schedule.interval.ms"),
-            buffer_memory: size("s3.buffer.memory"),
-            file_delimiter: config.string("file.delim").to_owned(),
-            offset_width: size("filename.offset.zero.pad.width"),
-            part_size: size("s3.part.size"),
-            has_conditional_writes: config.boolean("enable.conditional.writes"),
-            tags: config.boolean("s3.object.tagging").then(|| tags(config)).transpose()?,
+            flush_size: config.flush_size,
+            rotate_interval_ms: Some(config.rotate_interval_ms).filter(|ms| *ms > 0),
+            schedule_interval_ms: Some(config.schedule_interval_ms).filter(|ms| *ms > 0),
+            buffer_memory: config.buffer_memory,
+            file_delimiter: config.file_delimiter.clone(),
+            offset_width: config.offset_width,
+            part_size: config.part_size,
+            has_conditional_writes: config.has_conditional_writes,
+            tags: config.has_tags.then(|| tags(&config.tags)).transpose()?,
         })
     }
 }
 
-fn encoding(config: &Config, class_setting: &str) -> Encoding {
-    let (format, codec_setting) = match config.string(class_setting) {
-        JSON => (Format::Json, "s3.compression.type"),
-        AVRO => (Format::Avro, "avro.codec"),
-        _ => (Format::Parquet, "parquet.codec"),
+fn encoding(config: &SinkConfig, format: Format) -> Encoding {
+    let name = match format {
+        Format::Json => config.json_codec,
+        Format::Avro => config.avro_codec,
+        Format::Parquet => config.parquet_codec,
     };
-    let level = u32::try_from(config.int("s3.compression.level")).ok().filter(|_| format == Format::Json);
-    let codec = match config.string(codec_setting) {
-        "gzip" | "deflate" => Codec::Deflate(level.map(flate2::Compression::new).unwrap_or_default()),
-        "snappy" => Codec::Snappy,
-        "zstd" | "zstandard" => Codec::Zstd,
-        _ => Codec::None,
+    let level = u32::try_from(config.gzip_level).ok().filter(|_| format == Format::Json);
+    let codec = match name {
+        CodecName::None => Codec::None,
+        CodecName::Deflate => Codec::Deflate(level.map(flate2::Compression::new).unwrap_or_default()),
+        CodecName::Snappy => Codec::Snappy,
+        CodecName::Zstd => Codec::Zstd,
     };
     Encoding {
         format,
         codec,
-        has_numeric_decimals: config.string("json.decimal.format") == "NUMERIC",
-        has_connect_metadata: config.boolean("connect.meta.data"),
+        has_numeric_decimals: config.decimal_format == DecimalFormat::Numeric,
+        has_connect_metadata: config.has_connect_metadata,
     }
 }
 
-fn tags(config: &Config) -> Result<Vec<(String, String)>, Problem> {
+fn tags(pairs: &[String]) -> Result<Vec<(String, String)>, Problem> {
     let pair = |text: &str| text.split_once(':').map(|(key, value)| (key.to_owned(), value.to_owned()));
-    let tags: Option<Vec<_>> = config.list(TAGS).into_iter().map(pair).collect();
+    let tags: Option<Vec<_>> = pairs.iter().map(String::as_str).map(pair).collect();
     tags.filter(|tags| tags.len() <= MAX_EXTRA_TAGS)
         .ok_or_else(|| Problem::error(TAGS, format!("{TAGS} takes up to {MAX_EXTRA_TAGS} pairs key:value.")))
 }

@@ -1,21 +1,17 @@
 //! The source: `task` follows the commit logs, and `records` reads the files of one commit in their original order.
 
 mod records;
+mod settings;
 mod task;
 
-use headwater_connect_data::{ConfigDef, Properties, Result, Setting, Validator};
+use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
-use crate::bucket::{self, Bucket};
+use crate::bucket::Bucket;
+use settings::{SourceConfig, TASK_COUNT, TASK_INDEX};
 use task::Task;
-
-const SINK_NAME: &str = "sink.name";
-const TOPICS: &str = "topic.include.list";
-/// In task configurations only.
-const TASK_INDEX: &str = "task.index";
-const TASK_COUNT: &str = "task.count";
 
 /// Confluent's `S3SourceConnector` in its mode `RESTORE_BACKUP`, for what [`crate::S3Sink`] wrote.
 pub struct S3Source;
@@ -31,56 +27,20 @@ impl Connector for S3Source {
     }
 
     fn config_def(&self) -> ConfigDef {
-        let restores_only = "the source restores only what Headwater's S3 sink wrote";
-        bucket::config_def()
-            .group("Restore")
-            .define(
-                Setting::list(TOPICS)
-                    .validator(Validator::Regex)
-                    .doc("The topics to restore; by default all."),
-            )
-            .define(
-                Setting::string(SINK_NAME)
-                    .doc("The sink connector whose files are restored; by default all."),
-            )
-            .define(
-                Setting::long("s3.poll.interval.ms")
-                    .default(60_000)
-                    .at_least(1)
-                    .doc("How often the bucket is listed for new commits."),
-            )
-            .define(
-                Setting::string("behavior.on.error").default("fail").one_of(&["fail", "log", "ignore"]).doc(
-                    "Whether a missing or damaged file fails the task, or the rest of its commit is skipped.",
-                ),
-            )
-            .define(
-                Setting::boolean("s3.path.style.access")
-                    .low()
-                    .doc("Another name of s3.path.style.access.enabled."),
-            )
-            .define(Setting::string("mode").default("RESTORE_BACKUP").refused(restores_only))
-            .refuse(&["topic.regex.list", "value.schema"], restores_only)
-            .define(
-                Setting::long("file.discovery.starting.timestamp")
-                    .default(0)
-                    .refused("set the offsets instead"),
-            )
-            .define(Setting::boolean("file.metadata.headers.enable").default(false).refused(restores_only))
-            // The commits say which files exist, and their formats.
-            .ignore(&["format.*", "partitioner.class", "partition.field.name", "path.format", "csv.*"])
-            .ignore(&["record.batch.max.size", "task.batch.size", "schema.cache.size", "bucket.*"])
+        SourceConfig::declaration().config_def()
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker reports what the definitions refuse.
-        let Ok(config) = self.config_def().parse(properties) else { return Vec::new() };
-        bucket::validate(&config, context).err().into_iter().collect()
+        let config = match SourceConfig::declaration().parse(properties) {
+            Ok(config) => config,
+            Err(problem) => return vec![problem.into()],
+        };
+        config.bucket.validate(context).err().into_iter().collect()
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let Ok(config) = self.config_def().parse(properties) else { return Vec::new() };
-        Bucket::check(&config, context).await.err().into_iter().collect()
+        let Ok(config) = SourceConfig::declaration().parse(properties) else { return Vec::new() };
+        Bucket::check(&config.bucket, context).await.err().into_iter().collect()
     }
 
     async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
@@ -102,7 +62,7 @@ impl SourceConnector for S3Source {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        let config = self.config_def().parse(properties)?;
+        let config = SourceConfig::declaration().parse(properties)?;
         Ok(Box::new(Task::start(config, offsets.clone(), context).await?))
     }
 

@@ -3,16 +3,15 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{Config, ConnectError, ErrorKind, Record, Result, Value};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, Value};
 use headwater_connector_api::{
     Context, Fields, Partition, SourceBatch, SourceOffsets, SourceTask, async_trait,
 };
 use tokio::time::Instant;
 
 use super::records::{self, Records};
-use super::{SINK_NAME, TASK_COUNT, TASK_INDEX, TOPICS};
-use crate::bucket::{self, Bucket};
+use super::settings::{OnError, SINK_NAME, SourceConfig};
+use crate::bucket::Bucket;
 use crate::commit::CommitLog;
 
 const MAX_BATCH_RECORDS: usize = 2000;
@@ -36,7 +35,7 @@ struct OpenCommit {
 
 pub(super) struct Task {
     bucket: Bucket,
-    config: Config,
+    config: SourceConfig,
     context: Context,
     /// After the records that were returned.
     offsets: SourceOffsets,
@@ -47,8 +46,8 @@ pub(super) struct Task {
 }
 
 impl Task {
-    pub async fn start(config: Config, offsets: SourceOffsets, context: Context) -> Result<Self> {
-        let bucket = Bucket::new(&config, &context)?;
+    pub async fn start(config: SourceConfig, offsets: SourceOffsets, context: Context) -> Result<Self> {
+        let bucket = Bucket::new(&config.bucket, None, &context)?;
         let (backlogs, next_listing) = (VecDeque::new(), Instant::now());
         let mut task = Self { bucket, config, context, offsets, backlogs, open: None, next_listing };
         task.list().await?;
@@ -56,8 +55,8 @@ impl Task {
     }
 
     async fn list(&mut self) -> Result<()> {
-        let topics_dir = bucket::topics_dir(&self.config);
-        let logs = CommitLog::find(&self.bucket, &topics_dir, self.config.optional_string(SINK_NAME)).await?;
+        let topics_dir = self.config.bucket.topics_dir();
+        let logs = CommitLog::find(&self.bucket, topics_dir, self.config.sink_name.as_deref()).await?;
         if logs.is_empty() {
             self.context.warn(format!(
                 "No commits were found below \"{topics_dir}\". The source restores only what Headwater's S3 sink wrote."
@@ -67,17 +66,18 @@ impl Task {
             let from = self.position(&log.partition).map_or(0, |(start_offset, _)| start_offset);
             let starts = log.newest(&self.bucket, from, usize::MAX).await?;
             if !starts.is_empty() {
+                tracing::info!(log = log.directory(), from, commits = starts.len(), "restoring commits");
                 self.backlogs.push_back(Backlog { log, starts });
             }
         }
-        let interval = Duration::from_millis(self.config.long("s3.poll.interval.ms").unsigned_abs());
-        self.next_listing = Instant::now() + interval;
+        self.next_listing = Instant::now() + self.config.poll_interval;
         Ok(())
     }
 
     fn own_logs(&self, logs: Vec<CommitLog>) -> Result<Vec<CommitLog>> {
-        let patterns: Vec<_> = self.config.list(TOPICS).into_iter().flat_map(full_match_regex).collect();
-        let (task_index, task_count) = (self.config.long(TASK_INDEX), self.config.long(TASK_COUNT).max(1));
+        let patterns = &self.config.topics;
+        let task_index = self.config.task_index.unwrap_or(0);
+        let task_count = self.config.task_count.unwrap_or(1).max(1);
         let mut own = BTreeMap::new();
         for log in logs {
             let Partition { topic, index } = &log.partition;
@@ -180,15 +180,15 @@ impl Task {
 
     /// Applies `behavior.on.error` to a missing or damaged object.
     fn tolerate(&self, error: ConnectError) -> Result<()> {
-        match self.config.string("behavior.on.error") {
+        match self.config.on_error {
             _ if error.kind() != ErrorKind::Data => return Err(error),
-            "fail" => {
+            OnError::Fail => {
                 return Err(ConnectError::fatal(format!(
                     "{error}. To skip its commit, set behavior.on.error=log"
                 )));
             }
-            "log" => self.context.warn(format!("Skipped records: {error}.")),
-            _ => {}
+            OnError::Log => self.context.warn(format!("Skipped records: {error}.")),
+            OnError::Ignore => {}
         }
         Ok(())
     }

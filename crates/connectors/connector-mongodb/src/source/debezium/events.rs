@@ -12,6 +12,7 @@ use headwater_connector_api::{Context, Fields};
 use mongodb::bson::{Document, RawArray, RawBsonRef, RawDocument, RawDocumentBuf, Timestamp, doc, rawdoc};
 
 use super::Selection;
+use super::definition::{SourceConfig, UpdateSource};
 use super::fields::FieldRule;
 use crate::connection::{Namespace, invalid_bson};
 use crate::extended_json::{Mode, Style};
@@ -163,11 +164,15 @@ pub struct Events {
 }
 
 impl Events {
-    pub(super) fn new(settings: CommonSettings, selection: Selection, context: &Context) -> Self {
-        let config = &settings.config;
+    pub(super) fn new(
+        config: &SourceConfig,
+        settings: CommonSettings,
+        selection: Selection,
+        context: &Context,
+    ) -> Self {
         Self {
-            expects_post_images: config.string("capture.mode").contains("update_full")
-                && config.string("capture.mode.full.update.type") == "post_image",
+            expects_post_images: config.capture_mode.has_after()
+                && config.update_source == UpdateSource::PostImage,
             envelopes: Envelopes::new("mongodb", &settings, context),
             settings,
             selection,

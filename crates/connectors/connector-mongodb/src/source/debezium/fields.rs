@@ -1,19 +1,18 @@
 //! `field.exclude.list` and `field.renames`.
 
 use headwater_change_events::Patterns;
-use headwater_connect_data::{Config, ConnectError, Result};
-use headwater_connector_api::Problem;
+use headwater_connect_data::{ConfigProblem, ConnectError, Result};
 use mongodb::bson::{Bson, Document};
 
-use crate::connection::invalid;
+use super::SourceConfig;
 
 pub struct FieldRules(Vec<(Patterns, FieldRule)>);
 
 impl FieldRules {
-    pub fn parse(config: &Config) -> Result<Self, Problem> {
+    pub fn parse(config: &SourceConfig) -> Result<Self, ConfigProblem> {
         let mut rules = Vec::new();
-        for (setting, renames) in [("field.exclude.list", false), ("field.renames", true)] {
-            for entry in config.list(setting) {
+        for (setting, renames) in [(&config.excluded_fields, false), (&config.renamed_fields, true)] {
+            for entry in setting.iter().map(String::as_str) {
                 let (path, new_name) =
                     entry.split_once(':').map_or((entry, None), |(path, name)| (path, Some(name)));
                 let parts: Vec<&str> = path.split('.').collect();
@@ -22,15 +21,14 @@ impl FieldRules {
                     || new_name.is_some_and(|name| !name.is_empty()) != renames
                 {
                     let name = if renames { ":NAME" } else { "" };
-                    return Err(invalid(
-                        setting,
-                        format_args!("{entry} is not DATABASE.COLLECTION.PATH{name}"),
-                    ));
+                    return Err(
+                        setting.invalid(format_args!("{entry} is not DATABASE.COLLECTION.PATH{name}"))
+                    );
                 }
                 let namespaces = Patterns::new([parts[..2].join("\\.").replace('*', ".*")]);
                 let path = parts[2..].iter().map(ToString::to_string).collect();
                 let rule = FieldRule { path, new_name: new_name.filter(|_| renames).map(str::to_owned) };
-                rules.push((namespaces.map_err(|reason| invalid(setting, reason))?, rule));
+                rules.push((namespaces.map_err(|reason| setting.invalid(reason))?, rule));
             }
         }
         Ok(Self(rules))

@@ -5,23 +5,34 @@ mod events;
 mod fields;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
-use headwater_change_events::{CommonSettings, Filter, Patterns, filter};
-use headwater_connect_data::{Config, Properties};
+use headwater_change_events::{CommonSettings, Filter, Patterns};
+use headwater_connect_data::{ConfigProblem, Named, Properties};
 use headwater_connector_api::{Context, Problem};
 use mongodb::bson::{Document, Timestamp, doc};
-use mongodb::options::{Credential, Tls, TlsOptions};
+use mongodb::options::Credential;
 
 use super::stream::{Scope, Split, StreamSpec};
 use super::{SnapshotMode, Source};
-use crate::connection::{Deployment, Namespace, invalid, parse_config};
+use crate::connection::{Deployment, Namespace, invalid};
 use crate::extended_json::{parse_document, parse_documents};
-pub use definition::definition;
+pub use definition::SourceConfig;
+use definition::{CaptureScope, MatchMode, Oversize, PipelineOrder, UpdateSource};
 use events::Events;
 use fields::FieldRules;
 
 const CONNECTION_STRING: &str = "mongodb.connection.string";
+
+const HOSTS: &str = "mongodb.hosts";
+/// What `CommonSettings` reads for the connectors of SQL databases.
+const TABLE_SETTINGS: &[&str] = &[
+    "snapshot.select.statement.overrides",
+    "table.include.list",
+    "table.exclude.list",
+    "column.include.list",
+    "column.exclude.list",
+    "message.key.columns",
+];
 
 /// Which documents are captured.
 struct Selection {
@@ -32,143 +43,154 @@ struct Selection {
 }
 
 pub fn supports_exactly_once(properties: &Properties) -> bool {
-    properties.get("snapshot.mode").is_none_or(|mode| !mode.trim().eq_ignore_ascii_case("always"))
+    !SourceConfig::declaration()
+        .parse(properties)
+        .is_ok_and(|config| config.snapshot_mode == SnapshotMode::Always)
+}
+
+/// The connection string for `mongodb.hosts`, such as `rs0/a:27017,b:27017`.
+pub fn implied_settings(properties: &Properties) -> Properties {
+    let Some(hosts) = properties.get(HOSTS).filter(|hosts| !hosts.trim().is_empty()) else {
+        return Properties::new();
+    };
+    let entries = Vec::from_iter(
+        hosts.split(',').map(|entry| entry.trim().split_once('/').unwrap_or(("", entry.trim()))),
+    );
+    let addresses = Vec::from_iter(entries.iter().map(|(_, address)| *address)).join(",");
+    let uri = match entries[0].0 {
+        "" => format!("mongodb://{addresses}"),
+        replica_set => format!("mongodb://{addresses}/?replicaSet={replica_set}"),
+    };
+    [(CONNECTION_STRING.to_owned(), uri)].into()
 }
 
 pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Source, Problem> {
-    let settings = CommonSettings::new(parse_config(&definition(), properties)?)?;
-    let config = &settings.config;
+    let config = &SourceConfig::declaration().parse(properties)?;
+    let settings = CommonSettings::new(config.untyped.clone().allow_undefined(TABLE_SETTINGS))?;
     let selection = Selection {
-        databases: name_filter(config, "database")?,
-        collections: name_filter(config, "collection")?,
+        databases: name_filter(config, &config.included_databases, &config.excluded_databases)?,
+        collections: name_filter(config, &config.included_collections, &config.excluded_collections)?,
         snapshot_filters: snapshot_filters(config)?,
         fields: FieldRules::parse(config)?,
     };
-    let start_time = u64::try_from(config.long("capture.start.op.time")).ok();
+    let start_time = u64::try_from(config.start_time).ok();
     Ok(Source {
         deployment: deployment(config, context)?,
-        stream: stream(&settings)?,
-        snapshot_mode: match config.string("snapshot.mode") {
-            "initial" => SnapshotMode::Initial,
-            "initial_only" => SnapshotMode::InitialOnly,
-            "always" => SnapshotMode::Always,
-            "when_needed" => SnapshotMode::WhenNeeded,
-            _ => SnapshotMode::NoData,
-        },
+        stream: stream(config, &settings)?,
+        snapshot_mode: config.snapshot_mode,
         start_time: start_time.map(|time| Timestamp { time: (time >> 32) as u32, increment: time as u32 }),
-        heartbeat_interval: Some(settings.duration("heartbeat.interval.ms"))
-            .filter(|it| *it > Duration::ZERO),
-        format: Box::new(Events::new(settings, selection, context)),
+        heartbeat_interval: Some(config.heartbeat_interval).filter(|interval| !interval.is_zero()),
+        format: Box::new(Events::new(config, settings, selection, context)),
     })
 }
 
 /// What the connection string sets has priority.
-fn deployment(config: &Config, context: &Context) -> Result<Deployment, Problem> {
-    let mut deployment = Deployment::parse(config, CONNECTION_STRING, context)?;
+fn deployment(config: &SourceConfig, context: &Context) -> Result<Deployment, Problem> {
+    let mut deployment = Deployment::parse(&config.uri, &config.stores, config.uses_tls, context)?;
     let uri = &mut deployment.uri;
-    if let Some(user) = config.optional_string("mongodb.user") {
+    if let Some(user) = &config.user {
         let credential = uri.credential.get_or_insert_with(Credential::default);
         if credential.username.is_none() {
             credential.username = Some(user.to_owned());
-            credential.password = config.originals().get("mongodb.password").cloned();
-            credential.source.get_or_insert_with(|| config.string("mongodb.authsource").to_owned());
+            credential.password =
+                config.password.is_set.then(|| config.password.expose_verbatim().to_owned());
+            credential.source.get_or_insert_with(|| config.user_database.clone());
         }
     }
-    if config.boolean("mongodb.ssl.enabled") {
-        uri.tls.get_or_insert_with(|| Tls::Enabled(TlsOptions::default()));
-    }
-    let millis = |name| Duration::from_millis(config.long(name).unsigned_abs());
-    uri.connect_timeout.get_or_insert(millis("mongodb.connect.timeout.ms"));
-    uri.server_selection_timeout.get_or_insert(millis("mongodb.server.selection.timeout.ms"));
+
+    uri.connect_timeout.get_or_insert(config.connect_timeout);
+    uri.server_selection_timeout.get_or_insert(config.selection_timeout);
     Ok(deployment)
 }
 
-fn is_literal(config: &Config) -> bool {
-    config.string("filters.match.mode") == "literal"
-}
-
 /// The regular expressions of an include or exclude list.
-fn expressions(config: &Config, name: &str) -> Vec<String> {
-    if is_literal(config) {
-        return config.list(name).into_iter().map(regex::escape).collect();
-    }
-    let list = config.string(name).replace("\\,", "\0");
-    list.split(',').map(|item| item.trim().replace('\0', ",")).filter(|item| !item.is_empty()).collect()
-}
-
-fn name_filter(config: &Config, subject: &str) -> Result<Filter, Problem> {
-    if !is_literal(config) {
-        return filter(config, subject);
-    }
-    let patterns = |list| {
-        let name = format!("{subject}.{list}.list");
-        Patterns::new(expressions(config, &name)).map_err(|reason| invalid(&name, reason))
+fn expressions(config: &SourceConfig, list: &str) -> Vec<String> {
+    let items: Vec<String> = match config.match_mode {
+        MatchMode::Literal => list.split(',').map(|name| regex::escape(name.trim())).collect(),
+        MatchMode::Regex => {
+            list.replace("\\,", "\0").split(',').map(|item| item.trim().replace('\0', ",")).collect()
+        }
     };
-    Ok(Filter { include: patterns("include")?, exclude: patterns("exclude")? })
+    items.into_iter().filter(|item| !item.is_empty()).collect()
 }
 
-fn snapshot_filters(config: &Config) -> Result<BTreeMap<String, Document>, Problem> {
-    const NAME: &str = "snapshot.collection.filter.overrides";
-    let filter = |collection: &str| {
-        let name = format!("{NAME}.{collection}");
+fn name_filter(
+    config: &SourceConfig,
+    include: &Named<String>,
+    exclude: &Named<String>,
+) -> Result<Filter, ConfigProblem> {
+    let patterns = |list: &Named<String>| {
+        Patterns::new(expressions(config, list)).map_err(|reason| list.invalid(reason))
+    };
+    let filter = Filter { include: patterns(include)?, exclude: patterns(exclude)? };
+    if config.match_mode == MatchMode::Regex && !filter.include.is_empty() && !filter.exclude.is_empty() {
+        return Err(exclude.invalid(format_args!("It cannot be combined with {}", include.name)));
+    }
+    Ok(filter)
+}
+
+fn snapshot_filters(config: &SourceConfig) -> Result<BTreeMap<String, Document>, Problem> {
+    let filter = |collection: &String| {
+        let name = format!("{}.{collection}", config.filtered_collections.name);
         Ok((
             collection.to_owned(),
-            parse_document(config.string(&name)).map_err(|reason| invalid(&name, reason))?,
+            parse_document(config.untyped.string(&name)).map_err(|reason| invalid(&name, reason))?,
         ))
     };
-    config.list(NAME).into_iter().map(filter).collect()
+    config.filtered_collections.iter().map(filter).collect()
 }
 
-fn stream(settings: &CommonSettings) -> Result<StreamSpec, Problem> {
-    let config = &settings.config;
-    let (mode, mut options) = (config.string("capture.mode"), Document::new());
-    if mode.contains("update_full") {
-        let is_lookup = config.string("capture.mode.full.update.type") == "lookup";
+fn stream(config: &SourceConfig, settings: &CommonSettings) -> Result<StreamSpec, Problem> {
+    let mut options = Document::new();
+    if config.capture_mode.has_after() {
+        let is_lookup = config.update_source == UpdateSource::Lookup;
         options.insert("fullDocument", if is_lookup { "updateLookup" } else { "whenAvailable" });
     }
-    if mode.ends_with("pre_image") {
+    if config.capture_mode.has_before() {
         options.insert("fullDocumentBeforeChange", "whenAvailable");
     }
-    let mut stages = parse_documents(config.string("cursor.pipeline"))
-        .map_err(|reason| invalid("cursor.pipeline", reason))?;
-    match config.string("cursor.pipeline.order") {
-        "internal_first" => stages.insert(0, match_stage(settings)),
-        "user_first" => stages.push(match_stage(settings)),
-        _ => {}
+    let mut stages = parse_documents(&config.pipeline).map_err(|reason| config.pipeline.invalid(reason))?;
+    match config.pipeline_order {
+        PipelineOrder::InternalFirst => stages.insert(0, match_stage(config, settings)),
+        PipelineOrder::UserFirst => stages.push(match_stage(config, settings)),
+        PipelineOrder::UserOnly => {}
     }
-    let split = match config.string("cursor.oversize.handling.mode") {
-        "split" => Split::Always,
-        "fail" => Split::Never,
-        "skip" => {
+    let split = match config.oversize {
+        Some(Oversize::Split) => Split::Always,
+        Some(Oversize::Fail) => Split::Never,
+        Some(Oversize::Skip) => {
             stages.insert(0, size_stage(config)?);
             Split::Never
         }
-        _ => Split::IfSupported,
+        None => Split::IfSupported,
     };
     Ok(StreamSpec { scope: scope(config)?, options, stages, collation: None, split })
 }
 
-fn scope(config: &Config) -> Result<Scope, Problem> {
-    let target = config.optional_string("capture.target");
-    let scope = match config.string("capture.scope") {
-        "database" => target.map(|database| Scope::Database(database.to_owned())),
-        "collection" => target.and_then(Namespace::parse).map(Scope::Collection),
-        _ => Some(Scope::Deployment),
+fn scope(config: &SourceConfig) -> Result<Scope, Problem> {
+    let target = config.target.as_deref();
+    let scope = match config.scope {
+        CaptureScope::Database => target.map(|database| Scope::Database(database.to_owned())),
+        CaptureScope::Collection => target.and_then(Namespace::parse).map(Scope::Collection),
+        CaptureScope::Deployment => Some(Scope::Deployment),
     };
     scope.ok_or_else(|| {
-        invalid("capture.target", "capture.scope needs a DATABASE or a DATABASE.COLLECTION here")
+        invalid(&config.target.name, "capture.scope needs a DATABASE or a DATABASE.COLLECTION here")
     })
 }
 
 /// The server drops what is not captured, before it looks documents up.
-fn match_stage(settings: &CommonSettings) -> Document {
+fn match_stage(config: &SourceConfig, settings: &CommonSettings) -> Document {
     let kinds = [("insert", 'c'), ("update", 'u'), ("replace", 'u'), ("delete", 'd')];
     let operations: Vec<&str> =
         kinds.iter().filter(|(_, code)| !settings.skips(*code)).map(|(name, _)| *name).collect();
     let mut conditions = vec![doc! { "operationType": { "$in": operations } }];
-    for (subject, parts) in [("database", &["$ns.db"][..]), ("collection", &["$ns.db", ".", "$ns.coll"])] {
-        for (list, is_kept) in [("include", true), ("exclude", false)] {
-            let expressions = expressions(&settings.config, &format!("{subject}.{list}.list"));
+    for (include, exclude, parts) in [
+        (&config.included_databases, &config.excluded_databases, &["$ns.db"][..]),
+        (&config.included_collections, &config.excluded_collections, &["$ns.db", ".", "$ns.coll"]),
+    ] {
+        for (list, is_kept) in [(include, true), (exclude, false)] {
+            let expressions = expressions(config, list);
             if !expressions.is_empty() {
                 let regex = format!("^(?:{})$", expressions.join("|"));
                 let matches =
@@ -180,12 +202,34 @@ fn match_stage(settings: &CommonSettings) -> Document {
     doc! { "$match": { "$and": conditions } }
 }
 
-fn size_stage(config: &Config) -> Result<Document, Problem> {
-    const NAME: &str = "cursor.oversize.skip.threshold";
-    let limit = config.int(NAME);
+fn size_stage(config: &SourceConfig) -> Result<Document, Problem> {
+    let limit = *config.max_document_bytes;
     if limit == 0 {
-        return Err(invalid(NAME, "cursor.oversize.handling.mode=skip needs a size in bytes"));
+        return Err(invalid(
+            &config.max_document_bytes.name,
+            "cursor.oversize.handling.mode=skip needs a size in bytes",
+        ));
     }
     let fits = |field: &str| doc! { "$lte": [{ "$bsonSize": field }, limit] };
     Ok(doc! { "$match": { "$expr": { "$and": [fits("$fullDocument"), fits("$fullDocumentBeforeChange")] } } })
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_connector_api::FileAccess;
+
+    use super::*;
+
+    #[test]
+    fn the_obsolete_hosts_become_a_connection_string() {
+        for (hosts, expected) in
+            [("rs0/a:1, rs0/b:2", "mongodb://a:1,b:2/?replicaSet=rs0"), ("a", "mongodb://a")]
+        {
+            let mut properties =
+                Properties::from([(HOSTS.into(), hosts.into()), ("topic.prefix".into(), "p".into())]);
+            properties.extend(implied_settings(&properties));
+            assert_eq!(properties[CONNECTION_STRING], expected);
+            assert_eq!(parse(&properties, &Context::new("test", 0, FileAccess::Unrestricted)).err(), None);
+        }
+    }
 }

@@ -4,14 +4,15 @@ use std::collections::VecDeque;
 
 use headwater_connect_data::java::parse_decimal;
 use headwater_connect_data::{
-    BigDecimal, Config, ConnectError, Logical, Result, Schema, SchemaAndValue, SchemaType, Struct, Value,
+    BigDecimal, ConfigProblem, ConnectError, Logical, Named, Result, Schema, SchemaAndValue, SchemaType,
+    Struct, Value,
 };
-use headwater_connector_api::Problem;
 use mongodb::bson::{Decimal128, RawBsonRef, RawDocument};
 
 use super::avro;
+use super::definition::{JsonFormatter, OutputFormat, SourceConfig};
 use super::inference::Shape;
-use crate::connection::{invalid, invalid_bson};
+use crate::connection::invalid_bson;
 use crate::extended_json::{Mode, Style};
 
 /// Converters cache by a schema's identity, so recent inferred schemas are reused.
@@ -24,35 +25,47 @@ enum Kind {
     Inferred(VecDeque<(Shape, Schema)>),
 }
 
+impl Kind {
+    fn new(
+        format: OutputFormat,
+        schema: &Named<Option<String>>,
+        default: &str,
+    ) -> Result<Self, ConfigProblem> {
+        match format {
+            OutputFormat::Json => Ok(Self::Json),
+            OutputFormat::Bson => Ok(Self::Bson),
+            OutputFormat::Schema => avro::parse(schema.as_deref().unwrap_or(default))
+                .map(Self::Schema)
+                .map_err(|why| schema.invalid(why)),
+        }
+    }
+}
+
 pub struct Output {
     kind: Kind,
     style: Style,
 }
 
 impl Output {
-    /// `part` is `key` or `value`.
-    pub fn parse(config: &Config, part: &str) -> Result<Self, Problem> {
-        let kind = match config.string(&format!("output.format.{part}")) {
-            "json" => Kind::Json,
-            "bson" => Kind::Bson,
-            _ if part == "value" && config.boolean("output.schema.infer.value") => {
-                Kind::Inferred(VecDeque::new())
-            }
-            _ => {
-                let name = format!("output.schema.{part}");
-                let default = if part == "key" { avro::DEFAULT_KEY } else { avro::DEFAULT_VALUE };
-                Kind::Schema(
-                    avro::parse(config.optional_string(&name).unwrap_or(default))
-                        .map_err(|why| invalid(&name, why))?,
-                )
-            }
+    pub fn for_keys(config: &SourceConfig) -> Result<Self, ConfigProblem> {
+        Ok(Self::new(Kind::new(config.key_format, &config.key_schema, avro::DEFAULT_KEY)?, config))
+    }
+
+    pub fn for_values(config: &SourceConfig) -> Result<Self, ConfigProblem> {
+        let kind = match config.value_format {
+            OutputFormat::Schema if config.infers_value_schema => Kind::Inferred(VecDeque::new()),
+            format => Kind::new(format, &config.value_schema, avro::DEFAULT_VALUE)?,
         };
-        let mode = match config.string("output.json.formatter").rsplit('.').next() {
-            Some("ExtendedJson") => Mode::Canonical,
-            Some("SimplifiedJson") => Mode::Simplified,
-            _ => Mode::Strict,
+        Ok(Self::new(kind, config))
+    }
+
+    fn new(kind: Kind, config: &SourceConfig) -> Self {
+        let mode = match config.json_formatter {
+            JsonFormatter::Default => Mode::Strict,
+            JsonFormatter::Extended => Mode::Canonical,
+            JsonFormatter::Simplified => Mode::Simplified,
         };
-        Ok(Self { kind, style: Style::spaced(mode) })
+        Self { kind, style: Style::spaced(mode) }
     }
 
     pub fn has_schema(&self) -> bool {

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use headwater_connect_data::{Config, Record, Result, Schema, SchemaAndValue, SchemaType, Value};
+use headwater_connect_data::{ErrorTolerance, Record, Result, Schema, SchemaAndValue, SchemaType, Value};
 use headwater_connector_api::{Context, Fields, Problem};
 use mongodb::bson::{Document, RawBsonRef, RawDocument, RawDocumentBuf, cstr, doc};
 use regex::Regex;
 
 use super::output::Output;
 use super::topics::Topics;
-use super::{FULL_DOCUMENT_ONLY, copy_setting, only_filters, pipeline};
-use crate::connection::{Namespace, URI, invalid, invalid_bson};
+use super::{SourceConfig, copy_stages, only_filters, pipeline};
+use crate::connection::{Namespace, invalid_bson};
 use crate::extended_json::{Mode, Style, parse_document};
 use crate::source::Format;
 use crate::source::position::{Position, Resume, SnapshotPosition, invalid_offset};
@@ -52,35 +52,28 @@ pub struct Records {
 }
 
 impl Records {
-    pub fn new(config: &Config, context: &Context) -> Result<Self, Problem> {
-        let errors =
-            |name: &str| config.optional_string(&format!("mongo.{name}")).or(config.optional_string(name));
-        let is_tolerant = errors("errors.tolerance").is_some_and(|it| it.eq_ignore_ascii_case("all"));
-        let namespaces = copy_setting(config, "namespace.regex");
+    pub fn new(config: &SourceConfig, context: &Context) -> Result<Self, Problem> {
+        let is_tolerant = config.mongo_tolerance.unwrap_or(config.tolerance) == ErrorTolerance::All;
+        let namespaces = config.copied_namespaces.or_alias(&config.former_copied_namespaces);
         Ok(Self {
-            partition_name: config
-                .optional_string("offset.partition.name")
-                .map_or_else(|| partition_name(config), str::to_owned),
+            partition_name: config.partition_name.clone().unwrap_or_else(|| partition_name(config)),
             topics: Topics::parse(config)?,
             last_topic: None,
-            heartbeat_topic: config.string("heartbeat.topic.name").into(),
-            key: Output::parse(config, "key")?,
-            value: Output::parse(config, "value")?,
-            content: match config.boolean(FULL_DOCUMENT_ONLY) {
+            heartbeat_topic: config.heartbeat_topic.clone(),
+            key: Output::for_keys(config)?,
+            value: Output::for_values(config)?,
+            content: match config.has_only_documents {
                 false => Content::Event,
-                true if config.boolean("publish.full.document.only.tombstone.on.delete") => {
-                    Content::DocumentOrTombstone
-                }
+                true if config.has_tombstones => Content::DocumentOrTombstone,
                 true => Content::Document,
             },
-            uses_document_key: config.boolean("change.stream.document.key.as.key"),
-            copied_namespaces: Regex::new(config.string(&namespaces))
-                .map_err(|error| invalid(&namespaces, error))?,
-            copy_stages: pipeline(config, &copy_setting(config, "pipeline"))?,
-            event_stages: pipeline(config, "pipeline")?,
-            tolerance: match errors("errors.deadletterqueue.topic.name") {
+            uses_document_key: config.uses_document_key,
+            copied_namespaces: Regex::new(namespaces).map_err(|error| namespaces.invalid(error))?,
+            copy_stages: copy_stages(config)?,
+            event_stages: pipeline(&config.pipeline)?,
+            tolerance: match config.mongo_dead_letter_topic.as_ref().or(config.dead_letter_topic.as_ref()) {
                 _ if !is_tolerant => Tolerance::None,
-                Some(topic) => Tolerance::DeadLetter(topic.into()),
+                Some(topic) => Tolerance::DeadLetter(topic.clone()),
                 None => Tolerance::Skip,
             },
             context: context.clone(),
@@ -129,13 +122,13 @@ impl Records {
 }
 
 /// The scheme and the sorted hosts of the connection string, then what is watched.
-fn partition_name(config: &Config) -> String {
-    let (scheme, rest) = config.string(URI).split_once("://").unwrap_or_default();
+fn partition_name(config: &SourceConfig) -> String {
+    let (scheme, rest) = config.connection.uri.expose().split_once("://").unwrap_or_default();
     let authority = rest.split(['/', '?']).next().unwrap_or_default();
     let mut hosts: Vec<&str> = authority.rsplit('@').next().unwrap_or_default().split(',').collect();
     hosts.sort_unstable();
-    let collection = config.optional_string("collection").map(|name| format!(".{name}")).unwrap_or_default();
-    format!("{scheme}://{}/{}{collection}", hosts.join(","), config.string("database"))
+    let collection = config.collection.as_ref().map(|name| format!(".{name}")).unwrap_or_default();
+    format!("{scheme}://{}/{}{collection}", hosts.join(","), config.database.as_deref().unwrap_or_default())
 }
 
 fn token_text(resume: &Resume) -> Option<String> {

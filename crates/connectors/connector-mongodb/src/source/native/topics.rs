@@ -2,15 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use headwater_connect_data::Config;
+use headwater_connect_data::ConfigProblem;
 use headwater_connect_data::java::full_match_regex;
-use headwater_connector_api::Problem;
 use regex::Regex;
 
-use crate::connection::invalid;
+use super::SourceConfig;
 use crate::extended_json::parse_document;
-
-const MAP: &str = "topic.namespace.map";
 
 #[derive(Default)]
 pub struct Topics {
@@ -23,22 +20,28 @@ pub struct Topics {
 }
 
 impl Topics {
-    pub fn parse(config: &Config) -> Result<Self, Problem> {
-        let [prefix, suffix, separator] =
-            ["topic.prefix", "topic.suffix", "topic.separator"].map(|name| config.string(name).to_owned());
-        let mut topics = Self { prefix, suffix, separator, ..Self::default() };
-        let map = parse_document(config.optional_string(MAP).unwrap_or("{}"))
-            .map_err(|reason| invalid(MAP, reason))?;
+    pub fn parse(config: &SourceConfig) -> Result<Self, ConfigProblem> {
+        let mut topics = Self {
+            prefix: config.topic_prefix.clone(),
+            suffix: config.topic_suffix.clone(),
+            separator: config.topic_separator.clone(),
+            ..Self::default()
+        };
+        let map = parse_document(config.topic_map.as_deref().unwrap_or("{}"))
+            .map_err(|reason| config.topic_map.invalid(reason))?;
         for (namespace, topic) in map {
-            let topic = topic.as_str().ok_or_else(|| invalid(MAP, "All values must be strings"))?.to_owned();
+            let topic = topic
+                .as_str()
+                .ok_or_else(|| config.topic_map.invalid("All values must be strings"))?
+                .to_owned();
             match namespace.strip_prefix('/') {
                 _ if topic.is_empty() => {}
                 Some(_) if topics.expand(&topic, "", "").contains(['{', '}']) => {
-                    return Err(invalid(MAP, format_args!("{topic} has an unknown variable")));
+                    return Err(config.topic_map.invalid(format_args!("{topic} has an unknown variable")));
                 }
                 Some(pattern) => topics
                     .templates
-                    .push((full_match_regex(pattern).map_err(|why| invalid(MAP, why))?, topic)),
+                    .push((full_match_regex(pattern).map_err(|why| config.topic_map.invalid(why))?, topic)),
                 None => drop(topics.names.insert(namespace, topic)),
             }
         }
@@ -83,9 +86,9 @@ mod tests {
     #[test]
     fn the_most_specific_entry_names_the_topic() {
         let map = r#"{"*": "rest", "/[ab].*": "{db}{sep_coll_sep}x", "a": "A", "a.b": "AB"}"#;
-        let settings = [(MAP, map), ("topic.prefix", "p"), ("topic.separator", "-")];
+        let settings = [("topic.namespace.map", map), ("topic.prefix", "p"), ("topic.separator", "-")];
         let properties = Properties::from(settings.map(|(name, value)| (name.to_owned(), value.to_owned())));
-        let config = crate::source::native::definition().parse(&properties).expect("valid settings");
+        let config = SourceConfig::declaration().parse(&properties).expect("valid settings");
         let topics = Topics::parse(&config).expect("a valid map");
         let names = [("a", "b"), ("a", "c"), ("b", "c"), ("b", ""), ("c", "d")]
             .map(|(database, name)| topics.topic(database, name));
