@@ -2,7 +2,10 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod example;
+mod example_sink;
 mod released;
+mod settings_page;
 
 #[test]
 fn a_build_has_a_class_exactly_if_it_has_its_feature() {
