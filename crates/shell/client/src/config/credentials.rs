@@ -1,11 +1,14 @@
 //! Credentials as values. Unlike `sasl.jaas.config` they have no syntax: quotes and `${…}` in a password are plain text.
 
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
 
 use headwater_base::config::login::{PasswordLogin, Secret};
 use headwater_base::config::node::SaslMechanism;
-use headwater_link::Credentials as SaslCredentials;
+use headwater_link::{CredentialSource, Credentials as SaslCredentials, PendingCredentials};
 use headwater_login::jwt::is_bearer_token;
+use headwater_runtime::Runtime;
+use headwater_runtime::sync::lock;
 
 use crate::error::{Error, ErrorKind, Result};
 
@@ -22,6 +25,44 @@ enum CredentialKind {
     Password { user: String, password: Secret },
     DelegationToken { id: String, hmac: Secret },
     Bearer(Secret),
+    RenewableBearer(RenewableToken),
+}
+
+/// An OAUTHBEARER token that the application replaces before it expires. Clones share the token.
+#[derive(Clone, Debug)]
+pub struct RenewableToken(Arc<Mutex<SaslCredentials>>);
+
+impl RenewableToken {
+    /// Holds the first token.
+    ///
+    /// # Errors
+    /// The text is not a bearer token.
+    pub fn new(token: &str) -> Result<RenewableToken> {
+        Ok(RenewableToken(Arc::new(Mutex::new(Credentials::bearer(token).for_sasl("")?))))
+    }
+
+    /// Sets the token for new connections, and for the next re-authentication of open ones. It must name the same user.
+    ///
+    /// # Errors
+    /// The text is not a bearer token.
+    pub fn replace(&self, token: &str) -> Result<()> {
+        *lock(&self.0) = Credentials::bearer(token).for_sasl("")?;
+        Ok(())
+    }
+}
+
+impl PartialEq for RenewableToken {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Eq for RenewableToken {}
+
+impl CredentialSource for RenewableToken {
+    fn credentials(self: Arc<Self>, _: &Runtime) -> PendingCredentials {
+        Box::pin(std::future::ready(Ok(lock(&self.0).clone())))
+    }
 }
 
 impl Credentials {
@@ -48,6 +89,15 @@ impl Credentials {
         }
     }
 
+    /// As [`Credentials::bearer`], for clients that outlive a token.
+    #[must_use]
+    pub fn renewable_bearer(token: &RenewableToken) -> Credentials {
+        Credentials {
+            proof: CredentialKind::RenewableBearer(token.clone()),
+            mechanism: Some(SaslMechanism::OAuthBearer),
+        }
+    }
+
     /// The same credentials for this mechanism, regardless of `sasl.mechanism`.
     #[must_use]
     pub fn with_mechanism(mut self, mechanism: SaslMechanism) -> Credentials {
@@ -55,8 +105,16 @@ impl Credentials {
         self
     }
 
-    /// The credentials for the SASL exchange. `configured` is the value of `sasl.mechanism`.
-    pub(super) fn for_sasl(&self, configured: &str) -> Result<SaslCredentials> {
+    /// The credentials for each SASL exchange. `configured` is the value of `sasl.mechanism`.
+    pub(super) fn source(&self, configured: &str) -> Result<Arc<dyn CredentialSource>> {
+        let current = self.for_sasl(configured)?;
+        Ok(match &self.proof {
+            CredentialKind::RenewableBearer(token) => Arc::new(token.clone()),
+            _ => Arc::new(current),
+        })
+    }
+
+    fn for_sasl(&self, configured: &str) -> Result<SaslCredentials> {
         use SaslMechanism::{OAuthBearer, Plain, ScramSha256, ScramSha512};
         let name = self.mechanism.map_or(configured, |mechanism| mechanism.name());
         let unfit =
@@ -82,7 +140,10 @@ impl Credentials {
             (CredentialKind::Bearer(_), Some(OAuthBearer)) => {
                 Err(invalid("the bearer token is empty or has a character that RFC 6750 does not allow"))
             }
-            (CredentialKind::Bearer(_), _) => Err(unfit("a bearer token", "OAUTHBEARER")),
+            (CredentialKind::RenewableBearer(token), Some(OAuthBearer)) => Ok(lock(&token.0).clone()),
+            (CredentialKind::Bearer(_) | CredentialKind::RenewableBearer(_), _) => {
+                Err(unfit("a bearer token", "OAUTHBEARER"))
+            }
         }
     }
 }

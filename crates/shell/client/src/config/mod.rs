@@ -23,7 +23,7 @@ use security_rows::has_effect;
 
 pub use bootstrap::Bootstrap;
 pub use common::{ClientConfig, RecoveryStrategy};
-pub use credentials::Credentials;
+pub use credentials::{Credentials, RenewableToken};
 pub use headwater_base::config::node::SaslMechanism;
 pub(crate) use settings::Settings;
 

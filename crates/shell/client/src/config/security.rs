@@ -57,9 +57,7 @@ impl Security {
 
 fn credential_source(loaded: &Loaded) -> Result<Arc<dyn CredentialSource>> {
     Ok(match (&loaded.credentials, &loaded.parsed.login) {
-        (Some(credentials), _) => {
-            Arc::new(credentials.for_sasl(loaded.text("sasl.mechanism").unwrap_or_default())?)
-        }
+        (Some(credentials), _) => credentials.source(loaded.text("sasl.mechanism").unwrap_or_default())?,
         (None, Some(source)) => Arc::clone(source),
         (None, None) => headwater_oauth::credential_source(login(loaded)?),
     })
