@@ -73,9 +73,21 @@ pub struct Oneof {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Group {
     pub label: Option<Label>,
-    pub name: String,
     pub number: i32,
-    pub fields: Vec<Field>,
+    /// Those of the field.
+    pub options: Vec<ProtoOption>,
+    /// The type that the group declares. The field has its name in lower case.
+    pub message: Message,
+}
+
+impl Message {
+    /// The types that its groups declare, except those in `extend` blocks.
+    pub fn group_types(&self) -> impl Iterator<Item = &Message> {
+        self.groups
+            .iter()
+            .chain(self.oneofs.iter().flat_map(|oneof| &oneof.groups))
+            .map(|group| &group.message)
+    }
 }
 
 /// A number, or a range that includes `last`.
@@ -101,6 +113,7 @@ pub struct Extensions {
 pub struct Extend {
     pub extendee: String,
     pub fields: Vec<Field>,
+    pub groups: Vec<Group>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -98,21 +98,35 @@ impl<'a> Normalizer<'a> {
 
     fn groups(&mut self, scope: &str, groups: &mut [Group]) -> Result<(), SchemaError> {
         groups.sort_by_key(|group| group.number);
-        groups.iter_mut().try_for_each(|group| self.fields(scope, &mut group.fields))
+        for Group { options, message, .. } in groups {
+            self.options(scope, options)?;
+            let scope = qualify(scope, &message.name);
+            self.message(&scope, message)?;
+            self.types(&scope, &mut message.messages, &mut message.enums)?;
+        }
+        Ok(())
     }
 
     /// Joins the blocks that extend the same message.
     fn extends(&mut self, scope: &str, extends: &mut Vec<Extend>) -> Result<(), SchemaError> {
         let mut positions = BTreeMap::new();
-        for mut extend in take(extends).into_iter().filter(|extend| !extend.fields.is_empty()) {
+        for mut extend in
+            take(extends).into_iter().filter(|extend| !extend.fields.is_empty() || !extend.groups.is_empty())
+        {
             extend.extendee = self.absolute(scope, &extend.extendee)?.0;
             let position = *positions.entry(extend.extendee.clone()).or_insert(extends.len());
             match extends.get_mut(position) {
-                Some(first) => first.fields.append(&mut extend.fields),
+                Some(first) => {
+                    first.fields.append(&mut extend.fields);
+                    first.groups.append(&mut extend.groups);
+                }
                 None => extends.push(extend),
             }
         }
-        extends.iter_mut().try_for_each(|extend| self.fields(scope, &mut extend.fields))
+        extends.iter_mut().try_for_each(|extend| {
+            self.fields(scope, &mut extend.fields)?;
+            self.groups(scope, &mut extend.groups)
+        })
     }
 
     fn fields(&mut self, scope: &str, fields: &mut [Field]) -> Result<(), SchemaError> {
@@ -310,8 +324,11 @@ fn strip_options(options: &mut Vec<ProtoOption>) {
 
 fn strip_types(messages: &mut [Message], enums: &mut [Enum]) {
     fn strip_fields(fields: &mut [Field], groups: &mut [Group]) {
-        let all = fields.iter_mut().chain(groups.iter_mut().flat_map(|group| &mut group.fields));
-        all.for_each(|field| strip_options(&mut field.options));
+        fields.iter_mut().for_each(|field| strip_options(&mut field.options));
+        for group in groups {
+            strip_options(&mut group.options);
+            strip_types(std::slice::from_mut(&mut group.message), &mut []);
+        }
     }
     for message in messages {
         message.extends.clear();

@@ -112,7 +112,12 @@ impl Parser<'_> {
     }
 
     fn message(&mut self) -> Parsed<Message> {
-        let mut message = Message { name: self.name("a message name")?, ..Message::default() };
+        let name = self.name("a message name")?;
+        self.message_body(name)
+    }
+
+    fn message_body(&mut self, name: String) -> Parsed<Message> {
+        let mut message = Message { name, ..Message::default() };
         self.block(|parser| {
             if parser.scanner.eat_word("message")? {
                 message.messages.push(parser.message()?);
@@ -140,12 +145,7 @@ impl Parser<'_> {
             message.extensions.push(Extensions { ranges, options: options::bracketed(&mut self.scanner)? });
             self.scanner.expect(b';')?;
         } else {
-            let label = self.label()?;
-            if self.scanner.eat_word("group")? {
-                message.groups.push(self.group(label)?);
-            } else {
-                message.fields.push(self.field(label)?);
-            }
+            self.field_or_group(&mut message.fields, &mut message.groups)?;
         }
         Ok(())
     }
@@ -168,7 +168,6 @@ impl Parser<'_> {
 
     fn field(&mut self, label: Option<Label>) -> Parsed<Field> {
         let field_type = match self.scanner.word("a field type")? {
-            "group" => return Err(self.scanner.error("a group is not supported here")),
             "map" if label.is_some() => return Err(self.scanner.error("a map field cannot have a label")),
             "map" => self.map_type()?,
             name => FieldType::Plain(name.to_owned()),
@@ -191,22 +190,30 @@ impl Parser<'_> {
         Ok(FieldType::Map { key, value })
     }
 
-    fn field_block(&mut self) -> Parsed<Vec<Field>> {
-        let mut fields = Vec::new();
-        self.block(|parser| {
-            let label = parser.label()?;
-            parser.field(label).map(|field| fields.push(field))
-        })?;
-        Ok(fields)
+    fn field_or_group(&mut self, fields: &mut Vec<Field>, groups: &mut Vec<Group>) -> Parsed<()> {
+        let label = self.label()?;
+        if self.scanner.eat_word("group")? {
+            self.group(label).map(|group| groups.push(group))
+        } else {
+            self.field(label).map(|field| fields.push(field))
+        }
     }
 
     fn group(&mut self, label: Option<Label>) -> Parsed<Group> {
         let (name, number) = self.name_and_number()?;
-        Ok(Group { label, name, number, fields: self.field_block()? })
+        let options = options::bracketed(&mut self.scanner)?;
+        // A group is a field and a message, and takes the stack of two levels.
+        self.scanner.descend()?;
+        let message = self.message_body(name)?;
+        self.scanner.ascend();
+        Ok(Group { label, number, options, message })
     }
 
     fn extend(&mut self) -> Parsed<Extend> {
-        Ok(Extend { extendee: self.name("a message name")?, fields: self.field_block()? })
+        let mut extend =
+            Extend { extendee: self.name("a message name")?, fields: Vec::new(), groups: Vec::new() };
+        self.block(|parser| parser.field_or_group(&mut extend.fields, &mut extend.groups))?;
+        Ok(extend)
     }
 
     fn oneof(&mut self) -> Parsed<Oneof> {

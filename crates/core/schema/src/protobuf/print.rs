@@ -92,6 +92,10 @@ impl Printer {
 
     fn message(&mut self, message: &Message) {
         self.put(format_args!("message {} {{", message.name));
+        self.message_body(message);
+    }
+
+    fn message_body(&mut self, message: &Message) {
         self.section(&message.reserved, |printer, reserved| printer.reserved(reserved));
         self.section(&message.options, Self::option_statement);
         self.section(&message.fields, Self::field);
@@ -127,14 +131,19 @@ impl Printer {
 
     fn group(&mut self, group: &Group) {
         self.label(group.label);
-        self.put(format_args!("group {} = {} {{", group.name, group.number));
-        self.section(&group.fields, Self::field);
-        self.put("}\n");
+        self.put(format_args!("group {} = {} ", group.message.name, group.number));
+        if !group.options.is_empty() {
+            self.compact_list(&group.options, Self::option);
+            self.put(' ');
+        }
+        self.put('{');
+        self.message_body(&group.message);
     }
 
     fn extend(&mut self, extend: &Extend) {
         self.put(format_args!("extend {} {{", extend.extendee));
         self.section(&extend.fields, Self::field);
+        self.section(&extend.groups, Self::group);
         self.put("}\n");
     }
 

@@ -128,15 +128,20 @@ struct Collector<'a> {
 impl<'a> Collector<'a> {
     fn file(&mut self, file: &'a File) -> Result<(), Exhausted> {
         self.package_bytes = file.package.as_ref().map_or(0, |package| package.len() + 1);
-        self.scope(file.package.as_deref().unwrap_or_default(), &file.messages, &file.enums, &file.extends)
+        self.scope(
+            file.package.as_deref().unwrap_or_default(),
+            file.messages.iter().collect(),
+            &file.enums,
+            &file.extends,
+        )
     }
 
     fn scope(
         &mut self,
         scope: &str,
-        messages: &'a [Message],
+        messages: Vec<&'a Message>,
         enums: &[Enum],
-        extends: &[Extend],
+        extends: &'a [Extend],
     ) -> Result<(), Exhausted> {
         for field in extends.iter().flat_map(|extend| &extend.fields) {
             self.name_bytes.spend(scope.len() + field.name.len())?;
@@ -145,11 +150,17 @@ impl<'a> Collector<'a> {
         for enumeration in enums {
             self.add(qualify(scope, &enumeration.name), Definition::Enum)?;
         }
-        for message in messages {
+        let groups = extends.iter().flat_map(|extend| &extend.groups);
+        for message in groups.map(|group| &group.message).chain(messages) {
             let name = qualify(scope, &message.name);
             let entry = message.map_entry().map(|(key, value)| Definition::MapEntry { key, value });
             self.add(name.clone(), entry.unwrap_or(Definition::Message(message)))?;
-            self.scope(&name, &message.messages, &message.enums, &message.extends)?;
+            self.scope(
+                &name,
+                message.group_types().chain(&message.messages).collect(),
+                &message.enums,
+                &message.extends,
+            )?;
         }
         Ok(())
     }

@@ -141,7 +141,7 @@ fn extends(descriptor: &Fields<'_>, number: u64, is_proto3: bool) -> Result<Vec<
         let extendee = descriptor.string(2).ok_or(Malformed)?;
         let position = *positions.entry(extendee.clone()).or_insert(extends.len());
         if position == extends.len() {
-            extends.push(Extend { extendee, fields: Vec::new() });
+            extends.push(Extend { extendee, fields: Vec::new(), groups: Vec::new() });
         }
         field(descriptor, is_proto3).map(|field| extends[position].fields.push(field))
     })?;

@@ -51,7 +51,7 @@ pub fn encode(schema: &ProtobufSchema) -> Result<String, SchemaError> {
     }
     file.enums.iter().for_each(|it| writer.message(5, enumeration(it)));
     file.services.iter().for_each(|it| writer.message(6, service(it)));
-    encoder.extends(scope, &file.extends, 7, &mut writer)?;
+    encoder.extends(scope, &file.extends, 7, 4, &mut writer)?;
     writer.message(8, options::FILE.encode(&file.options));
     Ok(STANDARD.encode(writer.finish()))
 }
@@ -72,7 +72,7 @@ impl Encoder<'_> {
         self.members(scope, message, &mut writer)?;
         message.enums.iter().for_each(|it| writer.message(4, enumeration(it)));
         message.extensions.iter().flat_map(|it| &it.ranges).for_each(|it| writer.message(5, range(*it, 1)));
-        self.extends(scope, &message.extends, 6, &mut writer)?;
+        self.extends(scope, &message.extends, 6, 3, &mut writer)?;
         writer.message(7, options::MESSAGE.encode(&message.options));
         reserved(&message.reserved, 9, 1, &mut writer);
         Ok(writer)
@@ -89,7 +89,7 @@ impl Encoder<'_> {
                 writer.message(2, field);
             }
             for group in &oneof.groups {
-                let mut field = self.group(scope, group, writer)?;
+                let mut field = self.group(scope, group, 3, writer)?;
                 field.varint(9, oneof_index);
                 writer.message(2, field);
             }
@@ -106,7 +106,7 @@ impl Encoder<'_> {
             writer.message(2, encoded);
         }
         for group in &message.groups {
-            let field = self.group(scope, group, writer)?;
+            let field = self.group(scope, group, 3, writer)?;
             writer.message(2, field);
         }
         Ok(())
@@ -165,27 +165,42 @@ impl Encoder<'_> {
         Ok(writer)
     }
 
-    /// Returns the field of a group, and adds its type to `owner`.
-    fn group(&mut self, scope: &str, group: &Group, owner: &mut Writer) -> Result<Writer, SchemaError> {
-        let message =
-            Message { name: group.name.clone(), fields: group.fields.clone(), ..Message::default() };
+    /// Returns the field of a group, and adds its type to the field `types` of `owner`.
+    fn group(
+        &mut self,
+        scope: &str,
+        group: &Group,
+        types: u64,
+        owner: &mut Writer,
+    ) -> Result<Writer, SchemaError> {
         self.budget.spend_on_text(scope.len())?;
-        owner.message(3, self.message(scope, &message)?);
+        owner.message(types, self.message(scope, &group.message)?);
         let label = group.label.unwrap_or(Label::Optional);
-        Ok(nested_type_field(&group.name.to_lowercase(), group.number, label, TYPE_GROUP, &group.name))
+        let name = &group.message.name;
+        let mut writer = nested_type_field(&name.to_lowercase(), group.number, label, TYPE_GROUP, name);
+        writer.message(8, options::FIELD.encode(&group.options));
+        Ok(writer)
     }
 
+    /// Adds the extensions to the field `number` of `owner`, and the types of their groups to its field `types`.
     fn extends(
         &mut self,
         scope: &str,
         extends: &[Extend],
         number: u64,
+        types: u64,
         owner: &mut Writer,
     ) -> Result<(), SchemaError> {
         for extend in extends {
+            let mut writers = Vec::new();
             for field in &extend.fields {
                 // An extension cannot be a map, so there is no entry type to keep.
-                let mut writer = self.field(scope, field, field.label, &mut Writer::default())?;
+                writers.push(self.field(scope, field, field.label, &mut Writer::default())?);
+            }
+            for group in &extend.groups {
+                writers.push(self.group(scope, group, types, owner)?);
+            }
+            for mut writer in writers {
                 self.budget.spend(extend.extendee.len())?;
                 writer.string(2, &extend.extendee);
                 owner.message(number, writer);

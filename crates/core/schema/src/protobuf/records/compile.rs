@@ -85,7 +85,6 @@ struct Declared<'a> {
 #[derive(Clone, Copy)]
 enum Definition<'a> {
     Message(&'a ast::Message),
-    Group(&'a ast::Group),
     Enum(&'a ast::Enum),
 }
 
@@ -117,20 +116,24 @@ impl<'a> Index<'a> {
     ) -> Result<(), Exhausted> {
         self.name_bytes.spend(scope.len() * extends.len())?;
         self.extends.extend(extends.iter().map(|extend| (scope.to_owned(), extend, is_proto3)));
+        for group in extends.iter().flat_map(|extend| &extend.groups) {
+            self.add(
+                scope,
+                Declared { definition: Definition::Message(&group.message), is_proto3, is_well_known: false },
+            )?;
+        }
         Ok(())
     }
 
     fn add(&mut self, scope: &str, declared: Declared<'a>) -> Result<(), Exhausted> {
-        let (Definition::Message(ast::Message { name, .. })
-        | Definition::Group(ast::Group { name, .. })
-        | Definition::Enum(ast::Enum { name, .. })) = declared.definition;
+        let (Definition::Message(ast::Message { name, .. }) | Definition::Enum(ast::Enum { name, .. })) =
+            declared.definition;
         let name = qualify(scope, name);
         self.name_bytes.spend(name.len())?;
         if let Definition::Message(message) = declared.definition {
-            let groups = message.groups.iter().chain(message.oneofs.iter().flat_map(|oneof| &oneof.groups));
             let nested = (message.messages.iter().map(Definition::Message))
                 .chain(message.enums.iter().map(Definition::Enum))
-                .chain(groups.map(Definition::Group));
+                .chain(message.group_types().map(Definition::Message));
             for definition in nested {
                 self.add(&name, Declared { definition, ..declared })?;
             }
@@ -176,14 +179,12 @@ impl<'a> Compiler<'a> {
     }
 
     fn message(&mut self, id: MessageId, name: &'a str, declared: Declared<'a>) -> Result<(), Exhausted> {
-        let (plain, groups, oneofs): (_, &[ast::Group], &[ast::Oneof]) = match declared.definition {
-            Definition::Message(message) => (&message.fields, &message.groups, &message.oneofs),
-            Definition::Group(group) => (&group.fields, &[], &[]),
-            Definition::Enum(_) => return Ok(()),
+        let Definition::Message(ast::Message { fields: plain, groups, oneofs, .. }) = declared.definition
+        else {
+            return Ok(());
         };
         let mut fields = Vec::new();
-        let in_oneofs =
-            oneofs.iter().enumerate().map(|(at, it)| (Some(at), &it.fields, it.groups.as_slice()));
+        let in_oneofs = oneofs.iter().enumerate().map(|(at, it)| (Some(at), &it.fields, &it.groups));
         for (oneof, plain, groups) in [(None, plain, groups)].into_iter().chain(in_oneofs) {
             for field in plain {
                 fields.push(self.field(name, field, oneof, declared.is_proto3)?);
@@ -193,14 +194,17 @@ impl<'a> Compiler<'a> {
             }
         }
         for (scope, extend, is_proto3) in self.extensions.remove(name).unwrap_or_default() {
+            let mut extensions = Vec::new();
             for field in &extend.fields {
+                extensions.push(self.field(scope, field, None, is_proto3)?);
+            }
+            for group in &extend.groups {
+                extensions.push(self.group(scope, group, None)?);
+            }
+            for field in extensions {
                 self.budget.spend(scope.len() / 4)?;
                 let name = format!("[{}]", qualify(scope, &field.name));
-                fields.push(Field {
-                    json_name: name.clone(),
-                    name,
-                    ..self.field(scope, field, None, is_proto3)?
-                });
+                fields.push(Field { json_name: name.clone(), name, ..field });
             }
         }
         let oneof_names = oneofs.iter().map(|oneof| oneof.name.clone()).collect();
@@ -257,16 +261,16 @@ impl<'a> Compiler<'a> {
     }
 
     fn group(&mut self, scope: &str, group: &ast::Group, oneof: Option<usize>) -> Result<Field, Exhausted> {
-        let kind = match self.kind(scope, &group.name, false)? {
+        let kind = match self.kind(scope, &group.message.name, false)? {
             Kind::Message(id) => Kind::Group(id),
-            _ => Kind::Undefined(group.name.clone()),
+            _ => Kind::Undefined(group.message.name.clone()),
         };
         let cardinality = match group.label {
             Some(Label::Repeated) => Cardinality::Repeated { is_packed: false },
             Some(Label::Required) => Cardinality::Required,
             _ => Cardinality::Optional,
         };
-        let name = group.name.to_lowercase();
+        let name = group.message.name.to_lowercase();
         Ok(Field {
             json_name: camel_case(&name),
             name,

@@ -174,3 +174,22 @@ fn outside_proto3_a_message_may_be_encoded_as_a_group() {
     assert_eq!(to_json(&codec(Protobuf, text), &record).as_deref(), Ok(r#"{"g":{"n":7}}"#));
     assert!(codec(Protobuf, &format!("syntax = 'proto3'; {text}")).validate(&record).is_err());
 }
+
+#[test]
+fn a_group_has_the_declarations_of_a_message_and_can_be_an_extension() {
+    let text =
+        "message M { extensions 9; optional group A = 1 [deprecated = true] { option deprecated = true;
+                  enum E { X = 7; } repeated group B = 2 { optional E e = 3; } } }
+                extend M { optional group C = 9 { optional int32 n = 1; } }";
+    let schema = Schema::parse(Protobuf, text, &[]).unwrap();
+    let record = from_hex("0b 13 1807 14 0c 4b 0801 4c");
+    for text in [text, schema.canonical(), &schema.normalized(), &schema.formatted("serialized").unwrap()] {
+        let json = to_json(&codec(Protobuf, text), &record);
+        assert_eq!(json.as_deref(), Ok(r#"{"a":{"b":[{"e":"X"}]},"[c]":{"n":1}}"#), "{text}");
+    }
+    assert_eq!(schema.canonical().matches("deprecated").count(), 2);
+    on_small_stack(|| {
+        let nested = format!("message M {{ {}", "optional group G = 1 {".repeat(10_000));
+        assert!(Schema::parse(Protobuf, &nested, &[]).is_err());
+    });
+}
