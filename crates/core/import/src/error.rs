@@ -23,6 +23,12 @@ pub enum ErrorKind {
     InvalidExport(String),
     /// An export has only the decoded JSON of a key or value.
     SchemaNeeded,
+    /// The JSON and the Base64 of an exported key, value or header disagree. With the beginning of each.
+    TwoReadings {
+        part: &'static str,
+        json: String,
+        base64: String,
+    },
     UnknownColumn(String),
     DuplicateColumn(String),
     MissingKeyField(String),
@@ -75,6 +81,11 @@ impl fmt::Display for ErrorKind {
             Self::SchemaNeeded => {
                 f.write_str("the export has a decoded key or value without its bytes; select its schema")
             }
+            Self::TwoReadings { part, json, base64 } => write!(
+                f,
+                "the {part} was edited and has two readings, the JSON {json} and the Base64 {base64}; select the record's schema \
+                 to apply the edit, or delete one of the two members"
+            ),
             Self::UnknownColumn(name) => write!(f, "the header row has no column {name:.200}"),
             Self::DuplicateColumn(name) => write!(f, "the header row has the column {name:.200} twice"),
             Self::MissingKeyField(name) => write!(f, "there is no field {name:.200} for the key"),
@@ -98,6 +109,8 @@ pub enum Warning {
     CsvDownload,
     Aborted,
     OtherSchemaId,
+    OpenTransaction,
+    UncheckedJson,
 }
 
 impl fmt::Display for Warning {
@@ -108,6 +121,8 @@ impl fmt::Display for Warning {
             Self::NumberInHeader => "is taken for the header row, but has a number as a name.",
             Self::CsvDownload => "is the header row of a CSV download. Only a JSON Lines download restores records.",
             Self::Aborted => "is a record of an aborted transaction. Such records are left out.",
+            Self::OpenTransaction => "is a record of a transaction that was still open. Such records are imported, even if it was aborted later.",
+            Self::UncheckedJson => "has Base64 without a checksum, as in older exports. Such records keep their bytes, even if their JSON was edited.",
             Self::OtherSchemaId => "was written with another schema than the selected one. Such records keep their bytes and schema ids.",
         })
     }

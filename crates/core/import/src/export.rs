@@ -1,13 +1,14 @@
 //! Reads the console's JSON Lines downloads and the output of `consume --format json`.
 //!
 //! In both, a key or value is a string for text and JSON for decoded content. A second member has its bytes in Base64 where they
-//! do not follow from that. Only `consume` names the topic.
+//! do not follow from that, and a third has the checksum of both. Only `consume` names the topic.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, RecordError};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
+use crate::checksum::agrees;
 use crate::error::{Warnings, json_problem};
 use crate::json::text_of;
 use crate::{ErrorKind, Options, Record, RegisteredSchema, Warning};
@@ -28,6 +29,10 @@ struct Line<'a> {
     key_base64: Option<String>,
     #[serde(alias = "valueBase64")]
     value_base64: Option<String>,
+    #[serde(alias = "keyChecksum")]
+    key_checksum: Option<String>,
+    #[serde(alias = "valueChecksum")]
+    value_checksum: Option<String>,
     #[serde(borrow)]
     headers: Vec<Header<'a>>,
     transaction: Option<String>,
@@ -41,6 +46,7 @@ struct Header<'a> {
     value: Option<&'a RawValue>,
     #[serde(alias = "valueBase64")]
     value_base64: Option<String>,
+    value_checksum: Option<String>,
 }
 
 /// Tells null from an absent member, which must not become a tombstone.
@@ -78,46 +84,33 @@ impl Export {
             warnings.add(number, Warning::Aborted);
             return Ok(None);
         }
-        let mut restore = |json: Option<&RawValue>,
-                           base64: Option<&str>,
-                           schema: Option<&RegisteredSchema>,
-                           kind: fn(RecordError) -> ErrorKind| {
-            let bytes = bytes_of(json, base64)?;
-            let decoded = json.map(RawValue::get).filter(|json| !json.starts_with('"') && *json != "null");
-            match (decoded, base64.and(bytes.as_deref()), schema) {
-                (Some(json), None, schema) if line.topic.is_some() => {
-                    schema.ok_or(ErrorKind::SchemaNeeded)?.encode(json).map(Some).map_err(kind)
-                }
-                (Some(json), Some(stored), Some(schema))
-                    if Frame::read(None, stored).is_ok_and(|frame| frame.id == schema.id) =>
-                {
-                    with_edits(schema, stored, json).map(Some).map_err(kind)
-                }
-                (.., Some(schema))
-                    if bytes.as_deref().is_some_and(|it| {
-                        !Frame::read(None, it).is_ok_and(|frame| frame.id == schema.id)
-                    }) =>
-                {
-                    warnings.add(number, Warning::OtherSchemaId);
-                    Ok(bytes)
-                }
-                _ => Ok(bytes),
-            }
+        if line.transaction.as_deref() == Some("open") {
+            warnings.add(number, Warning::OpenTransaction);
+        }
+        let mut reader = Reader { is_of_consume: line.topic.is_some(), number, warnings };
+        let key =
+            Content { name: "key", json: line.key, base64: line.key_base64, checksum: line.key_checksum };
+        let value = Content {
+            name: "value",
+            json: line.value,
+            base64: line.value_base64,
+            checksum: line.value_checksum,
         };
-        let headers = line
-            .headers
-            .iter()
-            .map(|it| Ok((it.name.clone(), bytes_of(it.value, it.value_base64.as_deref())?)));
+        let mut headers = Vec::new();
+        for it in line.headers {
+            let content = Content {
+                name: "header",
+                json: it.value,
+                base64: it.value_base64,
+                checksum: it.value_checksum,
+            };
+            headers.push((it.name, reader.unedited(&content)?));
+        }
         let record = Record {
             line: number,
-            key: restore(line.key, line.key_base64.as_deref(), options.key_schema.as_ref(), ErrorKind::Key)?,
-            value: restore(
-                line.value,
-                line.value_base64.as_deref(),
-                options.value_schema.as_ref(),
-                ErrorKind::Value,
-            )?,
-            headers: headers.collect::<Result<_, ErrorKind>>()?,
+            key: reader.restore(&key, options.key_schema.as_ref(), ErrorKind::Key)?,
+            value: reader.restore(&value, options.value_schema.as_ref(), ErrorKind::Value)?,
+            headers,
             partition: Some(line.partition),
             timestamp: Some(line.timestamp).filter(|timestamp| *timestamp >= 0),
         };
@@ -134,6 +127,70 @@ impl Export {
     pub fn finish(&mut self) -> impl Iterator<Item = Record> {
         self.held.sort_by_key(|(offset, record)| (std::cmp::Reverse(record.partition), *offset));
         self.held.drain(..).map(|(_, record)| record)
+    }
+}
+
+/// The members of a line for one key or value.
+struct Content<'a> {
+    name: &'static str,
+    json: Option<&'a RawValue>,
+    base64: Option<String>,
+    checksum: Option<String>,
+}
+
+/// Reads the contents of one line.
+struct Reader<'a> {
+    is_of_consume: bool,
+    number: u64,
+    warnings: &'a mut Warnings,
+}
+
+impl Reader<'_> {
+    fn restore(
+        &mut self,
+        content: &Content<'_>,
+        schema: Option<&RegisteredSchema>,
+        kind: fn(RecordError) -> ErrorKind,
+    ) -> Result<Option<Vec<u8>>, ErrorKind> {
+        // A null may mean a tombstone, so it is never encoded.
+        let json = content.json.filter(|json| json.get() != "null");
+        let is_string = json.is_some_and(|json| json.get().starts_with('"'));
+        if let Some(json) = json.filter(|_| self.is_of_consume && !is_string && content.base64.is_none()) {
+            return schema.ok_or(ErrorKind::SchemaNeeded)?.encode(json.get()).map(Some).map_err(kind);
+        }
+        if let Some(schema) = schema
+            && let Some(stored) = bytes_of(content.json, content.base64.as_deref())?
+        {
+            // An unedited string can also be the hex digits of a record that was not decoded.
+            let is_decoded = |json: &&RawValue| {
+                !is_string || agrees(json, &stored, content.checksum.as_deref()) == Some(false)
+            };
+            if !Frame::read(None, &stored).is_ok_and(|frame| frame.id == schema.id) {
+                self.warnings.add(self.number, Warning::OtherSchemaId);
+            } else if let Some(json) = json.filter(|_| content.base64.is_some()).filter(is_decoded) {
+                return with_edits(schema, &stored, json.get()).map(Some).map_err(kind);
+            }
+        }
+        self.unedited(content)
+    }
+
+    /// The bytes, unless the JSON beside them says something else.
+    fn unedited(&mut self, content: &Content<'_>) -> Result<Option<Vec<u8>>, ErrorKind> {
+        let bytes = bytes_of(content.json, content.base64.as_deref())?;
+        if let (Some(json), Some(base64), Some(bytes)) = (content.json, &content.base64, &bytes) {
+            match agrees(json, bytes, content.checksum.as_deref()) {
+                Some(true) => {}
+                Some(false) => {
+                    return Err(ErrorKind::TwoReadings {
+                        part: content.name,
+                        json: format!("{:.100}", json.get()),
+                        base64: format!("{base64:.100}"),
+                    });
+                }
+                None => self.warnings.add(self.number, Warning::UncheckedJson),
+            }
+        }
+        Ok(bytes)
     }
 }
 

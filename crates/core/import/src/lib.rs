@@ -7,6 +7,7 @@
 //!
 //! **It does not know** topics, producers or the registry: the caller passes the schemas.
 
+mod checksum;
 mod csv;
 mod error;
 mod export;
@@ -18,6 +19,7 @@ mod table;
 mod tests;
 mod text;
 
+pub use checksum::checksum;
 pub use error::{Error, ErrorKind, Warning};
 pub use export::is_export;
 pub use headwater_schema::DecimalSeparator;

@@ -182,3 +182,32 @@ fn texts_survive_any_format_encoding_and_split_of_the_bytes() {
         assert_eq!(found, objects, "seed {seed}");
     }
 }
+
+#[test]
+fn an_edit_beside_base64_is_applied_or_refused() {
+    const BYTES: &[u8] = b"\0\0\0\0\x01{\"n\":1.0}";
+    let import = |json: &str, members: &str, value_schema| {
+        let line = format!(
+            r#"{{"partition":0,"offset":0,"timestamp":1,"key":null,"headers":[],"value":{json},{members}}}"#
+        );
+        read(Options { format: Some(Format::Export), value_schema, ..Options::default() }, line).join("|")
+    };
+    let base64 = r#""valueBase64":"AAAAAAF7Im4iOjEuMH0=""#;
+    // The checksum is a stored format.
+    assert_eq!(checksum(r#"{"n":1.0}"#, BYTES), "WDtJyyYZUArC");
+    let members = format!(r#"{base64},"valueChecksum":"WDtJyyYZUArC""#);
+    assert_eq!(import(r#"{ "\u006e": 1 }"#, &members, None), r#"- #{"n":1.0}"#);
+    assert_eq!(import(r#"{"n":2}"#, &members, schema("{}")), r#"- #{"n":2}"#);
+    assert_eq!(import(r#""a""#, &members, schema("{}")), r#"- #"a""#);
+    for (json, members, schema) in [
+        (r#"{"n":10}"#, members.as_str(), None),
+        (r#"{"n":"1"}"#, &members, None),
+        (r#"{"n":1.00000000000000000001}"#, &members, None),
+        ("null", &members, schema("{}")),
+        (r#""new""#, r#""valueBase64":"b2xk""#, None),
+    ] {
+        let error = import(json, members, schema);
+        assert!(error.contains("two readings") && error.contains(json), "{error}");
+    }
+    assert_eq!(import(r#"{"n":2}"#, base64, None), r#"- #{"n":1.0}|1 UncheckedJson"#);
+}

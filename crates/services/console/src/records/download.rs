@@ -34,6 +34,10 @@ struct Line {
     key_base64: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     value_base64: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key_checksum: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value_checksum: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -42,6 +46,8 @@ struct LineHeader {
     value: Box<RawValue>,
     #[serde(skip_serializing_if = "Option::is_none")]
     value_base64: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value_checksum: Option<String>,
 }
 
 /// The bytes that a member of a line stands for.
@@ -59,7 +65,8 @@ fn text_of<'a>(decoded: &'a Decoded<'_>, bytes: Option<&[u8]>) -> Cow<'a, str> {
     }
 }
 
-fn member(decoded: &Decoded<'_>, bytes: Option<&[u8]>) -> (Box<RawValue>, Option<String>) {
+/// The JSON, and if necessary the Base64 and the checksum.
+fn member(decoded: &Decoded<'_>, bytes: Option<&[u8]>) -> (Box<RawValue>, Option<String>, Option<String>) {
     let json = decoded
         .is_json()
         .then(|| RawValue::from_string(decoded.text.replace(['\n', '\r'], " ")).ok())
@@ -68,13 +75,15 @@ fn member(decoded: &Decoded<'_>, bytes: Option<&[u8]>) -> (Box<RawValue>, Option
         .unwrap_or_else(|| to_raw_value(&bytes.map(|_| text_of(decoded, bytes))).expect("a string is JSON"));
     let base64 =
         bytes.filter(|_| bytes_of(&json).as_deref() != bytes).map(|bytes| BASE64_STANDARD.encode(bytes));
-    (json, base64)
+    let checksum =
+        bytes.filter(|_| base64.is_some()).map(|bytes| headwater_import::checksum(json.get(), bytes));
+    (json, base64, checksum)
 }
 
 fn headers(stored: Stored<'_>) -> Vec<LineHeader> {
     let header = |(name, bytes)| {
-        let (value, value_base64) = member(&Decoded::detect(bytes, false), bytes);
-        LineHeader { name: String::from_utf8_lossy(name).into_owned(), value, value_base64 }
+        let (value, value_base64, value_checksum) = member(&Decoded::detect(bytes, false), bytes);
+        LineHeader { name: String::from_utf8_lossy(name).into_owned(), value, value_base64, value_checksum }
     };
     stored.headers().map(header).collect()
 }
@@ -86,13 +95,25 @@ pub(crate) fn push_json(
     entry: &Entry,
     stored: Stored<'_>,
 ) {
-    let (key, key_base64) = member(&decoder.decode(Part::Key, stored), stored.key);
-    let (value, value_base64) = member(&decoder.decode(Part::Value, stored), stored.value);
+    let (key, key_base64, key_checksum) = member(&decoder.decode(Part::Key, stored), stored.key);
+    let (value, value_base64, value_checksum) = member(&decoder.decode(Part::Value, stored), stored.value);
     let Entry { offset, timestamp, transaction, .. } = *entry;
     let headers = headers(stored);
     push_line(
         out,
-        &Line { partition, offset, timestamp, key, value, headers, transaction, key_base64, value_base64 },
+        &Line {
+            partition,
+            offset,
+            timestamp,
+            key,
+            value,
+            headers,
+            transaction,
+            key_base64,
+            value_base64,
+            key_checksum,
+            value_checksum,
+        },
     );
 }
 

@@ -22,7 +22,11 @@ pub async fn line(record: &ConsumedRecord<'_>, decoder: &mut Decoder) -> Result<
     for (name, part, bytes) in [("key", Part::Key, record.key()), ("value", Part::Value, record.value())] {
         members.push(match decoder.json(record, part, bytes).await?.zip(bytes) {
             // The JSON alone lacks the schema id, the Protobuf message and unknown fields.
-            Some((json, bytes)) => format!(r#""{name}":{json},"{name}Base64":"{}""#, STANDARD.encode(bytes)),
+            Some((json, bytes)) => format!(
+                r#""{name}":{json},"{name}Base64":"{}","{name}Checksum":"{}""#,
+                STANDARD.encode(bytes),
+                headwater_import::checksum(&json, bytes)
+            ),
             None => member(name, bytes),
         });
     }
