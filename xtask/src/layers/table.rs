@@ -23,10 +23,11 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["base"],
         others: &["base64", "hmac", "pbkdf2", "serde_json", "sha2", "subtle"],
     },
+    Row { folder: "crates/core/audit", ours: &["base", "protocol"], others: &["serde", "serde_json"] },
     // Regular expressions map certificate names to users.
     Row {
         folder: "crates/core/security",
-        ours: &["base", "login", "metadata"],
+        ours: &["base", "audit", "login", "metadata"],
         others: &["hmac", "regex", "sha2", "subtle"],
     },
     // The controller enforces mutation quotas, and the broker all others.
@@ -69,7 +70,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/core/import",
         ours: &["schema"],
-        others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json"],
+        others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json", "sha2"],
     },
     // The records of `_schemas` are JSON.
     Row { folder: "crates/core/subjects", ours: &["schema"], others: &["imbl", "serde", "serde_json"] },
@@ -139,6 +140,7 @@ pub(super) const LAYERS: &[Row] = &[
             "raft",
             "replica",
             "metadata",
+            "audit",
             "security",
             "quota",
             "controller",
@@ -170,13 +172,14 @@ pub(super) const LAYERS: &[Row] = &[
     // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process. `ring` makes session tokens.
     Row {
         folder: "crates/services/host",
-        ours: &["macros", "base", "login", "runtime", "tls", "client"],
+        ours: &["macros", "base", "audit", "login", "runtime", "tls", "oauth", "client"],
         others: &[
             "axum",
             "base64",
             "http-body-util",
             "hyper",
             "hyper-util",
+            "percent-encoding",
             "ring",
             "rustix",
             "serde",

@@ -1,0 +1,248 @@
+//! Events that wait to be written. Repetitions are counted, and so are events beyond the limits.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use crate::{Category, Event, Outcome, PARTITIONS};
+
+/// How long repetitions of an event are counted before the count is written.
+const REPEAT_WINDOW_MS: u64 = 60_000;
+/// The minimum time between two reports of omitted events.
+const OMISSION_INTERVAL_MS: u64 = 1_000;
+/// A burst may use the allowance of this much time.
+const BURST_MS: u64 = 100_000;
+/// Limits for each partition.
+const MAX_QUEUED: usize = 5_000;
+const MAX_REPEATING: usize = 1_000;
+/// So that a batch stays below 1 MiB even if JSON escapes every character.
+const MAX_BATCH: usize = 40;
+/// The cost of an event. The allowance grows each millisecond by the rate per second.
+const COST: u64 = 1_000;
+
+/// Counts for metrics.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Totals {
+    /// Events that exceeded a limit, since the start.
+    pub omitted: u64,
+    /// Events that are not written yet.
+    pub queued: usize,
+}
+
+/// Times named `now_ms` are monotonic.
+#[derive(Debug)]
+pub struct Buffer {
+    events_per_second: u64,
+    partitions: [Partition; PARTITIONS],
+}
+
+#[derive(Debug, Default)]
+struct Partition {
+    queue: VecDeque<Event>,
+    /// The used part of the burst, at `charged_ms`.
+    debt: u64,
+    charged_ms: u64,
+    /// By the event without its time.
+    repeating: BTreeMap<Event, Repetitions>,
+    /// The next report of omitted events.
+    omission: Option<Event>,
+    next_omission_ms: u64,
+    omitted: u64,
+}
+
+#[derive(Debug)]
+struct Repetitions {
+    end_ms: u64,
+    count: u64,
+    last_time: i64,
+}
+
+impl Buffer {
+    #[must_use]
+    pub fn new(events_per_second: u64) -> Self {
+        Self { events_per_second, partitions: Default::default() }
+    }
+
+    pub fn push(&mut self, now_ms: u64, mut event: Event) {
+        event.truncate();
+        // The order of changes matters, so each one is written.
+        let key = (event.partition() != 0).then(|| Event { time: 0, ..event.clone() });
+        let partition = &mut self.partitions[event.partition()];
+        if let Some(repetitions) = key.as_ref().and_then(|key| partition.repeating.get_mut(key)) {
+            repetitions.count += 1;
+            repetitions.last_time = event.time;
+            return;
+        }
+        if partition.queue.len() >= MAX_QUEUED || !partition.charge(now_ms, self.events_per_second) {
+            return partition.omit(event);
+        }
+        if let Some(key) = key.filter(|_| partition.repeating.len() < MAX_REPEATING) {
+            partition
+                .repeating
+                .insert(key, Repetitions { end_ms: now_ms + REPEAT_WINDOW_MS, count: 0, last_time: 0 });
+        }
+        partition.queue.push_back(event);
+    }
+
+    /// Queues the counts that are due. With `u64::MAX`, at a shutdown, all are.
+    pub fn advance(&mut self, now_ms: u64) {
+        self.partitions.iter_mut().for_each(|partition| partition.advance(now_ms));
+    }
+
+    /// The next events of a partition. They stay in the buffer until they are [acknowledged](Self::acknowledge).
+    #[must_use]
+    pub fn batch(&self, partition: usize) -> Vec<Event> {
+        self.partitions[partition].queue.iter().take(MAX_BATCH).cloned().collect()
+    }
+
+    /// Removes the first `count` events of the last batch.
+    pub fn acknowledge(&mut self, partition: usize, count: usize) {
+        self.partitions[partition].queue.drain(..count);
+    }
+
+    /// Whether nothing becomes due before the next [`Self::push`].
+    #[must_use]
+    pub fn is_idle(&self) -> bool {
+        self.partitions
+            .iter()
+            .all(|it| it.queue.is_empty() && it.repeating.is_empty() && it.omission.is_none())
+    }
+
+    #[must_use]
+    pub fn totals(&self) -> Totals {
+        Totals {
+            omitted: self.partitions.iter().map(|it| it.omitted).sum(),
+            queued: self.partitions.iter().map(|it| it.queue.len()).sum(),
+        }
+    }
+
+    /// Removes all events, at a shutdown that could not write them.
+    pub fn drain(&mut self) -> Vec<Event> {
+        self.advance(u64::MAX);
+        self.partitions.iter_mut().flat_map(|it| it.queue.drain(..).chain(it.omission.take())).collect()
+    }
+}
+
+impl Partition {
+    fn charge(&mut self, now_ms: u64, rate: u64) -> bool {
+        self.debt = self.debt.saturating_sub(now_ms.saturating_sub(self.charged_ms).saturating_mul(rate));
+        self.charged_ms = self.charged_ms.max(now_ms);
+        let is_allowed = self.debt + COST <= rate.saturating_mul(BURST_MS);
+        if is_allowed {
+            self.debt += COST;
+        }
+        is_allowed
+    }
+
+    fn omit(&mut self, event: Event) {
+        self.omitted += event.count;
+        let (category, what) = match event.partition() {
+            0 => (Category::Change, "changes"),
+            1 => (Category::Denial, "denials and refused changes"),
+            2 => (Category::Authentication, "authentications"),
+            _ => (Category::Authentication, "failed authentications"),
+        };
+        let Event { time, source, instance, count, .. } = event;
+        let report = self.omission.get_or_insert_with(|| Event {
+            source,
+            instance,
+            count: 0,
+            ..Event::new(category, Outcome::Omitted, "Omit")
+                .detail(format!("{what} above the rate or queue limit"))
+        });
+        report.time = time;
+        report.count += count;
+    }
+
+    fn advance(&mut self, now_ms: u64) {
+        let mut due = Vec::new();
+        self.repeating.retain(|event, &mut Repetitions { end_ms, count, last_time }| {
+            if end_ms <= now_ms && count > 0 {
+                due.push(Event { time: last_time, count, ..event.clone() });
+            }
+            end_ms > now_ms
+        });
+        for event in due {
+            if self.queue.len() < MAX_QUEUED { self.queue.push_back(event) } else { self.omit(event) }
+        }
+        // The report has a place of its own in a full queue.
+        if now_ms >= self.next_omission_ms
+            && self.queue.len() <= MAX_QUEUED
+            && let Some(report) = self.omission.take()
+        {
+            self.queue.push_back(report);
+            self.next_omission_ms = now_ms.saturating_add(OMISSION_INTERVAL_MS);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn denial(topic: u64) -> Event {
+        Event::new(Category::Denial, Outcome::Denied, "READ").resource(format!("TOPIC {topic}"))
+    }
+
+    fn change() -> Event {
+        Event::new(Category::Change, Outcome::Success, "CreateTopics")
+    }
+
+    fn counts(events: &[Event]) -> Vec<u64> {
+        events.iter().map(|event| event.count).collect()
+    }
+
+    #[test]
+    fn repetitions_are_counted_except_for_changes() {
+        let mut buffer = Buffer::new(1);
+        for now_ms in 0..3 {
+            buffer.push(now_ms, denial(0));
+            buffer.push(now_ms, change());
+        }
+        buffer.advance(REPEAT_WINDOW_MS - 1);
+        assert_eq!(counts(&buffer.batch(1)), [1]);
+        buffer.advance(REPEAT_WINDOW_MS);
+        assert_eq!(counts(&buffer.batch(1)), [1, 2]);
+        assert_eq!(counts(&buffer.batch(0)), [1, 1, 1]);
+    }
+
+    #[test]
+    fn denials_above_the_rate_are_counted_and_displace_no_change() {
+        let mut buffer = Buffer::new(1);
+        (0..150).for_each(|topic| buffer.push(0, denial(topic)));
+        (150..160).for_each(|topic| buffer.push(2_000, denial(topic)));
+        buffer.push(2_000, change());
+        let events = buffer.drain();
+        assert_eq!(events[0], change());
+        assert_eq!(events.len(), 1 + 102 + 1);
+        assert_eq!((events[103].outcome, events[103].count), (Outcome::Omitted, 58));
+    }
+
+    #[test]
+    fn with_a_slow_writer_memory_is_bounded_and_every_event_is_counted() {
+        const EVENTS: u64 = 30_000;
+        let mut buffer = Buffer::new(1_000);
+        let mut written = Vec::new();
+        for step in 0..EVENTS {
+            buffer.push(step * 10, denial(step * step % 4_001));
+            if step % 500 == 0 {
+                buffer.advance(step * 10);
+                let batch = buffer.batch(1);
+                buffer.acknowledge(1, batch.len());
+                written.extend(batch);
+            }
+            assert!(buffer.totals().queued <= MAX_QUEUED + 1);
+        }
+        written.extend(buffer.drain());
+        assert!(buffer.is_idle() && buffer.totals().omitted > 0);
+        assert_eq!(counts(&written).iter().sum::<u64>(), EVENTS);
+    }
+
+    #[test]
+    fn the_largest_batch_fits_the_default_message_size() {
+        let mut buffer = Buffer::new(1);
+        let text = "\u{1}".repeat(5_000);
+        let event = Event { action: text.clone(), ..change().principal(&text).resource(&text).detail(&text) };
+        (0..100).for_each(|_| buffer.push(0, event.clone()));
+        assert!(buffer.batch(0).iter().map(|it| it.to_json().len()).sum::<usize>() < 1_000_000);
+    }
+}
