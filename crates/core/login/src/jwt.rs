@@ -1,6 +1,7 @@
 //! JSON Web Tokens (RFC 7519) in their compact form: `HEADER.CLAIMS.SIGNATURE`. This module does not validate them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use headwater_base::config::oauth::Claim;
 use serde_json::{Map, Value};
@@ -46,6 +47,30 @@ fn object(part: &str) -> Option<Map<String, Value>> {
     serde_json::from_slice(&base64::decode_url(part)?).ok()
 }
 
+fn texts(claim: &Value) -> Option<Vec<&str>> {
+    match claim {
+        Value::Array(items) => items.iter().map(Value::as_str).collect(),
+        one => one.as_str().map(|text| vec![text]),
+    }
+}
+
+/// Why a token's groups cannot be read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UnknownGroups {
+    WrongType,
+    /// The token refers to another source for the claim. Entra ID does that for a user with many groups.
+    Distributed,
+}
+
+impl fmt::Display for UnknownGroups {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::WrongType => "its groups claim is not a string or a list of strings",
+            Self::Distributed => "the provider has left out its groups claim (_claim_names)",
+        })
+    }
+}
+
 impl Claims {
     fn get<'a, T>(&'a self, name: &str, read: impl Fn(&'a Value) -> Option<T>) -> Result<Option<T>, String> {
         let claim = self.0.get(name).filter(|claim| !claim.is_null());
@@ -65,10 +90,27 @@ impl Claims {
     /// # Errors
     /// The claim has another type.
     pub fn texts(&self, name: &str) -> Result<Option<Vec<&str>>, String> {
-        self.get(name, |claim| match claim {
-            Value::Array(items) => items.iter().map(Value::as_str).collect(),
-            one => one.as_str().map(|text| vec![text]),
-        })
+        self.get(name, texts)
+    }
+
+    /// The user's groups, sorted and distinct. If no claim has exactly this name, its dots separate the names of nested objects, as in
+    /// `realm_access.roles`.
+    ///
+    /// # Errors
+    /// The token does not show all groups, so a DENY on one of them could be missed.
+    pub fn groups(&self, name: &str) -> Result<BTreeSet<&str>, UnknownGroups> {
+        if self.0.get("_claim_names").is_some_and(|names| names.get(name).is_some()) {
+            return Err(UnknownGroups::Distributed);
+        }
+        let nested = || {
+            let mut path = name.split('.');
+            let first = self.0.get(path.next()?)?;
+            path.try_fold(first, |object, name| object.get(name))
+        };
+        match self.0.get(name).or_else(nested) {
+            None | Some(Value::Null) => Ok(BTreeSet::new()),
+            Some(claim) => texts(claim).map(BTreeSet::from_iter).ok_or(UnknownGroups::WrongType),
+        }
     }
 
     /// A time claim, in milliseconds since 1970.
@@ -103,4 +145,25 @@ pub fn unsecured(claims: &BTreeMap<String, Claim>, now_ms: i64, lifetime_s: i64)
     ]);
     let claims = base64::encode_url(Value::Object(all).to_string().as_bytes());
     format!("{}.{claims}.", base64::encode_url(br#"{"alg":"none"}"#))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn groups_are_read_completely_or_not_at_all() {
+        for (json, name, expected) in [
+            (r#"{"g": ["/ops", "a b", "/ops"]}"#, "g", Ok(vec!["/ops", "a b"])),
+            (r#"{"g": "a,b"}"#, "g", Ok(vec!["a,b"])),
+            (r#"{"realm": {"roles": ["a"]}}"#, "realm.roles", Ok(vec!["a"])),
+            (r#"{"https://a.test/g": ["a"]}"#, "https://a.test/g", Ok(vec!["a"])),
+            ("{}", "g", Ok(vec![])),
+            (r#"{"g": ["a", 1]}"#, "g", Err(UnknownGroups::WrongType)),
+            (r#"{"_claim_names": {"g": "src1"}}"#, "g", Err(UnknownGroups::Distributed)),
+        ] {
+            let claims = Claims(serde_json::from_str(json).expect("an object"));
+            assert_eq!(claims.groups(name).map(Vec::from_iter), expected, "{json}");
+        }
+    }
 }

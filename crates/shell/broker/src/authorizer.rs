@@ -6,11 +6,13 @@
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use headwater_base::config::node::AuthorizerConfig;
+use headwater_audit::{Category, Event, Outcome};
+use headwater_base::config::node::{AuthorizerConfig, NodeConfig};
 use headwater_base::{AclOperation, Offset, Principal, Resource};
 use headwater_runtime::{LineLimit, Runtime};
-use headwater_security::acl::{Client, ProtectedResources, Rule, StandardAuthorizer, advice};
+use headwater_security::acl::{Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, advice};
 
+use crate::audit::AuditLog;
 use crate::machine::refusals::{Question, Refusals};
 use crate::quorum::QuorumHandle;
 
@@ -29,25 +31,41 @@ impl Authorizer {
     /// Creates the configured authorizer.
     #[must_use]
     pub fn new(config: Option<&AuthorizerConfig>, runtime: &Runtime, quorum: &QuorumHandle) -> Self {
-        Self::protecting(ProtectedResources::default(), config, runtime, quorum)
+        config.map_or(Self::AllowAll, |config| NodeRules::new(config, runtime, quorum).into_authorizer(None))
     }
 
-    /// As [`Self::new`], with protected resources.
-    pub(crate) fn protecting(
-        protected: ProtectedResources,
-        config: Option<&AuthorizerConfig>,
+    /// As [`Self::new`], with the node's protected resources and audit log.
+    pub(crate) fn of_node(
+        config: &NodeConfig,
+        audit: Option<Arc<AuditLog>>,
         runtime: &Runtime,
         quorum: &QuorumHandle,
     ) -> Self {
-        let Some(config) = config else { return Self::AllowAll };
+        let Some(settings) = &config.authorizer else { return Self::AllowAll };
+        let protected = ProtectedResources::of_node(config);
+        NodeRules { protected, ..NodeRules::new(settings, runtime, quorum) }.into_authorizer(audit)
+    }
+
+    /// The authorizer for a client that is in these groups.
+    pub(crate) fn with_groups(&self, groups: Groups) -> Self {
+        let Self::Acls(acls) = self else { return self.clone() };
         Self::Acls(Arc::new(AclAuthorizer {
-            rules: StandardAuthorizer(config.clone()),
-            protected,
-            runtime: runtime.clone(),
-            quorum: quorum.clone(),
-            refusals: Mutex::default(),
-            lines: LineLimit::new(),
+            node: Arc::clone(&acls.node),
+            groups,
+            audit: acls.audit.clone(),
         }))
+    }
+
+    /// As [`Self::with_groups`], for a forwarded request. The broker that received it records it in the audit log.
+    pub(crate) fn for_forwarded(&self, groups: Groups) -> Self {
+        let Self::Acls(acls) = self else { return self.clone() };
+        Self::Acls(Arc::new(AclAuthorizer { node: Arc::clone(&acls.node), groups, audit: None }))
+    }
+
+    /// The client's groups.
+    pub(crate) fn groups(&self) -> &Groups {
+        static NONE: Groups = Groups::new();
+        if let Self::Acls(acls) = self { &acls.groups } else { &NONE }
     }
 
     /// Whether ACLs are enforced. If not, they cannot be described or changed.
@@ -74,7 +92,7 @@ impl Authorizer {
     }
 
     pub(crate) fn protects(&self, resource: Resource<'_>) -> bool {
-        matches!(self, Self::Acls(acls) if acls.protected.contains(resource.kind(), resource.name()))
+        matches!(self, Self::Acls(acls) if acls.node.protected.contains(resource.kind(), resource.name()))
     }
 
     /// Whether a client may do an operation with some topic.
@@ -82,7 +100,11 @@ impl Authorizer {
     pub fn allows_with_some_topic(&self, client: Client<'_>, operation: AclOperation) -> bool {
         match self {
             Self::AllowAll => true,
-            Self::Acls(it) => it.rules.allows_with_some_topic(&it.quorum.image().acls, client, operation),
+            Self::Acls(it) => it.node.rules.allows_with_some_topic(
+                &it.node.quorum.image().acls,
+                it.member(client),
+                operation,
+            ),
             // Test rules cannot list topics, so check the wildcard name.
             Self::Rules(allows) => allows(client.principal, operation, Resource::Topic("*")),
         }
@@ -92,7 +114,7 @@ impl Authorizer {
     #[must_use]
     pub fn report(&self) -> String {
         match self {
-            Self::Acls(acls) => acls.report(),
+            Self::Acls(acls) => acls.node.report(),
             _ => "No ACL is in force: no authorizer is configured (authorizer.class.name).\n".to_owned(),
         }
     }
@@ -102,14 +124,64 @@ impl Authorizer {
     pub fn allows_everything(&self, principal: &Principal) -> bool {
         match self {
             Self::AllowAll => true,
-            Self::Acls(acls) => acls.rules.0.super_users.contains(principal),
+            Self::Acls(acls) => acls.is_super_user(principal),
             Self::Rules(_) => false,
         }
     }
 }
 
-/// Authorizes by ACLs and records the denials.
+/// Authorizes a client by ACLs and records the denials.
 pub struct AclAuthorizer {
+    node: Arc<NodeRules>,
+    groups: Groups,
+    audit: Option<Arc<AuditLog>>,
+}
+
+impl AclAuthorizer {
+    fn member<'a>(&'a self, client: Client<'a>) -> Member<'a> {
+        Member { client, groups: &self.groups }
+    }
+
+    fn is_super_user(&self, principal: &Principal) -> bool {
+        self.node.rules.0.super_users.iter().any(|user| user == principal || self.groups.contains(user))
+    }
+
+    fn allows(
+        &self,
+        client: Client<'_>,
+        operation: AclOperation,
+        resource: Resource<'_>,
+        is_told: bool,
+    ) -> bool {
+        let node = &self.node;
+        let image = node.quorum.image();
+        if image.provenance.offset == Offset::NONE && !self.is_super_user(client.principal) {
+            // A controller's listener is open before the metadata are loaded: there may be ACLs that are not known yet.
+            return false;
+        }
+        let rule = node.rules.authorize_protecting(
+            &node.protected,
+            &image.acls,
+            self.member(client),
+            operation,
+            resource,
+        );
+        if is_told && !rule.allows() {
+            node.refused(client, operation, resource, rule);
+            if let Some(audit) = &self.audit {
+                let event = Event::new(Category::Denial, Outcome::Denied, operation.name())
+                    .principal(client.principal.to_string())
+                    .client(client.host)
+                    .resource(format!("{} {}", resource.kind(), resource.name()));
+                audit.record(event.detail(rule.to_string()));
+            }
+        }
+        rule.allows()
+    }
+}
+
+/// What the authorizers of all clients share.
+struct NodeRules {
     rules: StandardAuthorizer,
     protected: ProtectedResources,
     runtime: Runtime,
@@ -118,24 +190,20 @@ pub struct AclAuthorizer {
     lines: LineLimit,
 }
 
-impl AclAuthorizer {
-    fn allows(
-        &self,
-        client: Client<'_>,
-        operation: AclOperation,
-        resource: Resource<'_>,
-        is_told: bool,
-    ) -> bool {
-        let image = self.quorum.image();
-        if image.provenance.offset == Offset::NONE && !self.rules.0.super_users.contains(client.principal) {
-            // A controller's listener is open before the metadata are loaded: there may be ACLs that are not known yet.
-            return false;
+impl NodeRules {
+    fn new(config: &AuthorizerConfig, runtime: &Runtime, quorum: &QuorumHandle) -> Self {
+        Self {
+            rules: StandardAuthorizer(config.clone()),
+            protected: ProtectedResources::default(),
+            runtime: runtime.clone(),
+            quorum: quorum.clone(),
+            refusals: Mutex::default(),
+            lines: LineLimit::new(),
         }
-        let rule = self.rules.authorize_protecting(&self.protected, &image.acls, client, operation, resource);
-        if is_told && !rule.allows() {
-            self.refused(client, operation, resource, rule);
-        }
-        rule.allows()
+    }
+
+    fn into_authorizer(self, audit: Option<Arc<AuditLog>>) -> Authorizer {
+        Authorizer::Acls(Arc::new(AclAuthorizer { node: Arc::new(self), groups: Groups::new(), audit }))
     }
 
     fn refused(&self, client: Client<'_>, operation: AclOperation, resource: Resource<'_>, rule: Rule<'_>) {
@@ -199,7 +267,7 @@ impl AclAuthorizer {
 
 impl std::fmt::Debug for AclAuthorizer {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("AclAuthorizer").field(&self.rules).finish()
+        f.debug_tuple("AclAuthorizer").field(&self.node.rules).finish()
     }
 }
 

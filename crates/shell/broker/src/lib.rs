@@ -44,6 +44,7 @@
 //! - **Background work** (`storage/src`): checkpoints and retention (`housekeeping.rs`), compaction (`cleaner`), the scrub (`scrub.rs`) and moves between
 //!   directories (`moves`) run on the directories' background threads, with short locks.
 //! - **Configuration** (`live_config.rs`): the file, overlaid with the metadata's dynamic settings. Code reads a setting there at each use.
+//! - **Audit log** (`audit.rs`): dispatch, the authorizer and authentication queue events, which one task appends (`audit_writer.rs`).
 //! - **Metrics** (`metrics`): counters per core, served by `metrics_endpoint` under the names that Kafka dashboards use.
 //! - **Quorum** (`quorum`): one task on the control core owns the replica of the metadata log (`replica.rs`), the committed images
 //!   (`metadata_loader.rs`) and, while the node leads, the controller (`active.rs`). Voters and observers run the same task. A standby controller applies
@@ -75,6 +76,8 @@
 //! each directory whose logs could all be opened. Without that file, the next start checks each log after its recovery point.
 
 pub mod api;
+mod audit;
+mod audit_writer;
 pub mod authorizer;
 pub mod broker;
 pub mod client_quotas;

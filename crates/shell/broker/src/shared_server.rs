@@ -16,8 +16,8 @@ use headwater_metadata::{Image, MetadataVersion};
 use headwater_protocol::ApiKey;
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::MemoryPool;
-use headwater_security::acl::ProtectedResources;
 
+use crate::audit::AuditLog;
 use crate::authorizer::Authorizer;
 use crate::client_quotas::ClientQuotas;
 use crate::faults::Faults;
@@ -75,6 +75,7 @@ pub struct SharedServer {
     pub limits: Limits,
     pub client_quotas: Arc<ClientQuotas>,
     pub authorizer: Authorizer,
+    pub(crate) audit: Option<Arc<AuditLog>>,
     /// Access to the metadata and the controller.
     pub quorum: QuorumHandle,
     /// The security settings for connections to other nodes.
@@ -107,9 +108,8 @@ impl SharedServer {
         let names = config.file().listeners.bound.iter().map(|listener| listener.name.as_str());
         let mut decoy_key = [0; 16];
         runtime.random_bytes(&mut decoy_key);
-        let protected = ProtectedResources::of_node(config.file());
-        let authorizer =
-            Authorizer::protecting(protected, config.file().authorizer.as_ref(), &runtime, &quorum);
+        let audit = AuditLog::new(&runtime, config.file());
+        let authorizer = Authorizer::of_node(config.file(), audit.clone(), &runtime, &quorum);
         let started = (runtime.now(), runtime.wall_clock_ms());
         Arc::new(Self {
             metrics: Metrics::new(runtime.cores(), names, started),
@@ -121,6 +121,7 @@ impl SharedServer {
             loggers: Loggers::default(),
             client_quotas,
             authorizer,
+            audit,
             quorum,
             links,
             broker_connections: BrokerConnections::default(),

@@ -62,7 +62,9 @@ impl KeySet {
         Self::of(&document).ok_or_else(|| Failure::permanent(endpoint, "no JWKS: it has no list \"keys\""))
     }
 
-    pub(crate) fn of(document: &Value) -> Option<Self> {
+    /// Reads a JWKS; `None` if the document is not one.
+    #[must_use]
+    pub fn of(document: &Value) -> Option<Self> {
         Some(Self(document["keys"].as_array()?.iter().filter_map(Key::of).collect()))
     }
 

@@ -8,7 +8,7 @@ use headwater_base::acl::{
 };
 use headwater_metadata::acls::AclsImage;
 
-use super::{Client, StandardAuthorizer, matches_client};
+use super::{Identity, StandardAuthorizer};
 
 /// The resource name that Kafka authorizes first, so that super users and `allow.everyone.if.no.acl.found` apply.
 const SOME_NAME: &str = "hardcode";
@@ -20,14 +20,14 @@ impl StandardAuthorizer {
     pub fn allows_with_some_topic(
         &self,
         acls: &AclsImage,
-        client: Client<'_>,
+        client: impl Identity,
         operation: AclOperation,
     ) -> bool {
         if self.authorize(acls, client, operation, Resource::Topic(SOME_NAME)).allows() {
             return true;
         }
         let concerns = |acl: &&AclBinding| {
-            matches_client(acl, client) && [operation, AclOperation::All].contains(&acl.entry.operation)
+            client.is_matched_by(acl) && [operation, AclOperation::All].contains(&acl.entry.operation)
         };
         let names = |permission, pattern| {
             let acls = acls.of_type(AclResourceType::Topic).filter(concerns);

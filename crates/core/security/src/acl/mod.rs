@@ -12,6 +12,7 @@
 
 pub mod advice;
 mod by_resource_type;
+mod identity;
 mod protected;
 #[cfg(test)]
 mod tests;
@@ -25,6 +26,7 @@ use headwater_base::config::node::AuthorizerConfig;
 use headwater_base::{Principal, Resource};
 use headwater_metadata::acls::AclsImage;
 
+pub use identity::{Groups, Identity, Member, group};
 pub use protected::{NameList, ProtectedResources};
 
 /// The principal and host of a request.
@@ -85,7 +87,7 @@ impl StandardAuthorizer {
     pub fn authorize<'a>(
         &self,
         acls: &'a AclsImage,
-        client: Client<'_>,
+        client: impl Identity,
         operation: AclOperation,
         resource: Resource<'_>,
     ) -> Rule<'a> {
@@ -97,16 +99,16 @@ impl StandardAuthorizer {
     pub fn authorize_by<'a>(
         &self,
         acls: impl Iterator<Item = &'a AclBinding>,
-        client: Client<'_>,
+        client: impl Identity,
         operation: AclOperation,
     ) -> Rule<'a> {
-        if self.0.super_users.contains(client.principal) {
+        if self.0.super_users.iter().any(|user| client.is(user)) {
             return Rule::SuperUser;
         }
         let (mut has_acls, mut allowing) = (false, None);
         for acl in acls {
             has_acls = true;
-            if !matches_client(acl, client) || !covers(acl, operation) {
+            if !client.is_matched_by(acl) || !covers(acl, operation) {
                 continue;
             }
             match acl.entry.permission_type {

@@ -10,7 +10,7 @@ use headwater_base::acl::{
 use headwater_base::config::node::NodeConfig;
 use headwater_metadata::acls::AclsImage;
 
-use super::{Client, Rule, StandardAuthorizer, matching};
+use super::{Identity, Rule, StandardAuthorizer, matching};
 
 /// Names of resources. An entry that ends with `*` is a prefix.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -55,10 +55,11 @@ impl ProtectedResources {
         Self::read(|setting| config.file_texts().get(setting).map(String::as_str))
     }
 
-    /// Whether a resource is protected.
+    /// Whether a resource is protected. The audit topic always is.
     #[must_use]
     pub fn contains(&self, kind: AclResourceType, name: &str) -> bool {
-        self.0.iter().any(|(listed, names)| *listed == kind && names.contains(name))
+        kind == AclResourceType::Topic && name == headwater_audit::TOPIC
+            || self.0.iter().any(|(listed, names)| *listed == kind && names.contains(name))
     }
 }
 
@@ -69,7 +70,7 @@ impl StandardAuthorizer {
         &self,
         protected: &ProtectedResources,
         acls: &'a AclsImage,
-        client: Client<'_>,
+        client: impl Identity,
         operation: AclOperation,
         resource: Resource<'_>,
     ) -> Rule<'a> {
@@ -85,7 +86,7 @@ impl StandardAuthorizer {
     pub fn authorize_protected_by<'a>(
         &self,
         acls: impl Iterator<Item = &'a AclBinding>,
-        client: Client<'_>,
+        client: impl Identity,
         operation: AclOperation,
     ) -> Rule<'a> {
         match self.authorize_by(acls.filter(|acl| !is_wildcard_allow(acl)), client, operation) {

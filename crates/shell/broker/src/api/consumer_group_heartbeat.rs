@@ -42,6 +42,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if let Err((error, why)) = check_heartbeat(&message, request.version, &groups.machine) {
         return Ok(request.answerer.now(&refused(error, Some(why))));
     }
+    request.broker.groups.service.note_user_groups(&request.peer.principal, request.peer.authorizer.groups());
     let caller = Caller {
         client_id: request.client_id.clone().unwrap_or_default(),
         client_host: format!("/{}", request.peer.host),

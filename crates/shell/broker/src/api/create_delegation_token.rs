@@ -72,7 +72,8 @@ fn operation(
 }
 
 fn check(request: &ControllerRequest<'_>, wanted: &CreateDelegationToken) -> Result<(), ErrorCode> {
-    if !request.peer.may_ask_for_tokens() {
+    // A delegation token has no groups, so it would escape a DENY on one of them.
+    if !request.peer.may_ask_for_tokens() || !request.peer.authorizer.groups().is_empty() {
         return Err(ErrorCode::DelegationTokenRequestNotAllowed);
     }
     let is_own = wanted.owner == wanted.requester;

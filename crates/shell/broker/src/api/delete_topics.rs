@@ -44,11 +44,16 @@ fn take_denied(
     request: &ControllerRequest<'_>,
     message: &mut DeleteTopicsRequest,
 ) -> Vec<DeletableTopicResult> {
-    if request.allows_silently(AclOperation::Delete, Resource::Cluster) {
+    if request.peer.allows_everything() {
         return Vec::new();
     }
+    // DELETE on the cluster covers all topics but the protected ones.
+    let has_cluster_acl = request.allows_silently(AclOperation::Delete, Resource::Cluster);
     let image = request.server.image();
-    let may = |operation, name: &str| request.allows(operation, Resource::Topic(name));
+    let may = |operation, name: &str| {
+        let topic = Resource::Topic(name);
+        has_cluster_acl && !request.peer.authorizer.protects(topic) || request.allows(operation, topic)
+    };
     let mut results = Vec::new();
 
     let by_name = message.topics.iter().filter(|topic| topic.topic_id == Uuid::ZERO);

@@ -17,7 +17,7 @@ use headwater_protocol::messages::describe_topic_partitions_response::{
 };
 
 use super::metadata::{ids, leader_error, offline};
-use super::topic_names::is_internal;
+use super::topic_names::is_listed_as_internal;
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::request::Peer;
 
@@ -126,7 +126,7 @@ impl Page<'_> {
         self.topics.push(DescribeTopicPartitionsResponseTopic {
             name: Some(topic.name.to_string()),
             topic_id: topic.id,
-            is_internal: is_internal(&topic.name),
+            is_internal: is_listed_as_internal(&topic.name),
             partitions,
             topic_authorized_operations: self.peer.authorized_operations(Resource::Topic(&topic.name)),
             ..DescribeTopicPartitionsResponseTopic::default()
@@ -170,7 +170,7 @@ fn unknown(peer: &Peer, name: &str) -> DescribeTopicPartitionsResponseTopic {
     DescribeTopicPartitionsResponseTopic {
         error_code: error.code(),
         name: Some(name.to_owned()),
-        is_internal: is_internal(name),
+        is_internal: is_listed_as_internal(name),
         topic_authorized_operations: peer.authorized_operations(Resource::Topic(name)),
         ..DescribeTopicPartitionsResponseTopic::default()
     }

@@ -9,10 +9,8 @@ use std::sync::Arc;
 
 use headwater_base::{AclOperation, ErrorCode, Principal};
 use headwater_protocol::api::ApiKey;
-use headwater_protocol::data::default_principal_data::DefaultPrincipalData;
 use headwater_protocol::messages::envelope_request::EnvelopeRequest;
 use headwater_protocol::messages::envelope_response::EnvelopeResponse;
-use headwater_protocol::{Message, Reader};
 
 use super::{ApiHandler, Close, ControllerRequest, ROWS, Reply, RequestHeader, Row, Scope, Server, dispatch};
 use crate::authorizer::java_host;
@@ -42,7 +40,9 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
 /// Decodes and dispatches the embedded request.
 fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(ApiKey, Reply), ErrorCode> {
     let EnvelopeRequest { mut request_data, request_principal, client_host_address } = message;
-    let principal = principal(request_principal.as_deref().unwrap_or_default())?;
+    let (principal, groups) =
+        super::forwarded_principal::decode(request_principal.as_deref().unwrap_or_default())
+            .ok_or(ErrorCode::PrincipalDeserializationFailure)?;
     let address = address(&client_host_address).ok_or(ErrorCode::InvalidRequest)?;
     let peer = Peer {
         address: SocketAddr::new(address, 0),
@@ -50,6 +50,7 @@ fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(Ap
         principal: Principal { kind: principal.type_.into(), name: principal.name.into() },
         by_delegation_token: principal.token_authenticated,
         is_forwarded: true,
+        authorizer: request.peer.authorizer.for_forwarded(groups),
         ..Peer::clone(request.peer)
     };
     let (header, body) = RequestHeader::read(&mut request_data).map_err(|_| ErrorCode::UnsupportedVersion)?;
@@ -67,16 +68,6 @@ fn open(request: &ControllerRequest<'_>, message: EnvelopeRequest) -> Result<(Ap
 fn is_forwardable(key: ApiKey) -> bool {
     let mut rows = ROWS.iter().filter(|row| row.key == key);
     rows.any(|row| matches!(row.decides, ApiHandler::Controller(_)) && row.serves(Scope::Broker))
-}
-
-fn principal(bytes: &[u8]) -> Result<DefaultPrincipalData, ErrorCode> {
-    let unreadable = ErrorCode::PrincipalDeserializationFailure;
-    let (version, data) = bytes.split_first_chunk::<2>().ok_or(unreadable)?;
-    let version = i16::from_be_bytes(*version);
-    if version != 0 {
-        return Err(unreadable);
-    }
-    DefaultPrincipalData::decode_message(&mut Reader::new(data), version).map_err(|_| unreadable)
 }
 
 fn address(bytes: &[u8]) -> Option<IpAddr> {

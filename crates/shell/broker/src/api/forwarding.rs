@@ -13,13 +13,11 @@ use headwater_protocol::messages::envelope_request::EnvelopeRequest;
 use headwater_protocol::messages::incremental_alter_configs_request::IncrementalAlterConfigsRequest;
 use headwater_protocol::{ApiKey, EncodeError, Message, Reader, Writer};
 
-use super::{Reply, ResponseEncoder};
+use super::{Reply, ResponseEncoder, forwarded_principal};
 use crate::request::Peer;
 use crate::request::Response;
 use crate::shared_server::SharedServer;
 
-/// The version of the serialized principal.
-const PRINCIPAL_VERSION: i16 = 0;
 /// How long a response waits for the change to become visible on this broker, which the client is likely to query next.
 const EFFECT_WAIT: Duration = Duration::from_secs(1);
 
@@ -93,9 +91,7 @@ fn envelope(
         name: peer.principal.name.to_string(),
         token_authenticated: peer.by_delegation_token,
     };
-    let mut writer = Writer::new();
-    principal.encode_message(&mut writer, PRINCIPAL_VERSION)?;
-    let request_principal = [PRINCIPAL_VERSION.to_be_bytes().as_slice(), &writer.into_bytes()].concat();
+    let request_principal = forwarded_principal::encode(&principal, peer.authorizer.groups())?;
     let client_host_address = match peer.address.ip().to_canonical() {
         std::net::IpAddr::V4(address) => address.octets().to_vec(),
         std::net::IpAddr::V6(address) => address.octets().to_vec(),

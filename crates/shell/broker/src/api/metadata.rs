@@ -23,7 +23,7 @@ use headwater_protocol::messages::metadata_response::{
 };
 
 use super::authorization::UNASKED;
-use super::topic_names::is_internal;
+use super::topic_names::is_listed_as_internal;
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::request::Peer;
@@ -48,8 +48,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }
     let broker = Arc::clone(request.broker);
     Ok(request.answerer.later(async move {
-        broker.auto_create(missing).await;
+        broker.auto_create(missing.clone()).await;
         let image = broker.image();
+        super::audit::record_auto_creation(&broker, &peer, &missing);
         answer(&broker, &image, &peer, version, &message)
     }))
 }
@@ -80,7 +81,7 @@ fn missing_topics(request: &Request<'_>, message: &MetadataRequest, image: &Imag
         .filter(|name| may_describe(request.peer, name) && may_create(request.peer, name))
         .take(MAX_AUTO_CREATED)
         .collect();
-    missing.into_iter().filter(|name| !is_internal(name)).map(str::to_owned).collect()
+    missing.into_iter().filter(|name| !is_listed_as_internal(name)).map(str::to_owned).collect()
 }
 
 fn answer(
@@ -113,7 +114,7 @@ fn answer(
                 _ if !may_describe(peer, name) => unauthorized(Some(name), Uuid::ZERO),
                 Some(topic) => found(topic),
                 None if creates && !may_create(peer, name) => MetadataResponseTopic {
-                    is_internal: is_internal(name),
+                    is_internal: is_listed_as_internal(name),
                     ..unauthorized(Some(name), Uuid::ZERO)
                 },
                 // Kafka returns the authorized operations even for a missing topic.
@@ -210,7 +211,7 @@ fn missing_name(name: &str) -> MetadataResponseTopic {
     MetadataResponseTopic {
         error_code: error.code(),
         name: Some(name.to_owned()),
-        is_internal: is_internal(name),
+        is_internal: is_listed_as_internal(name),
         ..MetadataResponseTopic::default()
     }
 }
@@ -248,7 +249,7 @@ fn topic_answer(
         error_code: 0,
         name: Some(topic.name.to_string()),
         topic_id: topic.id,
-        is_internal: is_internal(&topic.name),
+        is_internal: is_listed_as_internal(&topic.name),
         partitions: topic
             .partitions()
             .map(|(index, partition)| partition_answer(index.0, partition, image, listener, version))

@@ -18,6 +18,7 @@ mod alter_user_scram_credentials;
 pub mod answer;
 mod api_versions;
 mod assign_replicas_to_dirs;
+mod audit;
 mod authorization;
 mod broker_heartbeat;
 mod broker_registration;
@@ -54,6 +55,7 @@ pub mod faults;
 mod fetch;
 mod fetch_metadata;
 mod find_coordinator;
+mod forwarded_principal;
 mod forwarding;
 mod heartbeat;
 mod incremental_alter_configs;
@@ -383,7 +385,8 @@ pub fn dispatch(
         return Err(Close(format!("{name} v{version} is not served, only v{min} to v{max}")));
     }
     let shared = server.shared();
-    match (row.decides, server) {
+    let audited = audit::AuditedRequest::begin(shared, peer, answerer, body);
+    let reply = match (row.decides, server) {
         (ApiHandler::Broker(handle) | ApiHandler::Each { broker: handle, .. }, Server::Broker(broker)) => {
             handle(&Request { server: shared, broker, peer, version, client_id, answerer }, body)
         }
@@ -409,5 +412,9 @@ pub fn dispatch(
                 reply
             })
         }
-    }
+    }?;
+    Ok(match audited {
+        Some(audited) => audited.observe(reply),
+        None => reply,
+    })
 }

@@ -12,6 +12,7 @@
 //!
 //! An unauthenticated client is limited to [`MAX_LOGIN_BYTES`] of request memory, one response, and [`LOGIN_TIME`].
 
+use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,6 +27,7 @@ use headwater_protocol::messages::sasl_handshake_request::SaslHandshakeRequest;
 use headwater_protocol::messages::sasl_handshake_response::SaslHandshakeResponse;
 use headwater_protocol::{ApiKey, Message, Reader};
 use headwater_runtime::Tick;
+use headwater_security::acl::Groups;
 use headwater_security::bearer::InvalidToken;
 use headwater_security::{Authenticated, Credentials, Exchange, Refusal, Step};
 
@@ -50,6 +52,8 @@ pub struct Login {
     logins: Arc<ListenerLogins>,
     /// The previous session and principal, during re-authentication.
     renewed: Option<(Session, Principal)>,
+    /// The groups in the client's token, once it is accepted.
+    groups: Groups,
 }
 
 /// The outcome of one request during authentication.
@@ -76,13 +80,17 @@ impl Login {
     /// Starts the first authentication.
     #[must_use]
     pub fn new(logins: Arc<ListenerLogins>) -> Self {
-        Self { state: State::Start, logins, renewed: None }
+        Self { state: State::Start, logins, renewed: None, groups: Groups::new() }
     }
 
     /// Starts a re-authentication.
     #[must_use]
     pub fn renewing(logins: Arc<ListenerLogins>, session: Session, principal: Principal) -> Self {
-        Self { state: State::Handshake, logins, renewed: Some((session, principal)) }
+        Self { state: State::Handshake, logins, renewed: Some((session, principal)), groups: Groups::new() }
+    }
+
+    pub(super) fn into_groups(self) -> Groups {
+        self.groups
     }
 
     /// The largest accepted frame.
@@ -170,9 +178,15 @@ impl Login {
         let mut random = [0; 16];
         request.server.runtime.random_bytes(&mut random);
         let image = request.server.image();
-        let users =
-            Users { logins: &self.logins, image: &image, server: request.server, listener: request.listener };
+        let users = Users {
+            logins: &self.logins,
+            image: &image,
+            server: request.server,
+            listener: request.listener,
+            groups: Cell::default(),
+        };
         let step = exchange.step(message, &users, random).and_then(|step| self.same_principal(step));
+        self.groups = users.groups.take();
         let answer = |auth_bytes: Vec<u8>, session_lifetime_ms: i64| {
             if is_bare {
                 let length = u32::try_from(auth_bytes.len()).unwrap_or(0).to_be_bytes();
@@ -253,6 +267,8 @@ struct Users<'a> {
     image: &'a Image,
     server: &'a SharedServer,
     listener: &'a str,
+    /// Receives the groups of an accepted token.
+    groups: Cell<Groups>,
 }
 
 impl Credentials for Users<'_> {
@@ -280,7 +296,9 @@ impl Credentials for Users<'_> {
 
     fn bearer(&self, token: &str) -> Result<Authenticated, InvalidToken> {
         let validator = self.server.logins.validators.get(self.listener).ok_or("the listener takes none")?;
-        validator.check(token, self.server.runtime.wall_clock_ms())
+        let (client, groups) = validator.check(token, self.server.runtime.wall_clock_ms())?;
+        self.groups.set(groups);
+        Ok(client)
     }
 
     fn decoy_key(&self) -> [u8; 16] {

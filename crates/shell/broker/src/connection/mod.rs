@@ -11,6 +11,7 @@
 //! Limits: [`MAX_IN_FLIGHT`] requests in flight, [`MAX_OUTPUT_BYTES`] unwritten, and the request memory pool. Reading pauses while a
 //! limit is exceeded, so a peer that never reads its responses blocks itself.
 
+mod audit;
 mod authentication;
 pub mod core_balancer;
 mod handoff;
@@ -163,7 +164,9 @@ impl Connection {
         let ended = std::future::poll_fn(|cx| self.poll(cx)).await;
         // If the client's token was rejected, report that as the cause, however the connection ended.
         let refusal = self.login.as_ref().and_then(|(login, _)| login.refusal());
-        refusal.map_or(ended, |refusal| Ended::Refused(refusal.to_string()))
+        let Some(reason) = refusal.map(ToString::to_string) else { return ended };
+        audit::record_failure(&self.shared, &self.peer, &reason);
+        Ended::Refused(reason)
     }
 
     /// Records the pending requests of a closed connection as abandoned.
@@ -352,6 +355,7 @@ impl Connection {
             let peer = Peer::clone(&self.peer);
             let principal = tls.principal(&name).map_err(Ended::Refused)?;
             self.peer = Rc::new(Peer { principal, ..peer });
+            audit::record_success(&self.shared, &self.peer);
         }
         Ok(())
     }
@@ -520,14 +524,23 @@ impl Connection {
                 let (principal, by_delegation_token) =
                     (Principal::user(client.user), client.by_delegation_token);
                 let peer = Peer::clone(&self.peer);
-                self.peer = Rc::new(Peer { session: Some(session), principal, by_delegation_token, ..peer });
-                self.login = None;
+                let groups = self.login.take().map(|(login, _)| login.into_groups()).unwrap_or_default();
+                let authorizer = peer.authorizer.with_groups(groups);
+                self.peer = Rc::new(Peer {
+                    session: Some(session),
+                    principal,
+                    by_delegation_token,
+                    authorizer,
+                    ..peer
+                });
+                audit::record_success(&self.shared, &self.peer);
                 self.has_request = true;
                 response
             }
             Progress::Failed(response, why) => {
                 let now_ms = self.shared.runtime.wall_clock_ms();
                 self.shared.logins.failures.note(now_ms, &self.peer.host, &self.peer.listener, &why);
+                audit::record_failure(&self.shared, &self.peer, &why);
                 self.ending = Some(why);
                 response
             }

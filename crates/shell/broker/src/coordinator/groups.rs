@@ -1,17 +1,19 @@
 //! Group coordinators: the partitions of `__consumer_offsets`, with `headwater_group` as their machine.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use headwater_base::{AclOperation, Resource};
+use headwater_base::{AclOperation, Principal, Resource};
 use headwater_group::consumer::RegexJob;
 use headwater_group::{Caller, Event, GroupConfig, GroupEvent, Shard};
 use headwater_protocol::group::RecordKey;
 use headwater_protocol::group::group_metadata_key::GroupMetadataKey;
 use headwater_records::Codec;
+use headwater_runtime::sync::lock;
 use headwater_runtime::{LineLimit, LocalBoxFuture, Runtime, Tick};
-use headwater_security::acl::{Client, ProtectedResources, StandardAuthorizer};
+use headwater_security::acl::{Client, Groups, Member, ProtectedResources, StandardAuthorizer};
 use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
@@ -23,6 +25,8 @@ use crate::live_config::LiveConfig;
 
 /// The topic that holds groups and offsets.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
+/// A user who is evicted returns with the next heartbeat.
+const MAX_USERS_WITH_GROUPS: usize = 10_000;
 
 /// The group coordinators of this node.
 pub type GroupCoordinators = CoordinatorRuntime<GroupService>;
@@ -31,17 +35,35 @@ pub struct GroupService {
     config: Arc<LiveConfig>,
     /// The metrics shared by all group coordinators.
     pub metrics: GroupMetrics,
+    /// The `Group:` principals of each user at its last heartbeat, for the resolution of regular expressions that it may start.
+    user_groups: Arc<Mutex<BTreeMap<Principal, Groups>>>,
 }
 
 impl GroupCoordinators {
     /// Group coordinators of a node whose metadata is not read yet.
     #[must_use]
     pub fn new(runtime: Runtime, config: Arc<LiveConfig>, table: Arc<PartitionTable>) -> Arc<Self> {
-        Self::with_service(runtime, table, GroupService { config, metrics: GroupMetrics::default() })
+        Self::with_service(
+            runtime,
+            table,
+            GroupService { config, metrics: GroupMetrics::default(), user_groups: Arc::default() },
+        )
     }
 }
 
 impl GroupService {
+    pub(crate) fn note_user_groups(&self, user: &Principal, groups: &Groups) {
+        let mut known = lock(&self.user_groups);
+        if groups.is_empty() {
+            known.remove(user);
+        } else if known.get(user) != Some(groups) {
+            if known.len() >= MAX_USERS_WITH_GROUPS {
+                known.pop_first();
+            }
+            known.insert(user.clone(), groups.clone());
+        }
+    }
+
     /// The configured definition of `__consumer_offsets`.
     #[must_use]
     pub fn topic(&self) -> InternalTopic {
@@ -152,15 +174,20 @@ impl CoordinatorService for GroupService {
         surroundings: EffectContext,
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let authorizer = self.config.file().authorizer.clone().map(StandardAuthorizer);
+        let user_groups = Arc::clone(&self.user_groups);
         let protected = ProtectedResources::of_node(self.config.file());
         Box::pin(async move {
             let EffectContext { runtime, partition, image } = surroundings;
             let image = image.get();
             let wall_ms = runtime.wall_clock_ms();
             let resolve = move || {
+                let groups = OnceCell::new();
                 let may_describe = |member: &Caller, topic: &str| {
                     let host = member.client_host.trim_start_matches('/');
-                    let client = Client { principal: &member.principal, host };
+                    let groups = groups.get_or_init(|| {
+                        lock(&user_groups).get(&member.principal).cloned().unwrap_or_default()
+                    });
+                    let client = Member { client: Client { principal: &member.principal, host }, groups };
                     authorizer.as_ref().is_none_or(|it| {
                         let topic = Resource::Topic(topic);
                         it.authorize_protecting(

@@ -4,12 +4,14 @@
 //! markers.rs      WriteTxnMarkers: the coordinator is here, a partition is led by another broker
 //! partitions.rs   AddPartitionsToTxn: the partition is led here, the coordinator is on another broker
 //! courier.rs      sends per-partition operations to each broker, batching them while a request is in flight
+//! produce.rs      appends dead letters and audit events at the leader of their partition
 //! sender.rs       sends single requests, pipelined: share state, dead letters, end offsets
 //! ```
 
 mod courier;
 mod markers;
 mod partitions;
+mod produce;
 mod sender;
 
 use std::collections::BTreeSet;
@@ -21,6 +23,7 @@ use headwater_metadata::Image;
 pub(crate) use courier::{BatchSenders, PartitionOperation};
 pub(crate) use markers::Markers;
 pub(crate) use partitions::{AddedPartitions, AddingProducer};
+pub(crate) use produce::{InternalProducer, Leader, PRODUCE_TIMEOUT};
 pub(crate) use sender::InterBrokerSender;
 
 /// Another broker and its inter-broker address.

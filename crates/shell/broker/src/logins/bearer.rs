@@ -6,37 +6,73 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use headwater_base::config::Value;
+use headwater_base::config::node::NodeConfig;
 use headwater_base::config::oauth::{Endpoint, Validation};
 use headwater_oauth::{Jwt, KeySet, Unverified};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::{Notify, select2};
+use headwater_security::acl::{Groups, group};
 use headwater_security::bearer::{InvalidToken, check_signed, check_unsecured};
 use headwater_security::{Authenticated, quoted};
 
 /// The minimum time between key fetches, whatever tokens clients present. Also the polling interval for a file or a failed provider.
 const PAUSE: Duration = Duration::from_secs(5);
+const RESERVED_USERS: &str = "headwater.oauth.reserved.users";
 
 pub(crate) struct Validator {
     listener: String,
     validation: Validation,
     keys: ArcSwap<KeySet>,
     unknown_key: Notify,
+    groups_claim: Option<String>,
+    reserved_users: Vec<String>,
 }
 
 impl Validator {
-    pub(super) fn new(listener: String, validation: Validation) -> Self {
-        Self { listener, validation, keys: ArcSwap::default(), unknown_key: Notify::new() }
+    pub(super) fn new(listener: String, validation: Validation, config: &NodeConfig) -> Self {
+        let groups_claim = match config.value("headwater.oauth.groups.claim.name") {
+            Value::Text(name) if !name.is_empty() => Some(name),
+            _ => None,
+        };
+        let reserved_users = match config.value(RESERVED_USERS) {
+            Value::List(users) => users,
+            _ => Vec::new(),
+        };
+        Self {
+            listener,
+            validation,
+            keys: ArcSwap::default(),
+            unknown_key: Notify::new(),
+            groups_claim,
+            reserved_users,
+        }
     }
 
-    /// Validates a token and returns its identity.
-    pub(crate) fn check(&self, token: &str, wall_clock_ms: i64) -> Result<Authenticated, InvalidToken> {
+    /// Validates a token and returns its user and groups.
+    pub(crate) fn check(
+        &self,
+        token: &str,
+        wall_clock_ms: i64,
+    ) -> Result<(Authenticated, Groups), InvalidToken> {
         let token = Jwt::parse(token).ok_or("it is no JWT")?;
+        let client = self.validate(&token, wall_clock_ms)?;
+        if self.reserved_users.contains(&client.user) {
+            return Err(format!("its user {} is in {RESERVED_USERS}", quoted(&client.user)).into());
+        }
+        let Some(name) = &self.groups_claim else { return Ok((client, Groups::new())) };
+        let claims = token.claims().ok_or("its claims cannot be read")?;
+        let groups = claims.groups(name).map_err(|error| error.to_string())?;
+        Ok((client, groups.into_iter().map(group).collect()))
+    }
+
+    fn validate(&self, token: &Jwt<'_>, wall_clock_ms: i64) -> Result<Authenticated, InvalidToken> {
         let claims = match &self.validation {
-            Validation::Unsecured(claims) => return check_unsecured(&token, claims, wall_clock_ms),
+            Validation::Unsecured(claims) => return check_unsecured(token, claims, wall_clock_ms),
             Validation::Signed { claims, .. } => claims,
         };
-        let Err(unverified) = self.keys.load().verify(&token) else {
-            return check_signed(&token, claims, wall_clock_ms);
+        let Err(unverified) = self.keys.load().verify(token) else {
+            return check_signed(token, claims, wall_clock_ms);
         };
         let algorithm = quoted(token.algorithm());
         let key = quoted(token.header.get("kid").and_then(|id| id.as_str()).unwrap_or_default());

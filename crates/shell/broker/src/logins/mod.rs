@@ -29,7 +29,7 @@ impl Logins {
     pub(crate) fn new(config: &NodeConfig) -> Self {
         let validators = config.listeners.bound.iter().filter_map(|listener| {
             let validation = config.logins(&listener.name)?.bearer.clone()?;
-            Some((listener.name.clone(), Arc::new(Validator::new(listener.name.clone(), validation))))
+            Some((listener.name.clone(), Arc::new(Validator::new(listener.name.clone(), validation, config))))
         });
         let delegation_tokens = config.delegation_token_secret_key().map(DelegationTokens::new);
         Self { validators: validators.collect(), delegation_tokens, failures: Default::default() }

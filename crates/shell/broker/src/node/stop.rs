@@ -3,6 +3,7 @@
 use headwater_base::PlantedBug;
 
 use super::{Node, NodeError};
+use crate::audit_writer;
 use crate::controller_calls::heartbeat;
 use crate::metrics_endpoint::NodePhase;
 
@@ -15,6 +16,7 @@ impl Node {
         self.metrics.endpoint.enter(NodePhase::Stopping);
         let config = self.broker.config.file();
         let is_controlled = config.roles.broker && config.controlled_shutdown_enable();
+        audit_writer::flush(&self.broker).await;
         if is_controlled {
             self.drain().await;
         }
@@ -24,6 +26,7 @@ impl Node {
         if is_controlled {
             heartbeat::controlled_shutdown(&self.broker).await;
         }
+        audit_writer::log_unwritten(&self.broker);
         let storage = &self.broker.storage;
         let logs = storage
             .stop()

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use headwater_audit::Event;
 use headwater_base::{AclOperation, Principal, Resource};
 use headwater_security::acl::Client;
 
@@ -80,6 +81,11 @@ impl Peer {
         let is_known =
             self.is_forwarded || self.session.is_some() || self.principal != Principal::anonymous();
         is_known && !self.by_delegation_token
+    }
+
+    /// Names this client in an audit event.
+    pub(crate) fn attribute(&self, event: Event) -> Event {
+        event.principal(self.principal.to_string()).client(&*self.host)
     }
 
     fn client(&self) -> Client<'_> {

@@ -6,28 +6,22 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition};
 use headwater_metadata::{ConfigResource, ResourceType};
-use headwater_protocol::Records;
 use headwater_protocol::messages::create_topics_request::{
     CreatableTopic, CreatableTopicConfig, CreateTopicsRequest,
 };
-use headwater_protocol::messages::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use headwater_records::{BatchBuilder, BatchOptions, Header};
 use headwater_share::DeadLetter;
-use headwater_storage::partition::{Acks, FetchBound, Partition, ProduceTerms, ReadRequest};
+use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
 
 use super::batches::{Walk, WalkError};
 use super::settings::DeadLetterTopic;
-use super::{Leader, LeaderSharePartition, ShareContext};
+use super::{LeaderSharePartition, ShareContext};
+use crate::inter_broker::{InternalProducer, PRODUCE_TIMEOUT};
 
 const CONSENT: &str = "errors.deadletterqueue.group.enable";
-/// How long one batch may take to be committed. A rejection waits for the first attempt.
-const PRODUCE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The version under whose rules a local append is checked.
-const PRODUCE_VERSION: i16 = 12;
 /// A batch of letters is sent when it has about this size, and so much of the source is read at once.
 const BATCH_BYTES: usize = 256 * 1024;
 /// About the size of a letter's headers.
@@ -233,34 +227,15 @@ impl Writer<'_> {
         builder.build()
     }
 
-    async fn produce(&self, mut batch: Vec<u8>) -> Result<(), ErrorCode> {
+    async fn produce(&self, batch: Vec<u8>) -> Result<(), ErrorCode> {
         let context = &self.source.context;
-        let broker = match context.leader(self.destination)? {
-            Leader::Remote(broker) => broker,
-            Leader::Local(log) => {
-                let runtime = &context.server.runtime;
-                let append =
-                    log.append(runtime, &mut batch, Acks::All, PRODUCE_VERSION, ProduceTerms::default());
-                let committed = append.committed(runtime, runtime.now() + PRODUCE_TIMEOUT).await;
-                return committed.map(drop).map_err(|refused| refused.code);
-            }
+        let producer = InternalProducer {
+            runtime: &context.server.runtime,
+            config: context.server.config.file(),
+            image: &context.server.image(),
+            partitions: &context.partitions,
+            sender: &context.leader_sender,
         };
-        let partition =
-            PartitionProduceData { index: self.destination.partition.0, records: Records::Bytes(batch) };
-        let topic = TopicProduceData {
-            name: self.topic.to_owned(),
-            topic_id: self.destination.topic_id,
-            partition_data: vec![partition],
-        };
-        let timeout_ms = PRODUCE_TIMEOUT.as_millis() as i32;
-        let request =
-            ProduceRequest { transactional_id: None, acks: -1, timeout_ms, topic_data: vec![topic] };
-        let response =
-            context.leader_sender.send(broker, request, PRODUCE_TIMEOUT + Duration::from_secs(1)).await?;
-        let result = response.responses.iter().flat_map(|topic| &topic.partition_responses).next();
-        match result.map_or(ErrorCode::UnknownServerError, |result| ErrorCode::from_code(result.error_code)) {
-            ErrorCode::None => Ok(()),
-            error => Err(error),
-        }
+        producer.produce(self.topic, self.destination, batch).await
     }
 }

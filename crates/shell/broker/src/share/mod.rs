@@ -36,13 +36,12 @@ pub(crate) use settings::ShareSettings;
 
 use std::sync::Arc;
 
-use headwater_base::{ErrorCode, NodeId, TopicIdPartition};
+use headwater_base::{ErrorCode, TopicIdPartition};
 use headwater_runtime::IoPool;
-use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::PartitionTable;
 
 use crate::coordinator::ShareCoordinators;
-use crate::inter_broker::{InterBrokerSender, RemoteBroker};
+use crate::inter_broker::{InterBrokerSender, Leader};
 use crate::shared_server::SharedServer;
 use decoded::DecodedBatches;
 use metrics::ShareMetrics;
@@ -64,25 +63,8 @@ pub(crate) struct ShareContext {
     leader_sender: InterBrokerSender,
 }
 
-/// Where the leader of a partition is.
-enum Leader {
-    Local(Arc<Partition>),
-    Remote(RemoteBroker),
-}
-
 impl ShareContext {
     fn leader(&self, id: TopicIdPartition) -> Result<Leader, ErrorCode> {
-        let (image, config) = (self.server.image(), self.server.config.file());
-        let known = image.topics.partition(id.topic_id, id.partition);
-        match known.ok_or(ErrorCode::UnknownTopicOrPartition)?.leader {
-            NodeId::NONE => Err(ErrorCode::LeaderNotAvailable),
-            leader if leader == config.node_id => {
-                let topic = self.partitions.topic_by_id(id.topic_id).ok_or(ErrorCode::NotLeaderOrFollower)?;
-                topic.partition(id.partition.0).cloned().map(Leader::Local)
-            }
-            leader => RemoteBroker::find(&image, leader, &config.listeners.inter_broker)
-                .map(Leader::Remote)
-                .ok_or(ErrorCode::LeaderNotAvailable),
-        }
+        Leader::find(&self.server.image(), self.server.config.file(), &self.partitions, id)
     }
 }

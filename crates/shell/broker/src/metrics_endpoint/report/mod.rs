@@ -1,6 +1,7 @@
 //! Streams the metrics text in chunks. With ten thousand partitions it is several megabytes, which should neither block other tasks nor
 //! be held in memory at once.
 
+mod audit;
 mod directories;
 mod groups;
 mod integrity;
@@ -84,6 +85,7 @@ pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) ->
         groups::write(&mut out.text, broker, &counts, &mut look);
         transactions::write(&mut out.text, &open);
         quotas::write(&mut out.text, broker);
+        audit::write(&mut out.text, broker);
         requests::write(&mut out.text, &broker.metrics, &mut look);
     }
     out.flush().await?;

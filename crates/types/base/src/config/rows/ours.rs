@@ -9,13 +9,21 @@ pub(in crate::config) const NODE: &[Definition] = &[
     text("headwater.acks.all", is("disk")).check(OneOf(&["disk", "memory"])).high().cluster_wide().used()
         .doc("What acks=all waits for: disk (synced on every in-sync replica) or memory (Kafka's promise)."),
     list("headwater.acl.protected.topics", is("")).used()
-        .doc("Topics that an ALLOW on *, CREATE on the cluster and allow.everyone.if.no.acl.found do not cover. An entry that ends with * is a prefix."),
+        .doc("Topics that an ALLOW on *, CREATE or DELETE on the cluster and allow.everyone.if.no.acl.found do not cover. An entry that ends with * is a prefix."),
     list("headwater.acl.protected.groups", is("")).used()
         .doc("Groups that an ALLOW on * and allow.everyone.if.no.acl.found do not cover. An entry that ends with * is a prefix."),
     list("headwater.acl.protected.transactional.ids", is("")).used()
         .doc("Transactional ids that an ALLOW on * and allow.everyone.if.no.acl.found do not cover. An entry that ends with * is a prefix."),
     boolean("headwater.acl.strict.subjects", is("false")).cluster_wide().used()
         .doc("Whether the Schema Registry requires ALTER_CONFIGS on a topic to configure its subjects, and DELETE to delete them. If false, it requires WRITE."),
+    boolean("headwater.audit.enable", is("false")).used()
+        .doc("Whether administrative changes, denials and authentications are written to the topic __headwater_audit. start --secure enables it."),
+    int("headwater.audit.max.events.per.second", is("50")).at_least(1.0).used()
+        .doc("Sustained rate of audit events for each partition of the audit topic. Bursts of 100 times as many are allowed; further events are only counted."),
+    text("headwater.oauth.groups.claim.name", NULL).used()
+        .doc("The claim of an OAUTHBEARER token that lists the user's groups. ACLs and super.users can name them as Group:NAME."),
+    list("headwater.oauth.reserved.users", is("")).used()
+        .doc("Users that cannot authenticate with OAUTHBEARER, so that an account of the same name at the identity provider does not get their rights."),
     text("headwater.metrics.listener", is("127.0.0.1:9404")).used()
         .doc("Address of the metrics endpoint, as host:port, or off. If the default port is in use, a free port is chosen."),
     text("headwater.metrics.security.protocol", is("PLAINTEXT")).check(OneOf(&["PLAINTEXT", "SSL"])).used()
