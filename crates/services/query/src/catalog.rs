@@ -203,6 +203,15 @@ mod tests {
     }
 
     #[test]
+    fn the_topics_that_a_name_may_hide_are_read_as_stored() {
+        let sources = replay(include_str!("../testdata/catalog-44d33d9.jsonl").lines()).owners.sources;
+        assert_eq!(sources["PAYMENTS"].user, "ann");
+        assert_eq!(sources["PAYMENTS"].may_hide, Some(vec!["payments".to_owned()]));
+        assert_eq!(sources["OTHER"].may_hide, Some(Vec::new()));
+        assert!(replay(VERSION_1.lines()).owners.sources.values().all(|it| it.may_hide.is_none()));
+    }
+
+    #[test]
     fn a_command_of_a_newer_version_stops_the_replay() {
         let newer = VERSION_1.lines().nth(1).expect("a line").replacen("\"version\":1", "\"version\":999", 1);
         let state = replay(VERSION_1.lines().take(1).chain([newer.as_str()]).chain(VERSION_1.lines()));
