@@ -61,5 +61,6 @@ pub static CONNECT: Service = Service {
 
 /// The `start` of a service row with these connectors.
 pub fn start(context: Context, connectors: &'static [Plugin]) -> axum::Router {
+    context.exempt_from_audit(|_, path| path.starts_with("/connector-plugins/"));
     rest::router(instance::Instance::start(context, settings::Mode::Service, connectors))
 }

@@ -40,11 +40,12 @@ pub static CONSOLE: Service = Service {
     settings: settings::ROWS,
     media_types: &["application/json", "application/vnd.schemaregistry.v1+json", "application/octet-stream"],
     error_response: error::host_error_response,
-    open_paths: Some(|path| path == "/api/session" || !path.starts_with("/api/")),
+    open_paths: Some(|path| routes::is_session(path) || !path.starts_with("/api/")),
     ..Service::new("console", "", |context| start(context, |_| Vec::new()))
 };
 
 /// Builds the router. `local_nodes` finds the metrics endpoints of a cluster's nodes on this machine, by cluster id; it may block.
 pub fn start(context: Context, local_nodes: fn(&str) -> Vec<MetricsEndpoint>) -> Router {
+    context.exempt_from_audit(routes::is_exempt_from_audit);
     routes::router(console::Console::new(context, local_nodes))
 }

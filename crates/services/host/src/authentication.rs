@@ -67,6 +67,7 @@ pub(crate) struct Authenticator {
     /// The mechanism with which each user last succeeded. The broker logs and counts every miss as a failed authentication.
     last_mechanisms: Mutex<HashMap<String, SaslMechanism>>,
     subject_claim: String,
+    groups_claim: Option<String>,
     cache_time: Duration,
     cache: Arc<Cache>,
     checks: Semaphore,
@@ -83,6 +84,7 @@ impl Authenticator {
                 .collect(),
             last_mechanisms: Mutex::default(),
             subject_claim: settings.text("bearer.sub.claim.name").unwrap_or_default().to_owned(),
+            groups_claim: settings.text("bearer.groups.claim.name").map(str::to_owned),
             cache_time: settings.millis("authentication.cache.ms"),
             cache: Arc::default(),
             checks: Semaphore::new(MAX_CHECKS),
@@ -145,7 +147,12 @@ impl Authenticator {
             let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
             Duration::from_millis(u64::try_from(expiry_ms).unwrap_or(0)).saturating_sub(now)
         });
-        Ok((Caller::authenticated(name, clients), remaining.min(self.cache_time)))
+        let groups = claims
+            .as_ref()
+            .zip(self.groups_claim.as_ref())
+            .and_then(|(claims, name)| claims.groups(name).ok());
+        let groups = groups.into_iter().flatten().map(str::to_owned).collect();
+        Ok((Caller::authenticated(name, clients).with_groups(groups), remaining.min(self.cache_time)))
     }
 
     /// Clients with these credentials, or `None` if the broker refuses them.
@@ -167,7 +174,7 @@ impl Authenticator {
     }
 }
 
-fn unauthorized(message: impl Into<String>) -> HttpError {
+pub(crate) fn unauthorized(message: impl Into<String>) -> HttpError {
     HttpError::new(StatusCode::UNAUTHORIZED, message)
 }
 
@@ -199,6 +206,14 @@ impl<'a> Presented<'a> {
             .unwrap_or_else(|error| error.as_bytes().iter().copied().map(char::from).collect());
         let (user, password) = text.split_once(':')?;
         Some(Self::Basic { user: user.to_owned(), password: password.to_owned() })
+    }
+}
+
+/// The user name in a Basic `Authorization` header.
+pub(crate) fn claimed_user(header: &HeaderValue) -> Option<String> {
+    match Presented::parse(header.to_str().ok()?)? {
+        Presented::Basic { user, .. } => Some(user),
+        Presented::Bearer(_) => None,
     }
 }
 

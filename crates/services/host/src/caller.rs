@@ -15,6 +15,7 @@ use headwater_client::messages::describe_cluster_request::DescribeClusterRequest
 use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use headwater_macros::boxed;
 
+use crate::audit::{Auditor, Event};
 use crate::clients::Clients;
 use crate::error::HttpError;
 
@@ -41,16 +42,41 @@ impl fmt::Display for Resource<'_> {
 #[derive(Clone)]
 pub struct Caller {
     name: Option<Arc<str>>,
+    groups: Arc<[String]>,
     clients: Clients,
+    auditor: Auditor,
 }
 
 impl Caller {
     pub(crate) fn anonymous(clients: Clients) -> Self {
-        Self { name: None, clients }
+        Self { name: None, groups: Arc::default(), clients, auditor: Auditor::default() }
     }
 
     pub(crate) fn authenticated(name: &str, clients: Clients) -> Self {
-        Self { name: Some(name.into()), clients }
+        Self { name: Some(name.into()), ..Self::anonymous(clients) }
+    }
+
+    pub(crate) fn with_groups(self, groups: Arc<[String]>) -> Self {
+        Self { groups, ..self }
+    }
+
+    pub(crate) fn with_clients(self, clients: Clients) -> Self {
+        Self { clients, ..self }
+    }
+
+    pub(crate) fn with_auditor(self, auditor: Auditor) -> Self {
+        Self { auditor, ..self }
+    }
+
+    /// The groups in the caller's token, without `Group:`.
+    #[must_use]
+    pub fn groups(&self) -> &[String] {
+        &self.groups
+    }
+
+    /// Records an action of this caller in the audit log.
+    pub fn audit(&self, event: Event) {
+        self.auditor.record(Some(self.name()), event);
     }
 
     /// The principal's name, without `User:`.

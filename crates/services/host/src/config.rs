@@ -29,6 +29,16 @@ pub const HOST_SETTINGS: &[Definition] = &[
     list("basic.mechanisms", is("SCRAM-SHA-512,SCRAM-SHA-256,PLAIN")).list_of(&["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])
         .doc("The SASL mechanisms with which Basic credentials are tried at the broker, in order."),
     text("bearer.sub.claim.name", is("sub")).doc("The claim of a token that names its principal, as on the brokers."),
+    text("bearer.groups.claim.name", NULL).doc("The claim of a token that lists its groups, as on the brokers. It is only displayed."),
+    text("oidc.issuer.url", NULL).doc("The OpenID provider for single sign-on to the console."),
+    text("oidc.console.url", NULL).doc("The URL at which browsers reach the console."),
+    text("oidc.client.id", NULL).doc("The console's client id at the provider."),
+    password("oidc.client.secret", NULL).doc("Its secret, unless it is a public client."),
+    list("oidc.scopes", is("openid,profile,email")).doc("The scopes to request."),
+    text("oidc.token", is("access")).check(headwater_base::config::Check::OneOf(&["access", "id"])).doc("Which token the brokers get."),
+    text("oidc.ca.location", NULL).doc("A PEM file with the provider's CAs. By default those of the system."),
+    boolean("audit.enable", is("false")).doc("Whether the services write to the audit log. Beside a node, by default as headwater.audit.enable."),
+    int("audit.max.events.per.second", is("50")).at_least(1.0).doc("As headwater.audit.max.events.per.second, for the services."),
     int("authentication.cache.ms", is("60000")).at_least(0.0).doc("How long credentials that the broker accepted are not checked again."),
     int("resume.interval.ms", is("0")).at_least(0.0).doc("How often an unused service looks for work that another instance has stored. With 0, only at the start."),
     int("max.connections", is("1024")).at_least(1.0).doc("The most open connections."),
@@ -118,6 +128,7 @@ impl Config {
         let advertised = address(&host, "advertised.listener")?;
         let config = Self { options: options.clone(), host, services, alone, listener, advertised };
         config.check_exposure()?;
+        crate::oidc::Registration::read(&config)?;
         Ok(config)
     }
 

@@ -13,13 +13,15 @@ use headwater_runtime::metrics::text::Text;
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
 
+use crate::audit::{AuditLog, Exemption};
 use crate::authentication::Authenticator;
 use crate::caller::Caller;
 use crate::clients::Clients;
 use crate::error::HttpError;
 use crate::metrics::Metrics;
+use crate::oidc::RelyingParty;
 use crate::peers::Peers;
-use crate::sessions::Sessions;
+use crate::sessions::{SessionCredentials, Sessions};
 use crate::settings::Settings;
 use crate::state_directory;
 use crate::tasks::{TaskResult, Tasks};
@@ -40,6 +42,8 @@ pub(crate) struct Common {
     /// `None` if callers need not authenticate.
     pub(crate) authenticator: Option<Authenticator>,
     pub(crate) sessions: Sessions,
+    pub(crate) relying_party: Option<RelyingParty>,
+    pub(crate) audit: Option<Arc<AuditLog>>,
     pub(crate) own_authorization: Option<HeaderValue>,
     pub(crate) client_properties: Properties,
     /// The running services' names and prefixes.
@@ -123,7 +127,7 @@ impl Context {
         let needless = || HttpError::new(StatusCode::BAD_REQUEST, "This cluster needs no sign-in.");
         let authenticator = self.common.authenticator.as_ref().ok_or_else(needless)?;
         let caller = authenticator.authenticate(Some(&authorization)).await?;
-        let cookie = self.common.sessions.start(caller.name(), authorization);
+        let cookie = self.common.sessions.start(caller.name(), SessionCredentials::Header(authorization));
         Ok((caller, cookie))
     }
 
@@ -131,6 +135,14 @@ impl Context {
     #[must_use]
     pub fn sign_out(&self, headers: &HeaderMap) -> HeaderValue {
         self.common.sessions.end(headers)
+    }
+
+    /// Names the requests that the audit log does not record as changes despite their method: lookups, traffic, and those that the
+    /// service [records itself](Caller::audit). Their denials are still recorded.
+    pub fn exempt_from_audit(&self, exemption: Exemption) {
+        if let Some(audit) = &self.common.audit {
+            audit.exempt(self.name, exemption);
+        }
     }
 
     /// The `Authorization` header with which background work calls another service of this host as the services' principal. `None`

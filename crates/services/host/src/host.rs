@@ -9,6 +9,7 @@ use headwater_client::{ErrorCode, Target};
 use tokio::runtime::Runtime;
 use tokio::sync::OnceCell;
 
+use crate::audit::AuditLog;
 use crate::authentication::{Authenticator, basic_authorization};
 use crate::caller::metadata_request;
 use crate::clients::Clients;
@@ -21,6 +22,7 @@ use crate::http::request::Handler;
 use crate::http::routes::{Mount, Routes};
 use crate::listener::{Listeners, usual_ports};
 use crate::metrics::Metrics;
+use crate::oidc::RelyingParty;
 use crate::peers::Peers;
 use crate::service::Service;
 use crate::sessions::Sessions;
@@ -66,6 +68,7 @@ impl Config {
     /// # Errors
     /// What cannot be used, and why.
     pub fn check_files(&self) -> Result<(), StartError> {
+        RelyingParty::new(self, 0)?;
         Loaded::of(self).map(drop)
     }
 }
@@ -86,6 +89,8 @@ impl Host {
     /// Invalid client properties, an unusable key store, or the system refuses threads.
     pub fn start(config: &Config, listeners: Listeners) -> Result<Self, StartError> {
         let Loaded { base, tls, peers } = Loaded::of(config)?;
+        let relying_party = RelyingParty::new(config, listeners.port())?;
+        let uses_https = config.encrypts() || relying_party.as_ref().is_some_and(RelyingParty::is_encrypted);
         let runtime = new_runtime().map_err(|error| StartError::about("the services' threads", error))?;
         let handle = runtime.handle().clone();
         let _entered = handle.enter();
@@ -98,7 +103,9 @@ impl Host {
                 .then(|| Authenticator::new(Clients::new(&base, "callers"), &config.host)),
             own_authorization: basic_authorization(&config.options.client),
             client_properties: config.options.client.clone(),
-            sessions: Sessions::new(listeners.port(), config.encrypts()),
+            sessions: Sessions::new(listeners.port(), uses_https),
+            relying_party,
+            audit: AuditLog::new(&config.host, listeners.advertised(config).to_string()),
             prefixes: config
                 .services
                 .iter()
@@ -111,6 +118,9 @@ impl Host {
             state: OnceCell::new(),
             stored_work: Mutex::new(Some(Vec::new())),
         });
+        if let Some(audit) = common.audit.clone() {
+            audit.start(&common, Clients::new(&base, "audit"));
+        }
         let server = Server::new(&config.host, Handler::new(config, Arc::clone(&common)), tls);
         common.metrics.add_collector(Box::new(server.collector()));
         let host = Self {

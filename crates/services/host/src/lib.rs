@@ -35,16 +35,19 @@
 //!
 //! What it does not know: any service, and the broker other than through the client.
 
+pub mod audit;
 mod authentication;
 mod caller;
 mod clients;
 mod config;
 mod context;
+mod cookies;
 mod error;
 mod host;
 mod http;
 mod listener;
 mod metrics;
+mod oidc;
 mod peers;
 mod process;
 mod service;
@@ -68,6 +71,7 @@ pub use context::Context;
 pub use error::{HttpError, StartError};
 pub use host::Host;
 pub use listener::Listeners;
+pub use oidc::{SignOn, SignOnResponse};
 pub use peers::Peers;
 pub use process::{Supervisor, run_child, run_until_signal};
 pub use service::Service;

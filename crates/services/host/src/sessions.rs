@@ -1,44 +1,47 @@
-//! Sessions of browsers. A cookie stands for an `Authorization` header that stays in memory and is checked like any other.
+//! Sessions of browsers. A cookie refers to credentials that stay in memory and are checked like any others.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use axum::http::{HeaderMap, HeaderValue, header};
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use ring::rand::{SecureRandom as _, SystemRandom};
-use sha2::{Digest as _, Sha256};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use tokio::time::Instant;
+
+use crate::authentication::{Authenticator, unauthorized};
+use crate::caller::Caller;
+use crate::cookies::{Cookie, Digest, digest, random_token};
+use crate::error::HttpError;
+use crate::oidc::Grant;
 
 const LIFETIME: Duration = Duration::from_secs(12 * 3_600);
 const MAX_SESSIONS: usize = 1_024;
 /// One user's sign-ins cannot end the sessions of all others.
 const MAX_SESSIONS_PER_USER: usize = 16;
 
+#[derive(Clone)]
+pub(crate) enum SessionCredentials {
+    /// A password or a token that the user entered, as an `Authorization` header.
+    Header(HeaderValue),
+    SignOn(Arc<Grant>),
+}
+
 struct Session {
     user: String,
-    authorization: HeaderValue,
+    credentials: SessionCredentials,
     expiry: Instant,
 }
 
-/// The SHA-256 of a token, so that a lookup's time tells nothing about it.
-type Key = [u8; 32];
+/// The digest of a session's cookie.
+pub(crate) type Key = Digest;
 
 pub(crate) struct Sessions {
-    /// Browsers share cookies between the ports of a host, so the name has the port.
-    cookie_name: String,
-    attributes: &'static str,
+    cookie: Cookie,
     open: Mutex<HashMap<Key, Session>>,
 }
 
 impl Sessions {
     pub(crate) fn new(port: u16, is_encrypted: bool) -> Self {
-        let attributes = match is_encrypted {
-            true => "Path=/; HttpOnly; SameSite=Strict; Secure",
-            false => "Path=/; HttpOnly; SameSite=Strict",
-        };
-        Self { cookie_name: format!("headwater-session-{port}"), attributes, open: Mutex::default() }
+        Self { cookie: Cookie::new("session", port, "Strict", is_encrypted), open: Mutex::default() }
     }
 
     /// The sessions that have not expired.
@@ -50,10 +53,8 @@ impl Sessions {
     }
 
     /// Returns the value of `Set-Cookie`.
-    pub(crate) fn start(&self, user: &str, authorization: HeaderValue) -> HeaderValue {
-        let mut random = [0; 32];
-        SystemRandom::new().fill(&mut random).expect("the system has random numbers");
-        let token = URL_SAFE_NO_PAD.encode(random);
+    pub(crate) fn start(&self, user: &str, credentials: SessionCredentials) -> HeaderValue {
+        let token = random_token();
         let mut open = self.current();
         let is_at_limit = open.values().filter(|it| it.user == user).count() >= MAX_SESSIONS_PER_USER;
         if is_at_limit || open.len() >= MAX_SESSIONS {
@@ -62,58 +63,76 @@ impl Sessions {
                 open.remove(&oldest);
             }
         }
-        let session = Session { user: user.to_owned(), authorization, expiry: Instant::now() + LIFETIME };
-        open.insert(Sha256::digest(&token).into(), session);
-        self.cookie(&token, LIFETIME)
+        let session = Session { user: user.to_owned(), credentials, expiry: Instant::now() + LIFETIME };
+        open.insert(digest(&token), session);
+        self.cookie.set(&token, LIFETIME)
     }
 
     /// Ends a request's session, and returns the value of `Set-Cookie` that deletes the cookie.
     pub(crate) fn end(&self, headers: &HeaderMap) -> HeaderValue {
-        if let Some(key) = self.key(headers) {
+        if let Some(key) = self.find(headers) {
             self.current().remove(&key);
         }
-        self.cookie("", Duration::ZERO)
+        self.cookie.delete()
     }
 
-    /// The credentials of a request's session.
-    pub(crate) fn authorization(&self, headers: &HeaderMap) -> Option<HeaderValue> {
-        let key = self.key(headers)?;
-        self.current().get(&key).map(|session| session.authorization.clone())
+    /// The session whose cookie a request has.
+    pub(crate) fn find(&self, headers: &HeaderMap) -> Option<Key> {
+        self.cookie.get(headers).map(digest).filter(|key| self.current().contains_key(key))
     }
 
-    fn key(&self, headers: &HeaderMap) -> Option<Key> {
-        let cookies =
-            headers.get_all(header::COOKIE).iter().flat_map(|it| it.as_bytes().split(|b| *b == b';'));
-        let mut tokens = cookies
-            .filter_map(|it| it.trim_ascii().strip_prefix(self.cookie_name.as_bytes())?.strip_prefix(b"="));
-        tokens.next().map(|token| Sha256::digest(token).into())
+    /// The sign-on session whose token the console has passed to another service. That request then lasts as long as the session, and
+    /// not only until the token expires.
+    pub(crate) fn find_by_token(&self, authorization: &HeaderValue) -> Option<Key> {
+        let wanted = authorization.as_bytes().starts_with(b"Bearer ").then(|| digest(authorization))?;
+        let has_token = |session: &Session| matches!(&session.credentials, SessionCredentials::SignOn(grant) if grant.has_valid_token(&wanted));
+        self.current().iter().find(|(_, session)| has_token(session)).map(|(key, _)| *key)
     }
 
-    fn cookie(&self, token: &str, lifetime: Duration) -> HeaderValue {
-        let text =
-            format!("{}={token}; Max-Age={}; {}", self.cookie_name, lifetime.as_secs(), self.attributes);
-        HeaderValue::try_from(text).expect("the name and the token are ASCII")
+    /// A session's caller and current `Authorization` header.
+    pub(crate) async fn authenticate(
+        &self,
+        key: &Key,
+        authenticator: &Authenticator,
+    ) -> Result<(Caller, HeaderValue), HttpError> {
+        let credentials = self.current().get(key).map(|session| session.credentials.clone());
+        match credentials.ok_or_else(|| unauthorized("The session has ended."))? {
+            SessionCredentials::Header(header) => {
+                Ok((authenticator.authenticate(Some(&header)).await?, header))
+            }
+            SessionCredentials::SignOn(grant) => {
+                grant.authenticate(authenticator).await.inspect_err(|error| {
+                    if error.status == StatusCode::UNAUTHORIZED {
+                        self.current().remove(key);
+                    }
+                })
+            }
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use axum::http::header;
+
     use super::*;
 
     #[test]
     fn many_sign_ins_end_only_sessions_of_the_same_user() {
         let sessions = Sessions::new(9021, false);
         let start = |user: &'static str| {
-            let cookie = sessions.start(user, HeaderValue::from_static(user));
+            let cookie = sessions.start(user, SessionCredentials::Header(HeaderValue::from_static(user)));
             let pair = cookie.to_str().expect("ASCII").split(';').next().expect("a pair");
             HeaderMap::from_iter([(header::COOKIE, format!("a=b; {pair}").parse().expect("a header"))])
         };
         let (other, first) = (start("other"), start("eager"));
         let last = (0..2 * MAX_SESSIONS_PER_USER).map(|_| start("eager")).collect::<Vec<_>>().pop();
-        assert_eq!(sessions.authorization(&other).expect("a session"), "other");
-        assert_eq!(sessions.authorization(&last.expect("a cookie")).expect("a session"), "eager");
-        assert_eq!(sessions.authorization(&first), None);
+        let user_of =
+            |headers: &HeaderMap| sessions.find(headers).map(|key| sessions.current()[&key].user.clone());
+        assert_eq!(user_of(&other).expect("a session"), "other");
+        assert_eq!(user_of(&last.expect("a cookie")).expect("a session"), "eager");
+        assert_eq!(user_of(&first), None);
         sessions.end(&other);
-        assert_eq!(sessions.authorization(&other), None);
+        assert_eq!(user_of(&other), None);
     }
 }

@@ -55,5 +55,9 @@ pub static SQL: Service = Service {
         "/info",
         "/healthcheck",
     ],
-    ..Service::new("sql", "/sql", |context| rest::router(server::Server::start(context)))
+    ..Service::new("sql", "/sql", |context| {
+        // Statements are recorded one by one.
+        context.exempt_from_audit(|_, _| true);
+        rest::router(server::Server::start(context))
+    })
 };

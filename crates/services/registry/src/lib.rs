@@ -35,6 +35,7 @@ pub static REGISTRY: Service = Service {
     // The election names the leader by host and port, without a path.
     root_paths: &["/subjects", "/config", "/mode", "/contexts"],
     ..Service::new("registry", "/registry", |context| {
+        context.exempt_from_audit(rest::is_lookup);
         rest::router(Arc::new(instance::Instance::new(context)))
     })
 };

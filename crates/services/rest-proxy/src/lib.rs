@@ -59,6 +59,10 @@ pub static REST_PROXY: Service = Service {
 };
 
 fn start(context: Context) -> Router {
+    // Everything else produces or consumes.
+    context.exempt_from_audit(|method, path| {
+        !path.starts_with("/v3/") || method == Method::POST && path.contains("/records")
+    });
     let instances = Arc::new(instances::Instances::new(context.clone()));
     v2::routes().merge(v3::routes()).fallback(not_implemented).with_state(call::Proxy { context, instances })
 }

@@ -2,9 +2,11 @@
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |
-//! | `GET /session` | | [`Session`]; needs no credentials |
-//! | `POST /session` | [`SignIn`] | [`Session`] and an `HttpOnly` cookie, or 401 |
+//! | `GET /session` | | [`SessionDetails`]; needs no credentials |
+//! | `POST /session` | [`SignIn`] | [`SessionDetails`] and an `HttpOnly` cookie, or 401 |
 //! | `DELETE /session` | | |
+//! | `GET /session/oidc` | query [`SignOnQuery`] | a redirect to the identity provider |
+//! | `GET /session/oidc/callback` | the provider's query | a redirect to the page, and a cookie |
 //! | `GET /cluster` | | [`Cluster`] |
 //! | `GET /names` | | [`Names`] |
 //! | `GET /saved` | | [`SavedSearch`]`[]` |
@@ -23,6 +25,28 @@ pub struct Session {
     pub user: Option<String>,
     pub read_only: bool,
     pub version: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct SessionDetails {
+    #[serde(flatten)]
+    pub session: Session,
+    /// The groups in the user's token.
+    pub groups: Vec<String>,
+    /// Where single sign-on begins, if it is configured.
+    pub sign_on_url: Option<String>,
+    /// Why it has just failed. It is reported once.
+    pub sign_on_failure: Option<String>,
+}
+
+#[derive(Deserialize)]
+#[non_exhaustive]
+pub struct SignOnQuery {
+    /// The path and query to return to, without the base path.
+    #[serde(default)]
+    pub page: String,
 }
 
 /// A user name with a password, or an OAuth token.

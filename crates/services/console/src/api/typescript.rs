@@ -25,7 +25,7 @@ fn the_typescript_types_are_current() {
         FilterQuery, FilterInfo, FilterKind, Direction, ScanQuery, FormatQuery, DownloadQuery, DownloadFormat,
         Format, ScanEvent, Progress, EndReason, TailEvent, Row, TransactionOutcome, Preview, Field, FieldKind,
         HeaderPreview, SchemaRef, Content, Header, RecordDetail, Batch, KeyHistory, KeyVersion, TimelineQuery,
-        Timeline, SchemaQuery, SchemaOutline, SchemaField, TopicSchemas, SubjectVersion, Session, SignIn, Cluster, Names,
+        Timeline, SchemaQuery, SchemaOutline, SchemaField, TopicSchemas, SubjectVersion, Session, SessionDetails, SignIn, Cluster, Names,
         SavedSearch, SavedSearchId, TopicName, TopicStatsRequest, TopicStats, Reader, Topic, Partition,
         CreateTopic, AddPartitions, EmptyTopic, TopicGroup, Producer, OpenTransaction,
     ];

@@ -14,7 +14,7 @@ use headwater_base::{AclOperation, Principal, Resource};
 use headwater_client::Admin;
 use headwater_client::admin::{ConfigResource, QuotaEntity, QuotaEntityType, ResourceType, ScramAlteration};
 use headwater_client::shared::SaslMechanism;
-use headwater_security::acl::{Client, ProtectedResources, Rule, StandardAuthorizer};
+use headwater_security::acl::{Client, Member, ProtectedResources, Rule, StandardAuthorizer, group};
 
 use super::DONE;
 use crate::api::*;
@@ -267,10 +267,15 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         principal: &principal,
         host: query.host.as_deref().filter(|it| !it.is_empty()).unwrap_or(WILDCARD),
     };
+    let is_caller =
+        call.caller.is_authenticated() && principal == Principal::user(call.caller.name().to_owned());
+    // The groups of other users are known only to the identity provider.
+    let groups = call.caller.groups().iter().filter(|_| is_caller).map(|name| group(name)).collect();
+    let member = Member { client, groups: &groups };
     let is_protected = protected.contains(kind, &name);
     let rule = match is_protected {
-        true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), client, operation),
-        false => StandardAuthorizer(config).authorize_by(acls.iter(), client, operation),
+        true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), member, operation),
+        false => StandardAuthorizer(config).authorize_by(acls.iter(), member, operation),
     };
     // Only about the caller can the broker itself be asked, and it knows its super users.
     let resource = match kind {
@@ -278,8 +283,6 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         AclResourceType::Cluster => Some(headwater_host::Resource::Cluster),
         _ => None,
     };
-    let is_caller =
-        call.caller.is_authenticated() && principal == Principal::user(call.caller.name().to_owned());
     if let Some(resource) = resource.filter(|_| is_caller && !rule.allows() && client.host == WILDCARD)
         && call.caller.may(operation, resource).await?
     {

@@ -10,6 +10,7 @@ use headwater_client::admin::{CommittedOffset, OffsetReset};
 use headwater_client::messages::describe_groups_request::DescribeGroupsRequest;
 use headwater_client::messages::find_coordinator_request::FindCoordinatorRequest;
 use headwater_client::{Admin, Target, TopicPartition};
+use headwater_host::audit;
 
 use super::DONE;
 use crate::api::*;
@@ -214,7 +215,15 @@ pub(super) async fn set_offsets(
         }
         offsets.insert(key, new.map(|new| new.0));
     }
-    write_offsets(&call, &group, offsets).await?;
+    // A broker cannot tell this from a consumer's commit.
+    let targets =
+        offsets.iter().map(|(key, new)| format!("{}-{}={}", key.topic, key.partition.0, new.unwrap_or(-1)));
+    let detail = Vec::from_iter(targets).join(", ");
+    let outcome = write_offsets(&call, &group, offsets).await;
+    let event =
+        audit::change("ResetOffsets", outcome.as_ref().map_or_else(ApiError::status, |()| StatusCode::OK));
+    call.caller.audit(event.resource(format!("GROUP {id}")).detail(detail));
+    outcome?;
     Ok(Json(SetOffsets {
         changes: changes.into_iter().map(|it| OffsetChange { old: it.new, new: it.old, ..it }).collect(),
     }))

@@ -49,6 +49,22 @@ pub(crate) fn router(console: Arc<Console>) -> Router {
     Router::new().nest("/api", api).fallback(assets::serve).with_state(console)
 }
 
+/// The routes that need no credentials.
+pub(crate) fn is_session(path: &str) -> bool {
+    matches!(path, "/api/session" | "/api/session/oidc" | "/api/session/oidc/callback")
+}
+
+/// Reads, produced records, and requests that their handler or another service records.
+pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
+    matches!(
+        Vec::from_iter(path.split('/').skip(2)).as_slice(),
+        ["session" | "topic-stats" | "saved"]
+            | ["group", "reset-preview" | "offsets"]
+            | ["topics", _, "check" | "dead-letters" | "records"]
+            | ["sql" | "registry" | "connect", ..]
+    )
+}
+
 /// For a path that is forwarded. Another server could resolve such a segment, and so leave the path that was checked here.
 fn refuse_dot_segments(path: &str, service: &str) -> crate::error::Result<()> {
     let is_dots = |segment: &str| {
@@ -64,6 +80,8 @@ fn refuse_dot_segments(path: &str, service: &str) -> crate::error::Result<()> {
 fn reads() -> Router<Arc<Console>> {
     Router::new()
         .route("/session", get(session::current).post(session::sign_in).delete(session::sign_out))
+        .route("/session/oidc", get(session::begin_sign_on))
+        .route("/session/oidc/callback", get(session::complete_sign_on))
         .route("/names", get(session::names))
         .route("/saved", get(saved::list))
         .route("/cluster", get(overview::cluster))

@@ -135,7 +135,8 @@ impl Server {
         let unread_ms = u32::try_from(self.idle_timeout.as_millis()).unwrap_or(u32::MAX);
         rustix::net::sockopt::set_tcp_user_timeout(&*stream, unread_ms)?;
         let is_loopback = stream.local_addr()?.ip().to_canonical().is_loopback();
-        let connection = Connection { is_loopback, is_excess };
+        let connection =
+            Connection { client: stream.peer_addr()?.ip().to_canonical(), is_loopback, is_excess };
         let Some(tls) = &self.tls else {
             let mut first = [0; HTTP2_PREFACE.len()];
             let peek = timeout(self.head_timeout(connection), stream.peek(&mut first));

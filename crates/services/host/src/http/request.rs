@@ -1,5 +1,6 @@
 //! One request: guards, authentication, body, the service's router, and the format of errors.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,6 +19,8 @@ use super::body::{BodyReader, Reservation, check_nesting};
 use super::guards;
 use super::revocation::Credentials;
 use super::routes::{HEALTH, Mount, Routes};
+use crate::audit::{AuditedRequest, Auditor, Category, Event, Outcome};
+use crate::authentication::claimed_user;
 use crate::caller::Caller;
 use crate::config::Config;
 use crate::context::Common;
@@ -31,6 +34,7 @@ const MAX_OPEN_BODY_BYTES: u64 = 32 << 10;
 /// What a request's connection contributes.
 #[derive(Clone, Copy)]
 pub(super) struct Connection {
+    pub(super) client: IpAddr,
     /// Its local address is a loopback address.
     pub(super) is_loopback: bool,
     /// It exceeds `max.connections`, and is open only to say so.
@@ -54,6 +58,7 @@ impl Handler {
         let mut allowed_hosts = config.host.list("allowed.hosts").to_vec();
         // Other instances on this machine use it.
         allowed_hosts.push(common.advertised.host.clone());
+        allowed_hosts.extend(common.relying_party.as_ref().map(|party| party.console_host()));
         Self {
             common,
             allowed_hosts,
@@ -125,8 +130,10 @@ impl Handler {
         }
         let is_open = mount.service.open_paths.is_some_and(|is_open| is_open(parts.uri.path()));
         let is_small = body.size_hint().upper().is_some_and(|bytes| bytes <= MAX_OPEN_BODY_BYTES);
-        match self.caller(mount, &mut parts, deadline).await {
-            Ok(caller) => drop(parts.extensions.insert(caller)),
+        let auditor = Auditor::new(self.common.audit.as_ref(), mount.service.name, connection.client);
+        parts.extensions.insert(auditor.clone());
+        match self.caller(mount, &mut parts, &auditor, deadline).await {
+            Ok(caller) => drop(parts.extensions.insert(caller.with_auditor(auditor))),
             Err(_) if is_open && is_small => {}
             Err(error) => return Err(error),
         }
@@ -147,25 +154,48 @@ impl Handler {
     }
 
     /// A session's credentials are put into the headers, so that a service can act for the caller at another service.
-    async fn caller(&self, mount: &Mount, parts: &mut Parts, deadline: Instant) -> Result<Caller, HttpError> {
+    async fn caller(
+        &self,
+        mount: &Mount,
+        parts: &mut Parts,
+        auditor: &Auditor,
+        deadline: Instant,
+    ) -> Result<Caller, HttpError> {
         let Some(authenticator) = &self.common.authenticator else {
             return Ok(Caller::anonymous(mount.clients.clone()));
         };
         let Parts { headers, extensions, .. } = parts;
-        let credentials = if mount.service.open_paths.is_some()
-            && let Some(authorization) = self.common.sessions.authorization(headers)
-        {
-            headers.insert(header::AUTHORIZATION, authorization);
-            Some(Credentials::Session(headers.clone()))
-        } else {
-            headers.get(header::AUTHORIZATION).cloned().map(Credentials::Header)
+        let sessions = &self.common.sessions;
+        let header = headers.get(header::AUTHORIZATION);
+        let session = mount
+            .service
+            .open_paths
+            .and_then(|_| sessions.find(headers))
+            .or_else(|| sessions.find_by_token(header?));
+        let Some(credentials) =
+            session.map(Credentials::Session).or_else(|| header.cloned().map(Credentials::Header))
+        else {
+            return authenticator.authenticate(None).await;
         };
         let late = |_| self.timed_out(StatusCode::SERVICE_UNAVAILABLE, "No broker checked the credentials");
-        let authenticated = authenticator.authenticate(headers.get(header::AUTHORIZATION));
-        let caller = timeout_at(deadline, authenticated).await.map_err(late)??;
-        if let Some(credentials) = credentials {
-            extensions.insert(credentials);
+        let outcome = timeout_at(deadline, credentials.authenticate(&self.common)).await.map_err(late)?;
+        let event = |outcome| Event::new(Category::Authentication, outcome, "Authenticate");
+        match &outcome {
+            // A session was recorded at its sign-in.
+            Ok((caller, _)) if session.is_none() => {
+                auditor.record(Some(caller.name()), event(Outcome::Success))
+            }
+            Err(error) if error.status == StatusCode::UNAUTHORIZED => {
+                auditor.record(
+                    header.and_then(claimed_user).as_deref(),
+                    event(Outcome::Failure).detail(&error.message),
+                );
+            }
+            _ => {}
         }
+        let (caller, authorization) = outcome?;
+        headers.insert(header::AUTHORIZATION, authorization);
+        extensions.insert(credentials);
         Ok(caller)
     }
 
@@ -181,10 +211,15 @@ impl Handler {
             let message = "Too many requests are in progress (headwater.services.max.connections).";
             HttpError::new(StatusCode::SERVICE_UNAVAILABLE, message)
         })?;
+        let audited = AuditedRequest::begin(&request);
         let response = mount.router.clone().oneshot(request);
         let task = self.tracker.spawn(async move {
             let _held = (permit, reservation);
-            timeout_at(deadline, response).await
+            let outcome = timeout_at(deadline, response).await;
+            if let (Some(audited), Ok(Ok(response))) = (audited, &outcome) {
+                audited.complete(response);
+            }
+            outcome
         });
         // The outer limit also holds for a handler that does not yield.
         match timeout_at(deadline, task).await {

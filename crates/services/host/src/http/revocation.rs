@@ -6,11 +6,14 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use axum::body::{Body, Bytes, HttpBody};
-use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::http::{HeaderValue, StatusCode};
 use hyper::body::Frame;
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::caller::Caller;
 use crate::context::Common;
+use crate::error::HttpError;
+use crate::sessions;
 
 /// Most checks end at the authenticator's cache. A broker gets one for each `authentication.cache.ms`.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -20,8 +23,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) enum Credentials {
     /// By its `Authorization` header.
     Header(HeaderValue),
-    /// By the session cookie among these headers.
-    Session(HeaderMap),
+    Session(sessions::Key),
 }
 
 impl Credentials {
@@ -35,16 +37,21 @@ impl Credentials {
         Body::new(Guarded { body, revoked: Some(revoked) })
     }
 
+    /// The caller, and the `Authorization` header with which a service can act for it.
+    pub(super) async fn authenticate(&self, common: &Common) -> Result<(Caller, HeaderValue), HttpError> {
+        let authenticator = common.authenticator.as_ref().expect("without one, no credentials are read");
+        match self {
+            Self::Header(header) => Ok((authenticator.authenticate(Some(header)).await?, header.clone())),
+            Self::Session(key) => common.sessions.authenticate(key, authenticator).await,
+        }
+    }
+
+    /// The checks also refresh the token of a sign-on session.
     async fn until_revoked(self, common: Arc<Common>) {
-        let authenticator = common.authenticator.as_ref().expect("it has accepted these credentials");
         loop {
             tokio::time::sleep(CHECK_INTERVAL).await;
-            let header = match &self {
-                Self::Header(header) => Some(header.clone()),
-                Self::Session(headers) => common.sessions.authorization(headers),
-            };
             // An outage of the brokers revokes nothing.
-            let outcome = authenticator.authenticate(header.as_ref()).await;
+            let outcome = self.authenticate(&common).await;
             if outcome.is_err_and(|error| error.status == StatusCode::UNAUTHORIZED) {
                 return tracing::info!("ending a response, because its credentials are no longer valid");
             }

@@ -1,6 +1,7 @@
 //! Runs one statement. Its result is a query, or an entity: the JSON that ksqlDB's `/ksql` returns for it.
 
 mod assert;
+mod audit;
 mod change;
 mod connectors;
 pub(crate) mod insert;
@@ -116,7 +117,9 @@ pub(crate) async fn execute(
         QueryHost::new(&call.server, &format!("transient_{:016x}", random()), call.authorization.clone());
     let execution =
         Execution { call, text: &text, statement: &statement, properties: session.properties.clone(), host };
-    let mut executed = execution.run(&state, session).await.map_err(located)?;
+    let outcome = execution.run(&state, session).await;
+    audit::record(&call.caller, &statement, &outcome);
+    let mut executed = outcome.map_err(located)?;
     session.warnings.extend(execution.host.take_warnings());
     match &executed {
         Executed::Query(query) => session.warnings.drain(..).for_each(|warning| query.warn(warning)),

@@ -72,3 +72,10 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
     }
     router.with_state(instance)
 }
+
+/// Whether a POST only reads.
+pub(crate) fn is_lookup(method: &axum::http::Method, path: &str) -> bool {
+    let segments: Vec<_> = path.split_terminator('/').skip(1).collect();
+    let (["contexts", _, route @ ..] | route) = segments.as_slice();
+    method == "POST" && matches!(route, [] | ["subjects", _] | ["compatibility", ..])
+}

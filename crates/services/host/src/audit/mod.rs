@@ -1,0 +1,154 @@
+//! The services' part of the audit log.
+//!
+//! The host records authentications, every 403, and every request whose method can change something, unless its service has
+//! [exempted](crate::Context::exempt_from_audit) it. It records no body, query or error message, because these can have secrets.
+
+mod writer;
+
+use std::collections::HashMap;
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex};
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
+
+use axum::http::{Method, StatusCode, header};
+use axum::response::Response;
+use headwater_audit::Buffer;
+pub use headwater_audit::{Category, Event, Outcome, TOPIC};
+use headwater_runtime::metrics::text::{Kind, Text};
+use headwater_runtime::sync::lock;
+use percent_encoding::percent_decode_str;
+use tokio::sync::Notify;
+
+use crate::caller::Caller;
+use crate::settings::Settings;
+
+/// Whether a request, with its path below the service's prefix, is not an administrative change.
+pub type Exemption = fn(&Method, &str) -> bool;
+
+pub(crate) struct AuditLog {
+    instance: String,
+    started: Instant,
+    buffer: Mutex<Buffer>,
+    recorded: Notify,
+    /// By the name of the service.
+    exemptions: Mutex<HashMap<&'static str, Exemption>>,
+}
+
+impl AuditLog {
+    pub(crate) fn new(settings: &Settings, instance: String) -> Option<Arc<Self>> {
+        settings.boolean("audit.enable").then(|| {
+            Arc::new(Self {
+                instance,
+                started: Instant::now(),
+                buffer: Mutex::new(Buffer::new(
+                    settings.integer("audit.max.events.per.second").unsigned_abs(),
+                )),
+                recorded: Notify::new(),
+                exemptions: Mutex::default(),
+            })
+        })
+    }
+
+    pub(crate) fn exempt(&self, service: &'static str, exemption: Exemption) {
+        lock(&self.exemptions).insert(service, exemption);
+    }
+
+    fn now_ms(&self) -> u64 {
+        self.started.elapsed().as_millis() as u64
+    }
+
+    fn write_metrics(&self, text: &mut Text) {
+        let totals = lock(&self.buffer).totals();
+        let help = "Audit events that exceeded a limit and were only counted.";
+        text.single("headwater_services_audit_omitted_events_total", Kind::Counter, help, totals.omitted);
+        let help = "Audit events that are not written yet.";
+        text.single("headwater_services_audit_queued_events", Kind::Gauge, help, totals.queued);
+    }
+}
+
+/// Records events with the service and the client address of one request, in whose extensions it is. It never waits.
+#[derive(Clone, Default)]
+pub struct Auditor(Option<(Arc<AuditLog>, &'static str, IpAddr)>);
+
+impl Auditor {
+    pub(crate) fn new(log: Option<&Arc<AuditLog>>, service: &'static str, client: IpAddr) -> Self {
+        Self(log.map(|log| (Arc::clone(log), service, client)))
+    }
+
+    /// `user` is a name without `User:`.
+    pub fn record(&self, user: Option<&str>, event: Event) {
+        let Some((log, service, client)) = &self.0 else { return };
+        let principal = user.map(|user| format!("User:{user}")).unwrap_or_default();
+        let mut event = event.principal(principal).client(client.to_string());
+        event.time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64;
+        event.source = (*service).to_owned();
+        event.instance.clone_from(&log.instance);
+        lock(&log.buffer).push(log.now_ms(), event);
+        log.recorded.notify_one();
+    }
+}
+
+/// The event for an administrative action that ended with this status.
+#[must_use]
+pub fn change(action: &str, status: StatusCode) -> Event {
+    let event = match status.as_u16() {
+        ..400 => return Event::new(Category::Change, Outcome::Success, action),
+        403 => Event::new(Category::Change, Outcome::Denied, action),
+        400..500 => Event::new(Category::Change, Outcome::Failure, action),
+        _ => Event::new(Category::Change, Outcome::Unknown, action),
+    };
+    event.error(status.to_string())
+}
+
+/// An authenticated request in progress. It is recorded when it is dropped, so also after a timeout or a panic.
+pub(crate) struct AuditedRequest {
+    caller: Caller,
+    method: Method,
+    path: String,
+    is_change: bool,
+    status: StatusCode,
+    /// The object that the request has created.
+    created: String,
+}
+
+impl AuditedRequest {
+    pub(crate) fn begin(request: &axum::extract::Request) -> Option<Self> {
+        let (log, service, _) = request.extensions().get::<Auditor>()?.0.as_ref()?;
+        let method = request.method();
+        let path = request.uri().path();
+        let is_exempt =
+            || lock(&log.exemptions).get(service).is_some_and(|is_exempt| is_exempt(method, path));
+        Some(Self {
+            caller: request.extensions().get::<Caller>()?.clone(),
+            method: method.clone(),
+            path: decoded(path),
+            is_change: !method.is_safe() && !is_exempt(),
+            status: StatusCode::INTERNAL_SERVER_ERROR,
+            created: String::new(),
+        })
+    }
+
+    pub(crate) fn complete(mut self, response: &Response) {
+        self.status = response.status();
+        let location =
+            response.headers().get(header::LOCATION).filter(|_| self.status == StatusCode::CREATED);
+        if let Some(name) = location.and_then(|url| url.to_str().ok()?.rsplit('/').next()) {
+            self.created = format!("created {}", decoded(name));
+        }
+    }
+}
+
+fn decoded(path: &str) -> String {
+    percent_decode_str(path).decode_utf8_lossy().into_owned()
+}
+
+impl Drop for AuditedRequest {
+    fn drop(&mut self) {
+        let event = match self.status {
+            status if self.is_change => change(self.method.as_str(), status),
+            StatusCode::FORBIDDEN => Event::new(Category::Denial, Outcome::Denied, self.method.as_str()),
+            _ => return,
+        };
+        self.caller.audit(event.resource(&self.path).detail(&self.created));
+    }
+}

@@ -1,0 +1,184 @@
+//! The tokens of one sign-on session, and their refresh.
+
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use axum::http::{HeaderValue, StatusCode};
+use headwater_client::config::{Credentials, RenewableToken};
+use headwater_login::jwt::Jwt;
+use headwater_runtime::sync::lock;
+use tokio::time::Instant;
+
+use super::provider::{Provider, Tokens};
+use super::tokens::{refusal_hint, remaining_lifetime};
+use crate::authentication::{Authenticator, unauthorized};
+use crate::caller::Caller;
+use crate::clients::Clients;
+use crate::cookies::{Digest, digest};
+use crate::error::HttpError;
+
+/// The pause after a refresh that the provider did not respond to.
+const RETRY_BACKOFF: Duration = Duration::from_secs(2);
+/// No session lasts longer.
+const MAX_LIFETIME: Duration = Duration::from_secs(86_400);
+
+/// The token that the brokers get.
+struct BrokerToken {
+    text: String,
+    authorization: HeaderValue,
+    digest: Digest,
+    refusal_hint: String,
+    /// At half of its lifetime, well before open connections re-authenticate.
+    refresh_due: Instant,
+    expiry: Instant,
+}
+
+impl BrokerToken {
+    fn select(provider: &Provider, tokens: &Tokens) -> Result<Self, HttpError> {
+        let (token, unusable) = match provider.registration.uses_id_token {
+            true => (&tokens.id_token, "The provider has sent no new ID token."),
+            false => (
+                &tokens.access_token,
+                "The provider's access token is not a JWT. Set headwater.services.oidc.token=id.",
+            ),
+        };
+        let text = token.clone().unwrap_or_default();
+        let claims = Jwt::parse(&text).and_then(|jwt| jwt.claims()).ok_or_else(|| unauthorized(unusable))?;
+        let mut authorization =
+            HeaderValue::try_from(format!("Bearer {text}")).map_err(|_| unauthorized(unusable))?;
+        authorization.set_sensitive(true);
+        let lifetime = remaining_lifetime(&claims).min(MAX_LIFETIME);
+        Ok(Self {
+            text,
+            digest: digest(&authorization),
+            authorization,
+            refusal_hint: refusal_hint(&claims),
+            refresh_due: Instant::now() + lifetime / 2,
+            expiry: Instant::now() + lifetime,
+        })
+    }
+}
+
+struct State {
+    token: BrokerToken,
+    /// Why the last refresh failed.
+    failure: Option<HttpError>,
+}
+
+/// Clients whose connections re-authenticate with the session's newest token.
+#[derive(Clone)]
+struct RenewingClients(Clients);
+
+pub(crate) struct Grant {
+    provider: Arc<Provider>,
+    user: String,
+    state: Mutex<State>,
+    /// Locked during a refresh: a provider may end a session whose refresh token is used twice.
+    refresh_token: Arc<tokio::sync::Mutex<Option<String>>>,
+    shared_token: RenewableToken,
+}
+
+impl Grant {
+    /// Fails unless a broker accepts the token.
+    pub(super) async fn new(
+        provider: Arc<Provider>,
+        tokens: Tokens,
+        authenticator: &Authenticator,
+    ) -> Result<(Arc<Self>, Caller), HttpError> {
+        let token = BrokerToken::select(&provider, &tokens)?;
+        let caller =
+            authenticator.authenticate(Some(&token.authorization)).await.map_err(|error| {
+                match error.status {
+                    StatusCode::UNAUTHORIZED => unauthorized(format!("{error} {}", token.refusal_hint)),
+                    _ => error,
+                }
+            })?;
+        let grant = Self {
+            provider,
+            user: caller.name().to_owned(),
+            shared_token: RenewableToken::new(&token.text)?,
+            state: Mutex::new(State { token, failure: None }),
+            refresh_token: Arc::new(tokens.refresh_token.into()),
+        };
+        Ok((Arc::new(grant), caller))
+    }
+
+    /// Whether this is the digest of the current `Authorization` header.
+    pub(crate) fn has_valid_token(&self, authorization: &Digest) -> bool {
+        let token = &lock(&self.state).token;
+        token.digest == *authorization && Instant::now() < token.expiry
+    }
+
+    /// The caller and the `Authorization` header, after a refresh if one is due. A 401 means that the session is over.
+    pub(crate) async fn authenticate(
+        self: Arc<Self>,
+        authenticator: &Authenticator,
+    ) -> Result<(Caller, HeaderValue), HttpError> {
+        self.refresh_if_due().await;
+        let authorization = self.authorization()?;
+        let caller = authenticator.authenticate(Some(&authorization)).await?;
+        if caller.name() != self.user {
+            return Err(unauthorized("The refreshed token names another user."));
+        }
+        let checked = caller.clients();
+        let renewing =
+            || RenewingClients(checked.with_credentials(Credentials::renewable_bearer(&self.shared_token)));
+        let RenewingClients(clients) = checked.cached(|| Ok::<_, HttpError>(renewing()))?;
+        Ok((caller.with_clients(clients), authorization))
+    }
+
+    fn authorization(&self) -> Result<HeaderValue, HttpError> {
+        let state = lock(&self.state);
+        let is_valid = Instant::now() < state.token.expiry;
+        match &state.failure {
+            Some(error) if error.status == StatusCode::UNAUTHORIZED || !is_valid => Err(error.clone()),
+            None if !is_valid => {
+                Err(unauthorized("The token has expired, and the provider has sent no refresh token."))
+            }
+            _ => Ok(state.token.authorization.clone()),
+        }
+    }
+
+    async fn refresh_if_due(self: &Arc<Self>) {
+        let is_due = || Instant::now() >= lock(&self.state).token.refresh_due;
+        if !is_due() {
+            return;
+        }
+        let mut refresh_token = Arc::clone(&self.refresh_token).lock_owned().await;
+        if !is_due() {
+            return;
+        }
+        // In a task, so that a cancelled request does not lose the new refresh token.
+        let grant = Arc::clone(self);
+        let task = tokio::spawn(async move {
+            let Some(refresh_token) = refresh_token.as_mut() else { return };
+            let refreshed = grant.refresh(refresh_token).await;
+            let mut state = lock(&grant.state);
+            match refreshed {
+                Ok(token) => *state = State { token, failure: None },
+                Err(error) => {
+                    tracing::info!(user = ?grant.user, %error, "cannot refresh the token of a session");
+                    let is_final = error.status == StatusCode::UNAUTHORIZED;
+                    state.token.refresh_due =
+                        Instant::now() + if is_final { MAX_LIFETIME } else { RETRY_BACKOFF };
+                    state.failure = Some(error);
+                }
+            }
+        });
+        // It fails only at the shutdown.
+        let _ = task.await;
+    }
+
+    async fn refresh(&self, refresh_token: &mut String) -> Result<BrokerToken, HttpError> {
+        let mut tokens = self
+            .provider
+            .tokens(&[("grant_type", "refresh_token"), ("refresh_token", refresh_token)])
+            .await?;
+        if let Some(rotated) = tokens.refresh_token.take() {
+            *refresh_token = rotated;
+        }
+        let token = BrokerToken::select(&self.provider, &tokens)?;
+        self.shared_token.replace(&token.text)?;
+        Ok(token)
+    }
+}

@@ -1,0 +1,76 @@
+//! The settings `headwater.services.oidc.*`: how the console is registered at its provider.
+
+use axum::http::Uri;
+
+use crate::config::Config;
+use crate::error::StartError;
+use crate::http::guards::is_loopback;
+
+const PREFIX: &str = "headwater.services.oidc.";
+
+/// It has a secret, and so no `Debug`.
+pub(crate) struct Registration {
+    pub(super) issuer: String,
+    /// Without a slash at the end. Redirects are built from it, never from a request's `Host`.
+    pub(super) console_url: String,
+    pub(super) console_host: String,
+    pub(super) client_id: String,
+    pub(super) client_secret: Option<String>,
+    pub(super) scope: String,
+    pub(super) uses_id_token: bool,
+    pub(super) ca_location: Option<String>,
+}
+
+impl Registration {
+    /// `None` if single sign-on is not configured.
+    pub(crate) fn read(config: &Config) -> Result<Option<Self>, StartError> {
+        let optional = |name: &str| {
+            config.host.text(&format!("oidc.{name}")).filter(|it| !it.is_empty()).map(str::to_owned)
+        };
+        if ["issuer.url", "console.url", "client.id"].iter().all(|name| optional(name).is_none()) {
+            return Ok(None);
+        }
+        if !config.authenticates() {
+            return Err(StartError(format!(
+                "{PREFIX}*: single sign-on needs a cluster with SASL, such as one of `start --secure`."
+            )));
+        }
+        let required = |name: &str| {
+            optional(name).ok_or_else(|| StartError(format!("Single sign-on needs {PREFIX}{name}.")))
+        };
+        let url = |name: &str| {
+            let text = required(name)?;
+            match secure_host(&text).filter(|_| !text.contains('?')) {
+                Some(host) => Ok((text, host)),
+                None => Err(StartError(format!(
+                    "{PREFIX}{name}: expected an https URL without a query, or an http URL of localhost."
+                ))),
+            }
+        };
+        let (console_url, console_host) = url("console.url")?;
+        let scopes = config.host.list("oidc.scopes").iter().flat_map(|it| it.split_whitespace());
+        Ok(Some(Self {
+            issuer: url("issuer.url")?.0,
+            console_url: console_url.trim_end_matches('/').to_owned(),
+            console_host,
+            client_id: required("client.id")?,
+            client_secret: optional("client.secret"),
+            scope: Vec::from_iter(["openid"].into_iter().chain(scopes.filter(|it| *it != "openid")))
+                .join(" "),
+            uses_id_token: optional("token").is_some_and(|it| it == "id"),
+            ca_location: optional("ca.location"),
+        }))
+    }
+
+    pub(super) fn redirect_uri(&self) -> String {
+        format!("{}/api/session/oidc/callback", self.console_url)
+    }
+}
+
+/// The host of a URL to which codes and tokens may be sent.
+pub(super) fn secure_host(text: &str) -> Option<String> {
+    let url = Uri::try_from(text).ok().filter(|_| !text.contains('#'))?;
+    let host = url.authority().filter(|it| !it.as_str().contains('@'))?.host();
+    (text.starts_with("https://") || text.starts_with("http://") && is_loopback(host))
+        .then(|| host.to_owned())
+}

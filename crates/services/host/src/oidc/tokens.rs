@@ -1,0 +1,56 @@
+//! What the console reads in the provider's tokens. Only the brokers decide whether a token gives access.
+
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use headwater_login::jwt::{Claims, Jwt};
+use headwater_oauth::KeySet;
+
+use super::registration::Registration;
+use crate::authentication::unauthorized;
+use crate::error::HttpError;
+
+/// Checks that the provider has issued an ID token to this client, for the sign-in with this nonce (OpenID Connect Core, 3.1.3.7).
+pub(super) fn check_id_token(
+    token: &str,
+    keys: &KeySet,
+    registration: &Registration,
+    nonce: &str,
+) -> Result<(), HttpError> {
+    let invalid = |reason: &str| unauthorized(format!("The provider's ID token is invalid: {reason}."));
+    let token = Jwt::parse(token).ok_or_else(|| invalid("it is missing, or not a signed JWT"))?;
+    keys.verify(&token).map_err(|_| invalid("no key of the provider verifies its signature"))?;
+    let claims = token.claims().ok_or_else(|| invalid("its claims cannot be read"))?;
+    let client = registration.client_id.as_str();
+    let checks = [
+        (claims.text("iss") == Ok(Some(&registration.issuer)), "it has another issuer"),
+        (audiences(&claims).contains(&client), "its audience is another client"),
+        (
+            claims.text("azp").is_ok_and(|party| party.is_none_or(|it| it == client)),
+            "it was issued to another client",
+        ),
+        (claims.text("nonce") == Ok(Some(nonce)), "its nonce is that of another sign-in"),
+        (!remaining_lifetime(&claims).is_zero(), "it has expired; compare the clocks"),
+    ];
+    checks.into_iter().try_for_each(|(holds, reason)| if holds { Ok(()) } else { Err(invalid(reason)) })
+}
+
+fn audiences(claims: &Claims) -> Vec<&str> {
+    claims.texts("aud").ok().flatten().unwrap_or_default()
+}
+
+/// Zero without the claim `exp`.
+pub(super) fn remaining_lifetime(claims: &Claims) -> Duration {
+    let expiry_ms = claims.time_ms("exp").ok().flatten().and_then(|ms| u64::try_from(ms).ok());
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    Duration::from_millis(expiry_ms.unwrap_or(0)).saturating_sub(now)
+}
+
+/// A broker does not tell a client why it refuses a token, so this names the claims that are most often the cause.
+pub(super) fn refusal_hint(claims: &Claims) -> String {
+    format!(
+        "The token has the issuer \"{:.200}\" and the audience \"{:.200}\". Compare them with the brokers' \
+         sasl.oauthbearer.expected.issuer and .audience. The audit log and the broker's log have the exact reason.",
+        claims.text("iss").ok().flatten().unwrap_or_default(),
+        audiences(claims).join(", ")
+    )
+}

@@ -1,0 +1,43 @@
+//! Records changes of the catalog, and denied statements, in the audit log. A statement's text is left out: it can have secrets.
+
+use axum::http::StatusCode;
+use headwater_host::Caller;
+use headwater_host::audit::{self, Category, Event, Outcome};
+use headwater_sql::SourceKind;
+use headwater_sql::ast::{Name, Statement};
+
+use crate::failure::Result;
+
+pub(super) fn record<T>(caller: &Caller, statement: &Statement, outcome: &Result<T>) {
+    let status = outcome.as_ref().map_or_else(|failure| failure.status(), |_| StatusCode::OK);
+    let event = match change(statement) {
+        Some((action, resource)) => audit::change(action, status).resource(resource),
+        None if status == StatusCode::FORBIDDEN => Event::new(Category::Denial, Outcome::Denied, "Statement"),
+        None => return,
+    };
+    // Only the message of a denial is known to quote nothing but names.
+    let denial = outcome.as_ref().err().filter(|_| status == StatusCode::FORBIDDEN);
+    caller.audit(event.detail(denial.map_or("", |failure| &failure.message)));
+}
+
+/// The action and the resource. Connect records the changes of connectors.
+fn change(statement: &Statement) -> Option<(&'static str, String)> {
+    let source = |kind: &SourceKind, name: &Name| {
+        format!("{} {}", if *kind == SourceKind::Table { "TABLE" } else { "STREAM" }, name.text)
+    };
+    let query = |id: &Option<String>| format!("QUERY {}", id.as_deref().unwrap_or("ALL"));
+    Some(match statement {
+        Statement::Create(it) if it.or_replace => ("CREATE OR REPLACE", source(&it.kind, &it.name)),
+        Statement::Create(it) => ("CREATE", source(&it.kind, &it.name)),
+        Statement::InsertSelect { target, .. } => ("INSERT INTO", source(&SourceKind::Stream, target)),
+        Statement::Drop { kind, name, delete_topic: true, .. } => ("DROP, DELETE TOPIC", source(kind, name)),
+        Statement::Drop { kind, name, .. } => ("DROP", source(kind, name)),
+        Statement::Alter { kind, name, .. } => ("ALTER", source(kind, name)),
+        Statement::CreateType { name, .. } => ("CREATE", format!("TYPE {}", name.text)),
+        Statement::DropType { name, .. } => ("DROP", format!("TYPE {}", name.text)),
+        Statement::Pause(id) => ("PAUSE", query(id)),
+        Statement::Resume(id) => ("RESUME", query(id)),
+        Statement::Terminate(id) => ("TERMINATE", query(id)),
+        _ => return None,
+    })
+}
