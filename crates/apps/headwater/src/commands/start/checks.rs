@@ -6,10 +6,13 @@ use std::net::{TcpListener, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use headwater_base::Principal;
 use headwater_base::config::host_port::HostPort;
+use headwater_base::config::node::NodeConfig;
 use headwater_client::Admin;
 
-use super::member::Member;
+use super::member::{CONTROLLER, Member};
+use crate::cluster::VOTERS;
 use crate::failure::Failure;
 use crate::remote::credentials;
 use crate::storage::{Membership, REMOVED_FILE};
@@ -50,6 +53,25 @@ pub fn may_secure_alone(directory: &Path) -> Result<(), Failure> {
          See \"Securing a cluster\" in docs/deploy/cluster.md.",
         words::nodes(&others)
     )))
+}
+
+/// Refuses a cluster whose authorizer would deny the nodes' requests to each other, so that they could never elect a controller.
+pub fn nodes_are_authorized(config: &NodeConfig, count: usize) -> Result<(), Failure> {
+    let Some(authorizer) = &config.authorizer else { return Ok(()) };
+    let is_anonymous = config.logins(CONTROLLER).is_none() && config.encryption(CONTROLLER).is_none();
+    // A single voter elects itself, and then has the metadata that it needs to authorize others.
+    let is_open = count < VOTERS && authorizer.allow_everyone_if_no_acl_found;
+    if count == 1
+        || is_open
+        || authorizer.super_users.iter().any(|user| !is_anonymous || *user == Principal::anonymous())
+    {
+        return Ok(());
+    }
+    Err(Failure(
+        "With authorizer.class.name, the nodes of a cluster must be in super.users, or they cannot elect a controller.\n\
+         Use --secure. Without authentication the nodes are User:ANONYMOUS, like every client: `--override super.users=User:ANONYMOUS`."
+            .to_owned(),
+    ))
 }
 
 /// Refuses to create a cluster at the address of another cluster's member: clients would write to both.

@@ -121,6 +121,11 @@ fn prepare(
     }
     let secured = Secured::of(&folders[0], arguments)?;
     let config = configuration(&folders[0], &members[0], arguments, secured.as_ref())?;
+    match super::checks::nodes_are_authorized(&config, folders.len()) {
+        // An existing cluster can have a metadata snapshot with ACLs for its nodes.
+        Err(failure) if !is_new => tracing::warn!("{failure}"),
+        checked => checked?,
+    }
     let services = services::plan(&members[0], arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
