@@ -104,6 +104,11 @@ impl Plan {
                 self.set_default(DIRECTORY, directory_beside(Path::new(log_directory)).display().to_string());
                 let logs = node.log_dirs.iter().chain([&node.metadata_log_dir]).map(String::as_str);
                 self.set(DENIED_PATHS, logs.chain(self.get(DENIED_PATHS)).collect::<Vec<_>>().join(","));
+                for (of_node, of_services) in INHERITED {
+                    if let Some(value) = node.file_texts().get(of_node) {
+                        self.set_default(of_services, value.clone());
+                    }
+                }
                 Ok(Some(self))
             }
         }
@@ -126,6 +131,14 @@ impl Plan {
         }
     }
 }
+
+/// The node's settings that are the defaults of its services' settings.
+const INHERITED: [(&str, &str); 4] = [
+    ("headwater.audit.enable", "headwater.services.audit.enable"),
+    ("headwater.audit.max.events.per.second", "headwater.services.audit.max.events.per.second"),
+    ("headwater.oauth.groups.claim.name", "headwater.services.bearer.groups.claim.name"),
+    ("sasl.oauthbearer.sub.claim.name", "headwater.services.bearer.sub.claim.name"),
+];
 
 /// The default directory of services that run without a node. It has the port, so that instances on one machine do not share state.
 pub fn directory_of_port(port: u16) -> Option<String> {

@@ -11,6 +11,9 @@ use headwater_security::acl::{NameList, ProtectedResources};
 /// The setting that names the registry's topic.
 pub const SCHEMAS_TOPIC: &str = "headwater.registry.kafkastore.topic";
 
+/// A user who commits offsets in such a group makes a sink skip records. They are not in [`ROWS`], because lists show them.
+const SINK_GROUPS: &str = "connect-*";
+
 /// A setting, and the names that follow from it. In a name, `{}` is the setting's value, and `*` at the end makes it a prefix.
 pub(super) struct Row {
     pub setting: &'static str,
@@ -53,6 +56,7 @@ impl Row {
 pub fn protect(settings: &Properties, node: &mut Properties) {
     for (kind, setting) in ProtectedResources::SETTINGS {
         let mut names: BTreeSet<String> = ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
+        names.extend((kind == Group).then(|| SINK_GROUPS.to_owned()));
         let list = node.entry(setting.to_owned()).or_default();
         names.extend(list.split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned));
         *list = Vec::from_iter(names).join(",");

@@ -46,7 +46,11 @@ fn open(folder: &Folder, name: &str) -> Node {
     let properties = stored.join("server.properties");
     if !properties.exists() {
         std::fs::rename(stored, folder.path().join("data")).unwrap();
-        return Node::start_as(folder, command(folder, &[KEEP_OFFSETS, FORGET_PRODUCERS]));
+        // The audit log of a secured node would add a topic to what the release stored.
+        return Node::start_as(
+            folder,
+            command(folder, &[KEEP_OFFSETS, FORGET_PRODUCERS, "headwater.audit.enable=false"]),
+        );
     }
     let mut server = Command::new(env!("CARGO_BIN_EXE_headwater"));
     server.args(["--log", "warn", "server", "--config"]).arg(properties);

@@ -52,7 +52,9 @@ pub fn configuration(
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
     if secured.is_some() {
         secure::add_super_users(&mut texts);
-        state::protect(&Plan::of_node(&texts)?.settings, &mut texts);
+        let services = Plan::of_node(&texts)?;
+        state::protect(&services.settings, &mut texts);
+        secure::accept_sign_on(&services, &mut texts);
     }
     let config = settings::check(&texts)?;
     if !arguments.allow_public {

@@ -3,7 +3,7 @@
 //! A CA, an initial user and client configuration files are created once and kept in the data directory. Later starts stay secured
 //! unless `--insecure` is passed. The node's certificate is reissued at each start, for its current host names.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::net::ToSocketAddrs as _;
 use std::path::{Path, PathBuf};
@@ -128,6 +128,7 @@ impl Secured {
             ("listener.name.sasl_ssl.plain.sasl.jaas.config", &with_services),
             ("listener.name.controller.plain.sasl.jaas.config", &module),
             ("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+            ("headwater.audit.enable", "true"),
             ("headwater.metrics.security.protocol", "SSL"),
             ("headwater.metrics.token", &self.metrics_token()),
         ];
@@ -243,6 +244,34 @@ pub fn add_super_users(texts: &mut BTreeMap<String, String>) {
     *users = ours.iter().map(String::as_str).chain(others).collect::<Vec<_>>().join(";");
 }
 
+/// Makes the client listener accept the tokens of the console's identity provider, if one is configured.
+pub fn accept_sign_on(services: &Plan, texts: &mut BTreeMap<String, String>) {
+    let Some(issuer) = services.get("headwater.services.oidc.issuer.url") else { return };
+    let mechanisms = texts.get("sasl.enabled.mechanisms").into_iter().flat_map(|list| list.split(','));
+    let mechanisms =
+        Vec::from_iter(mechanisms.filter(|it| it.trim() != "OAUTHBEARER").chain(["OAUTHBEARER"])).join(",");
+    let defaults = [
+        ("listener.name.sasl_ssl.sasl.enabled.mechanisms", mechanisms.as_str()),
+        (
+            "listener.name.sasl_ssl.oauthbearer.sasl.jaas.config",
+            "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;",
+        ),
+        ("sasl.oauthbearer.expected.issuer", issuer),
+        (
+            "sasl.oauthbearer.expected.audience",
+            services.get("headwater.services.oidc.client.id").unwrap_or_default(),
+        ),
+        ("headwater.oauth.groups.claim.name", "groups"),
+    ];
+    for (setting, value) in defaults {
+        texts.entry(setting.to_owned()).or_insert_with(|| value.to_owned());
+    }
+    // The provider may have accounts with the names of our super users.
+    let reserved = texts.entry("headwater.oauth.reserved.users".to_owned()).or_default();
+    let users = reserved.split(',').map(str::trim).filter(|user| !user.is_empty());
+    *reserved = Vec::from_iter(BTreeSet::from_iter(users.chain([USER, SERVICES_USER]))).join(",");
+}
+
 /// The cluster-wide settings of a new secured cluster. An existing cluster keeps the defaults, on which its clients may rely.
 pub fn new_cluster_settings(config: &NodeConfig) -> Option<(String, String)> {
     const STRICT_SUBJECTS: &str = "headwater.acl.strict.subjects";
@@ -253,6 +282,7 @@ pub fn new_cluster_settings(config: &NodeConfig) -> Option<(String, String)> {
 pub fn secured_services(client_file: &Path, plan: &mut Plan) -> Result<(), Failure> {
     let folder = client_file.parent().unwrap_or(client_file).to_owned();
     Secured { folder, password: password_in(client_file)? }.configure_services(plan);
+    plan.set_default("headwater.services.audit.enable", "true");
     Ok(())
 }
 

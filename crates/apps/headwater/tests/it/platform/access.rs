@@ -33,6 +33,10 @@ fn table() -> Vec<(String, [bool; 3])> {
         ("$ topics create configs-java", NONE),
         ("$ topics create _headwater_redrives", WILDCARD),
         ("$ groups => headwater-", NONE),
+        ("$ groups config connect-file", NONE),
+        ("$ groups config mine", WILDCARD),
+        ("$ consume __headwater_audit", NONE),
+        ("$ produce __headwater_audit", NONE),
         ("$ groups => schema-registry", NONE),
         ("GET /api/transactions => headwater-", NONE),
         ("GET /api/topics/configs/records", NONE),
@@ -180,6 +184,7 @@ fn an_existing_cluster_protects_its_state_and_keeps_subject_rights_until_configu
         platform.expect(200, "ann", request);
     }
     assert_eq!(attempt(&platform, "ann", "$ consume _schemas").0, Some(false));
+    platform.audit_log_with(&["User:ann|denied|DESCRIBE|TOPIC _schemas"]);
     platform.ok("kafka-configs --alter --entity-type brokers --entity-default --add-config headwater.acl.strict.subjects=true");
     wait_until("the setting applies", || platform.request("ann", configure).contains("ALTER_CONFIGS"));
 }

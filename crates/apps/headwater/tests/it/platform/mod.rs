@@ -1,8 +1,10 @@
 //! Nodes of `start --secure` with all services, used by several users.
 
 mod access;
+mod audit;
 mod commands;
 mod failover;
+mod token_groups;
 
 use std::fs;
 use std::io::{Read, Write as _};

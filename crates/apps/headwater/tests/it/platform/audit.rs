@@ -1,0 +1,94 @@
+//! The audit log of a node and its services.
+
+use headwater_testkit::wait_until;
+use serde_json::Value;
+
+use super::{PASSWORD, Platform, create_file_sink, create_stream, register};
+
+impl Platform {
+    /// Waits until the audit log has each of these texts, and returns it with one event on each line.
+    pub(super) fn audit_log_with(&self, expected: &[&str]) -> String {
+        let read = || {
+            let (_, records) = self.run("consume __headwater_audit", b"");
+            let events = records.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+            let fields = ["source", "principal", "outcome", "action", "resource", "detail", "error"];
+            events
+                .map(|event| fields.map(|name| event[name].as_str().unwrap()).join("|") + "\n")
+                .collect::<String>()
+        };
+        let mut log = String::new();
+        for text in expected {
+            wait_until(&format!("the audit log has {text}; it had\n{log}"), || {
+                if !log.contains(text) {
+                    log = read();
+                }
+                log.contains(text)
+            });
+        }
+        log
+    }
+}
+
+#[test]
+fn changes_denials_and_sign_ins_are_recorded_without_secrets_or_traffic() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("ann", &["--operation Create --topic mine"]);
+    assert!(!platform.run("topics create mine theirs --command-config ann", b"").0);
+    platform.ok("kafka-configs --alter --topic orders --add-config retention.ms=600000");
+    platform.run("kafka-configs --alter --broker 1 --add-config ssl.key.password=t0ken,custom=t0ken", b"");
+    platform.ok_with("produce orders", "t0ken\n");
+    platform.expect(200, "admin", &register("a-value", "\"int\""));
+    platform.expect(200, "admin", &register("a-value", "\"int\"").replace("/versions", ""));
+    platform.expect(200, "admin", &create_stream("orders", "orders"));
+    platform.expect(201, "admin", &create_file_sink("orders"));
+    platform.expect(403, "ann", "GET /connect/connectors/file/config?secret=t0ken");
+    platform.expect(403, "ann", "DROP STREAM orders;");
+    platform.expect(401, "unknown", "GET /registry/subjects");
+    platform.allow("ann", "--operation All --cluster");
+    assert!(!platform.run("topics delete __headwater_audit --command-config ann", b"").0);
+    platform.ok("topics delete mine --command-config ann");
+
+    let log = platform.audit_log_with(&[
+        "broker|User:admin|success|AlterUserScramCredentials|USER ann|set the SCRAM-SHA-256 credential|",
+        "broker|User:admin|success|CreateAcls|TOPIC mine|ALLOW User:ann to CREATE from *|",
+        "broker|User:ann|success|Authenticate|LISTENER SASL_SSL|SCRAM-SHA-256|",
+        "broker|User:ann|success|CreateTopics|TOPIC mine|",
+        "broker|User:ann|denied|CreateTopics|TOPIC theirs|",
+        "broker|User:ann|denied|CREATE|TOPIC theirs|there is no ACL",
+        "broker|User:ann|denied|DeleteTopics|TOPIC __headwater_audit||TOPIC_AUTHORIZATION_FAILED",
+        "broker|User:ann|success|DeleteTopics|TOPIC mine|",
+        "broker||failure|Authenticate|",
+        "|TOPIC orders|retention.ms=600000|",
+        "ssl.key.password=[hidden]",
+        "registry|User:admin|success|POST|/subjects/a-value/versions|",
+        "registry|User:unknown|failure|Authenticate|",
+        "sql|User:admin|success|CREATE|STREAM ORDERS|",
+        "sql|User:ann|denied|DROP|STREAM ORDERS|",
+        "connect|User:admin|success|PUT|/connectors/file/config|created file|",
+        "connect|User:ann|denied|GET|/connectors/file/config|",
+    ]);
+    for text in [PASSWORD, "t0ken", "Produce", "Fetch", "/subjects/a-value|"] {
+        assert!(!log.contains(text), "{text} in {log}");
+    }
+    assert!(!platform.ok("topics").contains("audit"));
+}
+
+#[test]
+fn requests_succeed_while_events_cannot_be_written_and_the_excess_is_counted() {
+    let platform = Platform::start("--override headwater.audit.max.events.per.second=1");
+    platform.audit_log_with(&["Authenticate"]);
+    platform.ok("kafka-configs --alter --topic __headwater_audit --add-config max.message.bytes=1");
+    platform.allow(
+        "ann",
+        &(0..1_000).fold("--operation Read".to_owned(), |all, it| format!("{all} --topic t{it}")),
+    );
+    assert!(!platform.audit_log_with(&["Authenticate"]).contains("CreateAcls"));
+    platform.ok("kafka-configs --alter --topic __headwater_audit --delete-config max.message.bytes");
+    platform.audit_log_with(&["CreateAcls", "broker||omitted|Omit||changes above"]);
+    wait_until("the counts add up to all changes", || {
+        let records = platform.ok("consume __headwater_audit");
+        let events = records.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        events.filter(|it| it["category"] == "change").map(|it| it["count"].as_u64().unwrap()).sum::<u64>()
+            == 1_002
+    });
+}
