@@ -22,7 +22,7 @@
 </script>
 
 {#if connection.signedOut || (session.data?.sign_in_required && !session.data.user)}
-  <SignIn onsignin={signedIn} />
+  <SignIn session={session.data} onsignin={signedIn} />
 {:else if session.data}
   <Frame session={session.data}>{@render children()}</Frame>
 {:else if session.error}

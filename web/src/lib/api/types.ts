@@ -817,6 +817,24 @@ export type Session = {
  */
 sign_in_required: boolean, user: string | null, read_only: boolean, version: string, };
 
+export type SessionDetails = {
+/**
+ * The groups in the user's token.
+ */
+groups: Array<string>,
+/**
+ * Where single sign-on begins, if it is configured.
+ */
+sign_on_url: string | null,
+/**
+ * Why it has just failed. It is reported once.
+ */
+sign_on_failure: string | null,
+/**
+ * Whether the cluster is secured. If so and `user` is `null`, show the sign-in page.
+ */
+sign_in_required: boolean, user: string | null, read_only: boolean, version: string, };
+
 /**
  * A user name with a password, or an OAuth token.
  */

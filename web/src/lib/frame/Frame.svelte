@@ -6,7 +6,7 @@
   import { registry } from '$lib/api/registry'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
-  import type { Session } from '$lib/api/types'
+  import type { SessionDetails } from '$lib/api/types'
   import { handleShortcut, useShortcuts } from '$lib/keys.svelte'
   import { clock } from '$lib/text/time'
   import { describeMissingAcl, setFrame } from './context'
@@ -15,7 +15,7 @@
   import Palette from './Palette.svelte'
   import Sidebar from './Sidebar.svelte'
 
-  let { session, children }: { session: Session; children: Snippet } = $props()
+  let { session, children }: { session: SessionDetails; children: Snippet } = $props()
 
   const cluster = new Resource(api.cluster, { everyMs: REFRESH_MS })
   const hasRegistry = $derived(cluster.data?.has_registry)

@@ -1,10 +1,10 @@
 // What the frame loads for every page.
 import { createContext } from 'svelte'
 import type { Resource } from '../api/resource.svelte'
-import type { Cluster, MissingAcl, SavedSearch, Session } from '../api/types'
+import type { Cluster, MissingAcl, SavedSearch, SessionDetails } from '../api/types'
 
 export interface Frame {
-  session: Session
+  session: SessionDetails
   cluster: Resource<Cluster>
   subjects: Resource<string[]>
   savedSearches: Resource<SavedSearch[]>

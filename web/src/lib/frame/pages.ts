@@ -3,6 +3,7 @@ import Braces from '@lucide/svelte/icons/braces'
 import Gauge from '@lucide/svelte/icons/gauge'
 import Plug from '@lucide/svelte/icons/plug'
 import Rows3 from '@lucide/svelte/icons/rows-3'
+import ScrollText from '@lucide/svelte/icons/scroll-text'
 import Server from '@lucide/svelte/icons/server'
 import Shield from '@lucide/svelte/icons/shield'
 import SquareTerminal from '@lucide/svelte/icons/square-terminal'
@@ -19,4 +20,5 @@ export const PAGES = [
   { label: 'Transactions', address: '/transactions', key: 'x', icon: ArrowRightLeft },
   { label: 'Brokers', address: '/brokers', key: 'b', icon: Server },
   { label: 'Access', address: '/access', key: 'a', icon: Shield },
+  { label: 'Audit log', address: '/audit', key: 'u', icon: ScrollText },
 ]

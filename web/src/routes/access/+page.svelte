@@ -19,6 +19,7 @@
   import { showToast } from '$lib/ui/toasts.svelte'
   import AclForm from './AclForm.svelte'
   import Check from './Check.svelte'
+  import Identity from './Identity.svelte'
   import QuotaForm from './QuotaForm.svelte'
   import UserForm from './UserForm.svelte'
   import { describeAcl, describeEntity, describeLimits } from './words'
@@ -87,6 +88,7 @@
 </PageHead>
 
 <div class="scroll">
+  <Identity />
   <Load resource={access} what="users and ACLs">
     {#snippet children(data)}
       {#if noAuthorizer}
