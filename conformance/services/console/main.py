@@ -9,6 +9,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 import data
+import providers
 from harness.broker import Broker
 from harness.cluster import BOTH, Cluster
 from harness.network import free_port
@@ -89,17 +90,37 @@ def picture(run: Run) -> None:
     run.walk(["picture"], f"http://{address}")
 
 
-def secured(run: Run) -> None:
-    directory, address = run.work / "secured", f"127.0.0.1:{free_port()}"
-    node = run.spawn("secured", [HEADWATER, "start", "--secure", "--data", str(directory), "--listen", f"127.0.0.1:{free_port()}", "--services", address,
-                                 "--topic", "orders", "--topic", "salaries"])
+def start_secured(run: Run, name: str, address: str, settings: dict[str, str]) -> str:
+    """Returns the password of admin."""
+    directory = run.work / name
+    node = run.spawn(name, [HEADWATER, "start", "--secure", "--data", str(directory), "--listen", f"127.0.0.1:{free_port()}", "--services", address,
+                            "--topic", "orders", "--topic", "salaries", *(f"--override={setting}={value}" for setting, value in settings.items())])
     eventually(lambda: must("is ready" in node.said(), f"the secured node is not ready: {node.said()[-500:]}"), 60)
     password = re.search(r"sasl\.password=(\S+)", (directory / "librdkafka.conf").read_text())
     assert password
+    return password[1]
+
+
+def sign_on(run: Run, prepare: Callable[[Path, str], providers.Provider]) -> None:
+    address = f"127.0.0.1:{free_port()}"
+    provider = prepare(run.work, f"https://{address}/api/session/oidc/callback")
+    run.spawn(prepare.__name__, provider.command)
+    eventually(lambda: OPENER.open(provider.keys, timeout=30).close(), 600)
+    password = start_secured(run, f"with-{prepare.__name__}", address, {
+        "headwater.services.oidc.issuer.url": provider.issuer, "headwater.services.oidc.console.url": f"https://{address}",
+        "headwater.services.oidc.client.id": "headwater", "headwater.services.oidc.client.secret": providers.SECRET,
+        "sasl.oauthbearer.jwks.endpoint.url": provider.keys, "sasl.oauthbearer.sub.claim.name": "preferred_username",
+        "sasl.oauthbearer.clock.skew.seconds": "0"})
+    run.walk(["signon"], f"https://{address}", ADMIN_PASSWORD=password, ISSUER=provider.issuer, PROVIDER=prepare.__name__)
+
+
+def secured(run: Run) -> None:
+    address = f"127.0.0.1:{free_port()}"
+    password = start_secured(run, "secured", address, {})
     bootstrap, _ = run.broker_with_services("open")
     data.create_topics(bootstrap, {"orders": 1})
     read_only = run.console(bootstrap, {"headwater.console.read.only": "true"})
-    run.walk(["secured"], f"https://{address}", ADMIN_PASSWORD=password[1], READ_ONLY_URL=read_only.url)
+    run.walk(["secured"], f"https://{address}", ADMIN_PASSWORD=password, READ_ONLY_URL=read_only.url)
 
 
 def outage(run: Run) -> None:
@@ -136,6 +157,7 @@ def main() -> int:
     run = Run(kind, Path(work))
     names = names or ["messages", "pages"]
     own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture}
+    own_cluster |= {"sign-on": lambda run: sign_on(run, providers.mock), "keycloak": lambda run: sign_on(run, providers.keycloak)}
     if modules := [name for name in names if name not in own_cluster]:
         with run.cleanup:
             with_flights(run, modules)

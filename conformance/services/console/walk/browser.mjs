@@ -31,9 +31,10 @@ export const stopBrowser = () => browser.close()
 
 /** What no page may do, whichever check is running. */
 let faults = []
+const OWN_HOSTS = ['127.0.0.1', process.env.ISSUER && new URL(process.env.ISSUER).hostname]
 page.on('pageerror', error => faults.push(`uncaught ${error.message}`))
 page.on('console', message => /Content Security Policy/.test(message.text()) && faults.push(message.text()))
-page.on('request', request => new URL(request.url()).hostname === '127.0.0.1' || faults.push(`request to ${request.url()}`))
+page.on('request', request => OWN_HOSTS.includes(new URL(request.url()).hostname) || faults.push(`request to ${request.url()}`))
 
 export const checks = []
 export const check = (name, run) => checks.push({ name, run })

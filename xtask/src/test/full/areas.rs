@@ -254,6 +254,21 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "sign-on",
+        what: "single sign-on to the console with Keycloak, in Chromium",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["keycloak"],
+            run: "conformance/lib/install kafka && conformance/services/console/run headwater $part",
+        },
+    },
+    Area {
+        name: "tour",
+        what: "the tour on three secured nodes, while each is killed in turn",
+        build: &[RELEASE],
+        parts: Parts::Named { names: &["secured"], run: "conformance/scenarios/tour/run" },
+    },
+    Area {
         name: "databases",
         what: "the harness's database servers: started, killed and restarted",
         build: &[],

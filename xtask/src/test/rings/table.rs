@@ -297,6 +297,7 @@ pub const RINGS: &[Suite] = &[
         run: "conformance/services/console/run headwater connectors",
         ..RING
     },
+    Suite { name: "console-sign-on", run: "conformance/services/console/run headwater sign-on", ..RING },
     Suite {
         name: "console-clusters",
         run: "conformance/services/console/run headwater secured outage",
