@@ -160,6 +160,7 @@ pub(super) const LAYERS: &[Row] = &[
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     Row { folder: "crates/shell/health", ours: &["base", "client"], others: &["futures-util"] },
+    Row { folder: "crates/services/platform", ours: &[], others: &["serde", "serde_json"] },
     Row { folder: "crates/services/listener", ours: &["client"], others: &["tokio", "tracing"] },
     Row {
         folder: "crates/services/failure-store",
@@ -170,7 +171,7 @@ pub(super) const LAYERS: &[Row] = &[
     // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process. `ring` makes session tokens.
     Row {
         folder: "crates/services/host",
-        ours: &["macros", "base", "login", "runtime", "tls", "client"],
+        ours: &["macros", "base", "login", "runtime", "tls", "client", "platform"],
         others: &[
             "axum",
             "base64",
@@ -243,6 +244,7 @@ pub(super) const LAYERS: &[Row] = &[
             "security",
             "client",
             "health",
+            "protocol",
             "host",
             "serdes",
             "redrive",
@@ -254,10 +256,12 @@ pub(super) const LAYERS: &[Row] = &[
             "csv",
             "flate2",
             "futures-core",
+            "percent-encoding",
             "rmpv",
             "rust-embed",
             "serde",
             "serde_json",
+            "sha2",
             "tokio",
             "tracing",
         ],
@@ -498,6 +502,7 @@ pub(super) const LAYERS: &[Row] = &[
             "broker",
             "client",
             "health",
+            "platform",
             "redrive",
             "connect",
             "operations",
@@ -520,6 +525,7 @@ pub(super) const LAYERS: &[Row] = &[
             "clap",
             "clap_complete",
             "clap_mangen",
+            "serde",
             "serde_json",
             "tracing",
             "tracing-subscriber",

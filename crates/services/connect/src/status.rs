@@ -10,7 +10,8 @@ use std::time::Duration;
 use headwater_client::shared::LogEntry;
 use headwater_connect_data::Result;
 use headwater_connector_api::Context;
-use serde_json::json;
+use headwater_host::platform::RecordLocation;
+use headwater_host::platform::connect::{RunDetails, RunProgress, SKIPPED_RECORDS};
 use tokio::sync::Notify;
 use tokio::task::JoinError;
 use tokio::time::{Instant, timeout};
@@ -33,6 +34,8 @@ struct Live {
     trace: Option<String>,
     retrying: Option<String>,
     skipped_records: u64,
+    skipped_record: Option<RecordLocation>,
+    failed_record: Option<RecordLocation>,
     secrets: Secrets,
     /// The topics that were used since the last round.
     topics: BTreeSet<Arc<str>>,
@@ -85,6 +88,13 @@ impl LiveStatus {
         self.lock().skipped_records += 1;
     }
 
+    pub(crate) fn note_bad_record(&self, record: RecordLocation, is_tolerated: bool) {
+        match is_tolerated {
+            true => self.lock().skipped_record = Some(record),
+            false => self.lock().failed_record = Some(record),
+        }
+    }
+
     pub(crate) fn note_topic(&self, topic: &Arc<str>) {
         self.lock().topics.insert(Arc::clone(topic));
     }
@@ -115,29 +125,27 @@ impl LiveStatus {
             warnings.push(AWAITS_CONFIG.to_owned());
         }
         if live.skipped_records > 0 {
-            report.gauges.insert("skipped_records", live.skipped_records.cast_signed());
+            report.gauges.insert(SKIPPED_RECORDS, live.skipped_records.cast_signed());
         }
-        let details = [
-            ("retrying", live.retrying.as_ref().map(|cause| json!(cause))),
-            (
-                "progress",
-                report
-                    .progress
-                    .map(|it| json!({"description": it.description, "done": it.done, "total": it.total})),
-            ),
-            ("gauges", (!report.gauges.is_empty()).then(|| json!(report.gauges))),
-            ("warnings", (!warnings.is_empty()).then(|| json!(warnings))),
-        ];
+        let details = RunDetails {
+            retrying: live.retrying.clone(),
+            progress: report.progress.map(|it| RunProgress {
+                description: it.description,
+                done: it.done,
+                total: it.total,
+            }),
+            gauges: report.gauges.into_iter().map(|(name, value)| (name.to_owned(), value)).collect(),
+            warnings,
+            failed_record: live.failed_record.clone().filter(|_| live.state == RunState::Failed),
+            skipped_record: live.skipped_record.clone(),
+        };
         Status {
             state: live.state,
             trace: live.trace.clone(),
             worker_id: worker.id.clone(),
             generation: worker.assignment.borrow().generation,
             version: Some(VERSION.to_owned()),
-            details: details
-                .into_iter()
-                .filter_map(|(name, value)| Some((name.to_owned(), value?)))
-                .collect(),
+            details,
         }
     }
 
@@ -242,9 +250,8 @@ impl<'a> Publisher<'a> {
 
     fn changed(&mut self, subject: &Subject, status: Status) -> Option<LogEntry> {
         let written = self.published.entry(subject.clone()).or_insert_with(Instant::now);
-        let essence = |it: &Status| {
-            (it.state, it.trace.clone(), it.worker_id.clone(), it.details.get("retrying").cloned())
-        };
+        let essence =
+            |it: &Status| (it.state, it.trace.clone(), it.worker_id.clone(), it.details.retrying.clone());
         let is_due = self.worker.statuses.read(|stored| match stored.statuses.get(subject) {
             Some(stored) if essence(stored) == essence(&status) => {
                 stored.details != status.details && written.elapsed() >= DETAILS_INTERVAL
@@ -262,12 +269,8 @@ impl<'a> Publisher<'a> {
         let gone = self.published.keys().filter(|subject| !local.contains_key(subject));
         let unassigned = |subject: &Subject| {
             let stored = self.worker.statuses.read(|stored| stored.statuses.get(subject).cloned())?;
-            let status = Status {
-                state: RunState::Unassigned,
-                trace: None,
-                details: serde_json::Map::new(),
-                ..stored
-            };
+            let status =
+                Status { state: RunState::Unassigned, trace: None, details: RunDetails::default(), ..stored };
             let entry = if self.worker.exists(subject) {
                 status_entry(subject, &status)
             } else {

@@ -24,6 +24,7 @@ pub const HOST_SETTINGS: &[Definition] = &[
     boolean("usual.ports", is("false")).doc("Whether each service also listens on its usual port."),
     boolean("allow.public", is("false")).doc("Whether a public address is allowed without authentication and TLS."),
     list("allowed.hosts", is("")).doc("Names that the Host header may have on a loopback connection, besides loopback names."),
+    text("base.path", NULL).doc("The path under which a reverse proxy serves the console and the services, such as /kafka."),
     text("dir", NULL).doc("The directory for local files. By default DIR.services beside the node's first log directory."),
     text("command.config", NULL).doc("A file with the properties of the services' Kafka clients."),
     list("basic.mechanisms", is("SCRAM-SHA-512,SCRAM-SHA-256,PLAIN")).list_of(&["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"])
@@ -104,6 +105,7 @@ impl Config {
         let alone = selected.first().copied().filter(|_| selected.len() == 1 && !options.names.is_empty());
         let given = &options.settings;
         let host = Settings::parse(HOST_SETTINGS, PREFIX, given)?;
+        crate::base_path::check(&host, &selected)?;
         let mut services = Vec::new();
         for service in selected {
             let prefix = format!("headwater.{}.", service.name);

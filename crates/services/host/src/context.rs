@@ -9,6 +9,7 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use headwater_base::config::host_port::HostPort;
 use headwater_client::config::Properties;
 use headwater_macros::boxed;
+use headwater_platform::{Report, ServiceReport};
 use headwater_runtime::metrics::text::Text;
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;
@@ -19,6 +20,7 @@ use crate::clients::Clients;
 use crate::error::HttpError;
 use crate::metrics::Metrics;
 use crate::peers::Peers;
+use crate::reports::{self, Reporters};
 use crate::sessions::Sessions;
 use crate::settings::Settings;
 use crate::state_directory;
@@ -45,6 +47,8 @@ pub(crate) struct Common {
     /// The running services' names and prefixes.
     pub(crate) prefixes: Vec<(&'static str, &'static str)>,
     pub(crate) metrics: Metrics,
+    pub(crate) reporters: Reporters,
+    pub(crate) base_path: String,
     pub(crate) scheme: &'static str,
     pub(crate) advertised: HostPort,
     pub(crate) directory: Option<PathBuf>,
@@ -52,6 +56,24 @@ pub(crate) struct Common {
     pub(crate) state: OnceCell<PathBuf>,
     /// `None` once all services have started.
     pub(crate) stored_work: Mutex<Option<Vec<StoredWork>>>,
+}
+
+impl Common {
+    pub(crate) async fn report(&self) -> Report {
+        let mut report = Report {
+            instance: self.advertised.to_string(),
+            services: self.reporters.collect(None).await,
+            is_partial: false,
+        };
+        let failed_tasks = self.tasks.failed();
+        let services = self
+            .prefixes
+            .iter()
+            .map(|(name, _)| reports::of_host(name, &report.instance, &failed_tasks))
+            .collect();
+        report.merge(Report { services, ..Report::default() });
+        report
+    }
 }
 
 /// A service's access to the host; cheap to clone.
@@ -99,6 +121,12 @@ impl Context {
     #[must_use]
     pub fn advertised_url(&self) -> String {
         format!("{}://{}{}", self.common.scheme, self.common.advertised, self.prefix)
+    }
+
+    /// The path under which a reverse proxy serves this host, such as `/kafka`, or an empty string. Routers do not see it.
+    #[must_use]
+    pub fn base_path(&self) -> &str {
+        &self.common.base_path
     }
 
     /// The URL of another service, if this host runs it.
@@ -214,6 +242,31 @@ impl Context {
         let work = StoredWork { topic: topic.to_owned(), task_name: format!("{}/resume", self.name), task };
         let mut stored_work = self.common.stored_work.lock().unwrap_or_else(PoisonError::into_inner);
         stored_work.as_mut().expect("stored work is declared in the service's start").push(work);
+    }
+
+    /// Adds a service's state to `/platform`. `collect` runs on demand, one call at a time, while `state` exists.
+    pub fn add_report<S, F>(&self, name: &'static str, state: &Arc<S>, collect: fn(Arc<S>) -> F)
+    where
+        S: Send + Sync + 'static,
+        F: Future<Output = ServiceReport> + Send + 'static,
+    {
+        let state = Arc::downgrade(state);
+        self.common.reporters.add(name, Box::new(move || Some(Box::pin(collect(state.upgrade()?)))));
+    }
+
+    /// The unrestricted reports of the other services, for a service whose own report builds on them.
+    #[boxed(Send)]
+    pub async fn other_reports(&self) -> Report {
+        Report { services: self.common.reporters.collect(Some(self.name)).await, ..Report::default() }
+    }
+
+    /// The state of all services, as far as the caller may see it.
+    ///
+    /// # Errors
+    /// No broker responds with the caller's permissions.
+    #[boxed(Send)]
+    pub async fn report_for(&self, caller: &Caller) -> Result<Report, HttpError> {
+        reports::restrict(self.common.report().await, caller).await
     }
 
     /// Adds metrics to `/metrics`: `collect` writes them at each scrape. Name them `headwater_SERVICE_…`.

@@ -10,6 +10,7 @@ use tokio::runtime::Runtime;
 use tokio::sync::OnceCell;
 
 use crate::authentication::{Authenticator, basic_authorization};
+use crate::base_path;
 use crate::caller::metadata_request;
 use crate::clients::Clients;
 use crate::config::{Config, Options};
@@ -22,6 +23,7 @@ use crate::http::routes::{Mount, Routes};
 use crate::listener::{Listeners, usual_ports};
 use crate::metrics::Metrics;
 use crate::peers::Peers;
+use crate::reports::Reporters;
 use crate::service::Service;
 use crate::sessions::Sessions;
 use crate::settings::Settings;
@@ -105,6 +107,8 @@ impl Host {
                 .map(|(service, _)| (service.name, config.prefix(service)))
                 .collect(),
             metrics: Metrics::default(),
+            reporters: Reporters::default(),
+            base_path: base_path::normalize(&config.host),
             scheme: config.scheme(),
             advertised: listeners.advertised(config),
             directory: config.host.text("dir").map(PathBuf::from),

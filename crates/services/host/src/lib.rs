@@ -1,7 +1,7 @@
 //! Hosts the services (Schema Registry and others) in a process beside the broker.
 //!
 //! A service is a row, [`Service`], whose `start` turns a [`Context`] into an axum `Router`. The host owns the rest: the tokio
-//! runtime, named tasks and their shutdown, settings, HTTP, TLS, authentication, request limits, `/health` and `/metrics`.
+//! runtime, named tasks and their shutdown, settings, HTTP, TLS, authentication, request limits, `/health`, `/metrics` and `/platform`.
 //!
 //! ```no_run
 //! use axum::routing::get;
@@ -30,12 +30,14 @@
 //!   (except on its [`Service::open_paths`]), and whose whole body has arrived within the limits of size and nesting.
 //! - A panic in a handler is a 500 response, a panic in a named task a failed task. Neither ends the process.
 //! - No connection to a broker exists before a service uses one, except for the metadata requests that find stored work.
+//!   A request for `/platform` or `/metrics` counts as a use.
 //! - Callers' credentials stay in memory, for a limited time. They are never logged or written.
 //! - A streaming response ends when its credentials or its session do.
 //!
 //! What it does not know: any service, and the broker other than through the client.
 
 mod authentication;
+mod base_path;
 mod caller;
 mod clients;
 mod config;
@@ -47,6 +49,7 @@ mod listener;
 mod metrics;
 mod peers;
 mod process;
+mod reports;
 mod service;
 mod sessions;
 mod settings;
@@ -57,6 +60,7 @@ mod tls;
 pub use axum;
 pub use headwater_base::AclOperation;
 pub use headwater_base::config::definition;
+pub use headwater_platform as platform;
 pub use headwater_runtime::metrics::text as metrics_text;
 pub use tokio_util::sync::CancellationToken;
 

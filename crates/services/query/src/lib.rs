@@ -2,7 +2,7 @@
 //!
 //! | Path | Job |
 //! | --- | --- |
-//! | `rest.rs`, `api.rs` | ksqlDB's resources, and those for the shell and the console |
+//! | `rest.rs` | ksqlDB's resources, and those for the shell and the console |
 //! | `statements/` | one statement: authorization, its effects, and its result as JSON |
 //! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
 //! | `ownership.rs` | the user who created each stream, table and type |
@@ -17,7 +17,6 @@
 //!
 //! **It does not know** the language (`headwater-sql`), or the broker other than through the client.
 
-mod api;
 mod catalog;
 mod cleanup;
 mod engine;
@@ -26,6 +25,7 @@ mod ownership;
 mod persistent;
 mod processing_log;
 mod properties;
+mod report;
 mod rest;
 mod server;
 mod session_timeout;
@@ -36,6 +36,7 @@ mod transient;
 mod unusable;
 
 use headwater_host::Service;
+use headwater_host::platform::sql as api;
 
 /// The service's row.
 pub static SQL: Service = Service {

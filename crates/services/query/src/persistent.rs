@@ -1,5 +1,6 @@
 //! Runs the catalog's queries. Every server runs an instance of each, and the query's streams group spreads the partitions.
 
+pub(crate) mod bad_records;
 mod creation;
 mod launch;
 pub(crate) mod offsets;
@@ -35,6 +36,7 @@ pub(crate) struct Instance {
     /// Why it last failed, until it runs again.
     pub error: Option<String>,
     unusable_records: BTreeMap<Cause, u64>,
+    pub bad_records: bad_records::BadRecordHistory,
 }
 
 /// The instances by their application, from before their start until they have stopped.

@@ -1,4 +1,4 @@
-//! The resources. Those of ksqlDB have its JSON; `api.rs` describes the others.
+//! The resources. Those of ksqlDB have its JSON; `headwater_platform::sql` describes the others.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,6 +28,7 @@ const VERSION: &str = concat!("8.0.0+headwater.", env!("CARGO_PKG_VERSION"));
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(crate) fn router(server: Arc<Server>) -> Router {
+    server.context.add_report("sql", &server, crate::report::collect);
     Router::new()
         .route("/", get(info))
         .route("/info", get(info))

@@ -26,7 +26,7 @@ const OPEN_BACKOFF: Duration = Duration::from_secs(2);
 pub(crate) struct Server {
     pub context: Context,
     pub service_id: String,
-    catalog: OnceCell<CatalogLog>,
+    pub catalog: OnceCell<CatalogLog>,
     pub persistent: persistent::Instances,
     pub transient: transient::Active,
     pub processing_log: ProcessingLog,

@@ -15,7 +15,7 @@ use crate::machine::{self, Identity, Leader, PROTOCOL, PROTOCOL_TYPE};
 /// Tells our members from those of other implementations.
 pub(crate) const CLIENT_ID: &str = "headwater-registry";
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
-const IN_PROGRESS: &str = "an election is in progress";
+pub(crate) const IN_PROGRESS: &str = "an election is in progress";
 
 /// Joins the group, and reports every change of leader until the host stops.
 pub(crate) fn start(context: &Context) -> watch::Receiver<Leader> {

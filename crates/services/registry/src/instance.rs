@@ -36,7 +36,7 @@ pub(crate) struct Instance {
     pub context: Context,
     store: Arc<RwLock<Option<Arc<Store>>>>,
     opening: Arc<Mutex<()>>,
-    leader: Arc<OnceLock<watch::Receiver<Leader>>>,
+    pub leader: Arc<OnceLock<watch::Receiver<Leader>>>,
     /// Bounds the threads, and so the memory, of parsing and comparing schemas.
     workers: Arc<Semaphore>,
 }

@@ -17,6 +17,7 @@ mod election;
 mod failure;
 mod instance;
 mod machine;
+mod report;
 mod rest;
 mod settings;
 mod store;
@@ -35,6 +36,8 @@ pub static REGISTRY: Service = Service {
     // The election names the leader by host and port, without a path.
     root_paths: &["/subjects", "/config", "/mode", "/contexts"],
     ..Service::new("registry", "/registry", |context| {
-        rest::router(Arc::new(instance::Instance::new(context)))
+        let instance = Arc::new(instance::Instance::new(context));
+        instance.context.add_report("registry", &instance, report::collect);
+        rest::router(instance)
     })
 };

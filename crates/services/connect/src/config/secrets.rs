@@ -86,7 +86,9 @@ impl Secret {
 pub(crate) fn redact(definition: &ConfigDef, name: &str, value: &str) -> String {
     let is_literal =
         |text: &str| !(text.is_empty() || text.starts_with("${") && text.find('}') == Some(text.len() - 1));
-    if is_secret(definition, name, value) && is_literal(value) {
+    let is_database_file =
+        name == "connection.url" && value.starts_with("jdbc:sqlite:") && !value.contains(['?', ';']);
+    if is_secret(definition, name, value) && is_literal(value) && !is_database_file {
         return HIDDEN.to_owned();
     }
     // An HTTP API can take its credentials under any name.

@@ -226,6 +226,14 @@ async fn describe(admin: &SharedAdmin, group: &str) -> Option<DescribedGroup> {
     admin.run(async move |admin| admin.call(&target, &request).await).await.flatten().ok()?.groups.pop()
 }
 
+/// The ids of the group's workers; none during a rebalance, or if the coordinator does not respond.
+pub(crate) async fn worker_ids(worker: &Worker) -> Vec<String> {
+    let members =
+        describe(&worker.admin, worker.config.text("group.id")).await.into_iter().flat_map(|it| it.members);
+    let members = members.filter_map(|it| serde_json::from_slice::<Member>(&it.member_metadata).ok());
+    members.filter_map(|it| Some(it.identity.split_once('/')?.1.to_owned())).collect()
+}
+
 /// The message for the operator, if Java workers are members of the group.
 pub(crate) async fn find_java_workers(admin: &SharedAdmin, group: &str) -> Option<String> {
     let described = describe(admin, group).await?;

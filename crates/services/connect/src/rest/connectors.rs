@@ -11,7 +11,8 @@ use axum::response::{IntoResponse, Response};
 use headwater_connect_data::{ConfigDef, Properties};
 use headwater_connector_api::Plugin;
 use headwater_host::HttpError;
-use serde_json::{Map, Value, json};
+use headwater_host::platform::connect::{ConnectorInfo, ExpandedConnector, Listing, TaskName};
+use serde_json::{Value, json};
 use tokio::time::timeout;
 
 use super::{
@@ -30,42 +31,37 @@ use crate::worker::Worker;
 /// How long a standalone worker's response waits for a new connector's task configurations.
 const TASKS_TIMEOUT: Duration = Duration::from_secs(2);
 
-pub(super) async fn list(instance: State, parameters: Parameters) -> Result<Json<Value>> {
+pub(super) async fn list(instance: State, parameters: Parameters) -> Result<Response> {
     let worker = instance.for_reading().await?;
     let connectors = worker
         .as_ref()
         .map(|it| it.configs.table.read(|configs| configs.connectors.clone()))
         .unwrap_or_default();
     if parameters.all("expand").next().is_none() {
-        return Ok(Json(json!(Vec::from_iter(connectors.keys()))));
+        return Ok(Json(Vec::from_iter(connectors.keys())).into_response());
     }
-    let (expands, mut expanded) = (|what| parameters.all("expand").any(|it| it == what), Map::new());
-    let Some(worker) = worker else { return Ok(Json(expanded.into())) };
+    let expands = |what| parameters.all("expand").any(|it| it == what);
+    let mut expanded = Listing::new();
+    let Some(worker) = worker else { return Ok(Json(expanded).into_response()) };
     if expands("status") {
         status::refresh(&worker).await;
     }
     for (name, stored) in &connectors {
-        let mut entry = Map::new();
-        entry.extend(
-            expands("status")
-                .then(|| ("status".to_owned(), status::of_connector(&worker, name, stored, None))),
-        );
-        entry.extend(
-            expands("info").then(|| ("info".to_owned(), info(&worker.config, name, stored, &parameters))),
-        );
-        if expands("lag") {
-            entry.insert("lag".to_owned(), offsets::lag(&worker, stored).await.into());
-        }
-        expanded.insert(name.clone(), entry.into());
+        let entry = ExpandedConnector {
+            status: expands("status").then(|| status::of_connector(&worker, name, stored, None)),
+            info: expands("info").then(|| info(&worker.config, name, stored, &parameters)),
+            lag: if expands("lag") { Some(offsets::lag(&worker, stored).await) } else { None },
+        };
+        expanded.insert(name.clone(), entry);
     }
-    Ok(Json(expanded.into()))
+    Ok(Json(expanded).into_response())
 }
 
 pub(super) async fn get(
     instance: State,
     Path(name): Path<String>,
     parameters: Parameters,
-) -> Result<Json<Value>> {
+) -> Result<Json<ConnectorInfo>> {
     let (_, stored) = find(&instance, &name, connector_not_found).await?;
     Ok(Json(info(&instance.config, &name, &stored, &parameters)))
 }
@@ -239,9 +235,20 @@ async fn set_target(instance: &Arc<Instance>, name: &str, target: TargetState) -
     instance.for_writing().await?.configs.update(decide).await
 }
 
-fn info(worker: &WorkerConfig, name: &str, stored: &StoredConnector, parameters: &Parameters) -> Value {
+pub(super) fn info(
+    worker: &WorkerConfig,
+    name: &str,
+    stored: &StoredConnector,
+    parameters: &Parameters,
+) -> ConnectorInfo {
     let config = shown(worker, &stored.config, parameters);
-    json!({"name": name, "config": config, "tasks": stored.task_ids(name), "type": kind(worker, &stored.config)})
+    let tasks = stored.task_ids(name).into_iter();
+    ConnectorInfo {
+        name: name.to_owned(),
+        config: config.into_iter().map(|(name, value)| (name, Some(value))).collect(),
+        tasks: tasks.map(|id| TaskName { connector: id.connector, task: id.task }).collect(),
+        kind: kind(worker, &stored.config).to_owned(),
+    }
 }
 
 pub(super) fn kind(worker: &WorkerConfig, config: &Properties) -> &'static str {

@@ -5,6 +5,7 @@ mod connectors;
 mod java;
 mod offsets;
 mod plugins;
+mod report;
 mod status;
 
 use std::sync::Arc;
@@ -28,6 +29,7 @@ type State = axum::extract::State<Arc<Instance>>;
 type Result<T, E = HttpError> = std::result::Result<T, E>;
 
 pub(crate) fn router(instance: Arc<Instance>) -> Router {
+    instance.context.add_report("connect", &instance, report::collect);
     let routes = [
         ("/health", get(admin::health)),
         ("/admin/loggers", get(admin::loggers)),

@@ -5,7 +5,9 @@ use axum::body::Bytes;
 use axum::extract::Path;
 use headwater_connect_data::{ConfigDef, Properties, Setting, SettingType, Support, predicates, transforms};
 use headwater_connector_api::{Plugin, Problem};
-use serde_json::{Value, json};
+use headwater_host::platform::connect::{
+    PluginInfo, SettingDefinition, SettingValue, ValidatedSetting, ValidationResult,
+};
 
 use super::{Parameters, Result, State, bad_request, json_body, not_found};
 use crate::config::secrets;
@@ -15,7 +17,7 @@ use crate::instance::Instance;
 use crate::task::converters::{Class, Part};
 use crate::worker::VERSION;
 
-pub(super) async fn list(instance: State, parameters: Parameters) -> Json<Value> {
+pub(super) async fn list(instance: State, parameters: Parameters) -> Json<Vec<PluginInfo>> {
     let mut classes: Vec<_> =
         instance.config.plugins.iter().map(|plugin| (kind(*plugin), plugin.connector().class())).collect();
     classes.sort_unstable();
@@ -28,7 +30,11 @@ pub(super) async fn list(instance: State, parameters: Parameters) -> Json<Value>
     Json(
         classes
             .into_iter()
-            .map(|(kind, class)| json!({"class": class, "type": kind, "version": VERSION}))
+            .map(|(kind, class)| PluginInfo {
+                class: class.to_owned(),
+                kind: kind.to_owned(),
+                version: Some(VERSION.to_owned()),
+            })
             .collect(),
     )
 }
@@ -40,7 +46,10 @@ pub(super) fn kind(plugin: Plugin) -> &'static str {
     }
 }
 
-pub(super) async fn definition(instance: State, Path(name): Path<String>) -> Result<Json<Value>> {
+pub(super) async fn definition(
+    instance: State,
+    Path(name): Path<String>,
+) -> Result<Json<Vec<SettingDefinition>>> {
     let definition = (instance.config.plugin(&name).ok())
         .map(|plugin| crate::config::full_definition(plugin, &Properties::new()))
         .or_else(|| {
@@ -52,7 +61,11 @@ pub(super) async fn definition(instance: State, Path(name): Path<String>) -> Res
     Ok(Json(listed(&definition).map(|setting| describe(&definition, setting)).collect()))
 }
 
-pub(super) async fn validate(instance: State, Path(name): Path<String>, body: Bytes) -> Result<Json<Value>> {
+pub(super) async fn validate(
+    instance: State,
+    Path(name): Path<String>,
+    body: Bytes,
+) -> Result<Json<ValidationResult>> {
     let (config, nulls) = texts(&json_body(&body)?).map_err(bad_request)?;
     let class = config.get("connector.class");
     let stem = |name: &str| name.strip_suffix("Connector").unwrap_or(name).to_owned();
@@ -70,7 +83,10 @@ pub(super) async fn validate(instance: State, Path(name): Path<String>, body: By
         .collect();
     unlisted.sort_unstable();
     unlisted.dedup();
-    let entry = |name: &str, setting: Option<&Setting>| json!({"definition": setting.map(|it| describe(definition, it)), "value": value(&validation, &config, name, setting)});
+    let entry = |name: &str, setting: Option<&Setting>| ValidatedSetting {
+        definition: setting.map(|it| describe(definition, it)),
+        value: Some(value(&validation, &config, name, setting)),
+    };
     let configs = unlisted
         .into_iter()
         .map(|name| entry(name, None))
@@ -79,9 +95,12 @@ pub(super) async fn validate(instance: State, Path(name): Path<String>, body: By
     for group in listed(definition).filter_map(|setting| setting.group.as_ref()) {
         groups.extend((!groups.contains(&group)).then_some(group));
     }
-    Ok(Json(
-        json!({"name": class, "error_count": validation.errors().len(), "groups": groups, "configs": Vec::from_iter(configs)}),
-    ))
+    Ok(Json(ValidationResult {
+        name: class.cloned(),
+        error_count: validation.errors().len(),
+        groups: groups.into_iter().cloned().collect(),
+        configs: configs.collect(),
+    }))
 }
 
 /// Validates settings, also against the external system. `nulls` are the settings whose value was null.
@@ -106,27 +125,32 @@ fn listed(definition: &ConfigDef) -> impl Iterator<Item = &Setting> {
     definition.settings().iter().filter(|setting| setting.support == Support::Obeyed && !setting.is_pattern())
 }
 
-fn describe(definition: &ConfigDef, setting: &Setting) -> Value {
+fn describe(definition: &ConfigDef, setting: &Setting) -> SettingDefinition {
     let position =
         listed(definition).filter(|it| it.group == setting.group).position(|it| it.name == setting.name);
     let order = setting.group.as_ref().and(position).map_or(-1, |position| position as i64 + 1);
-    json!({
-        "name": setting.name,
-        "type": setting.setting_type.name(),
-        "required": setting.required,
-        "default_value": setting.default,
-        "importance": setting.importance.name(),
-        "documentation": setting.documentation,
-        "group": setting.group,
-        "order_in_group": order,
-        "width": "NONE",
-        "display_name": setting.display_name.as_ref().unwrap_or(&setting.name),
-        "dependents": [],
-    })
+    SettingDefinition {
+        name: setting.name.clone(),
+        kind: setting.setting_type.name().to_owned(),
+        required: setting.required,
+        default_value: setting.default.clone(),
+        importance: setting.importance.name().to_owned(),
+        documentation: Some(setting.documentation.clone()),
+        group: setting.group.clone(),
+        order_in_group: order,
+        width: "NONE".to_owned(),
+        display_name: Some(setting.display_name.as_ref().unwrap_or(&setting.name).clone()),
+        dependents: Vec::new(),
+    }
 }
 
 /// The value as it was given: Kafka shows what variables stand for, which would let a caller read them.
-fn value(validation: &Validation, config: &Properties, name: &str, setting: Option<&Setting>) -> Value {
+fn value(
+    validation: &Validation,
+    config: &Properties,
+    name: &str,
+    setting: Option<&Setting>,
+) -> SettingValue {
     let given = config.get(name).map(|value| secrets::redact(&validation.definition, name, value.trim()));
     let messages = |is_warning| {
         Vec::from_iter(
@@ -134,7 +158,7 @@ fn value(validation: &Validation, config: &Properties, name: &str, setting: Opti
                 .problems
                 .iter()
                 .filter(|it| it.setting == name && it.is_warning == is_warning)
-                .map(|it| &it.message),
+                .map(|it| it.message.clone()),
         )
     };
     let part = Part::ALL.into_iter().find(|part| {
@@ -145,9 +169,12 @@ fn value(validation: &Validation, config: &Properties, name: &str, setting: Opti
         None => setting.map(Setting::recommended_values).unwrap_or_default().to_vec(),
     };
     let text = given.or_else(|| setting?.default.clone());
-    let mut value = json!({"name": name, "value": text, "recommended_values": recommended, "errors": messages(false), "visible": true});
-    if let warnings @ [_, ..] = &messages(true)[..] {
-        value["warnings"] = json!(warnings);
+    SettingValue {
+        name: name.to_owned(),
+        value: text,
+        recommended_values: recommended.into_iter().map(str::to_owned).collect(),
+        errors: messages(false),
+        warnings: messages(true),
+        visible: true,
     }
-    value
 }

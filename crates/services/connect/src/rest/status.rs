@@ -1,5 +1,6 @@
 //! Statuses, restarts, and the topics that a connector has used.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -8,7 +9,7 @@ use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use headwater_host::HttpError;
-use serde_json::{Value, json};
+use headwater_host::platform::connect::{ActiveTopics, ConnectorStatus, RunStatus};
 use tokio::time::timeout;
 
 use super::{Parameters, Result, State, connectors, find, not_found};
@@ -25,14 +26,17 @@ pub(super) async fn refresh(worker: &Worker) {
     let _ = timeout(REFRESH_TIMEOUT, worker.statuses.refresh()).await;
 }
 
-pub(super) async fn connector(instance: State, Path(name): Path<String>) -> Result<Json<Value>> {
+pub(super) async fn connector(instance: State, Path(name): Path<String>) -> Result<Json<ConnectorStatus>> {
     let (worker, stored) =
         find(&instance, &name, |name| not_found(format!("No status found for connector {name}"))).await?;
     refresh(&worker).await;
     Ok(Json(of_connector(&worker, &name, &stored, None)))
 }
 
-pub(super) async fn task(instance: State, Path((name, task)): Path<(String, String)>) -> Result<Json<Value>> {
+pub(super) async fn task(
+    instance: State,
+    Path((name, task)): Path<(String, String)>,
+) -> Result<Json<RunStatus>> {
     let missing = |_: &str| not_found(format!("No status found for task {name}-{task}"));
     let (worker, stored) = find(&instance, &name, missing).await?;
     let number = task_number(&stored, &task).ok_or_else(|| missing(""))?;
@@ -46,14 +50,19 @@ pub(super) fn of_connector(
     name: &str,
     stored: &StoredConnector,
     restart: Option<Restart>,
-) -> Value {
+) -> ConnectorStatus {
     let tasks: Vec<_> =
         (0..stored.tasks.len() as u32).map(|task| of_subject(worker, name, Some(task), restart)).collect();
     let kind = connectors::kind(&worker.config, &stored.config);
-    json!({"name": name, "connector": of_subject(worker, name, None, restart), "tasks": tasks, "type": kind})
+    ConnectorStatus {
+        name: name.to_owned(),
+        connector: of_subject(worker, name, None, restart),
+        tasks,
+        kind: kind.to_owned(),
+    }
 }
 
-fn of_subject(worker: &Worker, name: &str, task: Option<u32>, restart: Option<Restart>) -> Value {
+fn of_subject(worker: &Worker, name: &str, task: Option<u32>, restart: Option<Restart>) -> RunStatus {
     let status =
         worker.status(&task.map_or_else(
             || Subject::Connector(name.to_owned()),
@@ -61,13 +70,14 @@ fn of_subject(worker: &Worker, name: &str, task: Option<u32>, restart: Option<Re
         ));
     let is_restarting =
         restart.is_some_and(|restart| restart.applies(task, status.state == RunState::Failed));
-    let mut fields = status.details;
-    fields.insert("state".to_owned(), json!(if is_restarting { RunState::Restarting } else { status.state }));
-    fields.insert("worker_id".to_owned(), status.worker_id.into());
-    fields.insert("version".to_owned(), status.version.into());
-    fields.extend(task.map(|task| ("id".to_owned(), task.into())));
-    fields.extend(status.trace.map(|trace| ("trace".to_owned(), trace.into())));
-    fields.into()
+    RunStatus {
+        id: task,
+        state: if is_restarting { RunState::Restarting } else { status.state },
+        trace: status.trace,
+        version: status.version,
+        worker_id: Some(status.worker_id),
+        details: status.details,
+    }
 }
 
 pub(super) async fn restart(
@@ -113,14 +123,17 @@ fn unknown_connector(name: &str) -> HttpError {
     not_found(format!("Unknown connector: {name}"))
 }
 
-pub(super) async fn topics(instance: State, Path(name): Path<String>) -> Result<Json<Value>> {
+pub(super) async fn topics(
+    instance: State,
+    Path(name): Path<String>,
+) -> Result<Json<BTreeMap<String, ActiveTopics>>> {
     require(&instance, "topic.tracking.enable", "Topic tracking is disabled.")?;
     let mut topics = None;
     if let Some(worker) = instance.for_reading().await? {
         refresh(&worker).await;
         topics = worker.statuses.read(|statuses| statuses.topics.get(&name).cloned());
     }
-    Ok(Json(json!({name: {"topics": topics.unwrap_or_default()}})))
+    Ok(Json([(name, ActiveTopics { topics: topics.unwrap_or_default() })].into()))
 }
 
 pub(super) async fn reset_topics(instance: State, Path(name): Path<String>) -> Result<StatusCode> {

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_client::shared::LogEntry;
+use headwater_host::platform::connect::RunDetails;
+pub(crate) use headwater_host::platform::connect::RunState;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -33,18 +35,6 @@ impl std::fmt::Display for Subject {
     }
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "UPPERCASE")]
-pub(crate) enum RunState {
-    #[default]
-    Unassigned,
-    Running,
-    Paused,
-    Failed,
-    Restarting,
-    Stopped,
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Status {
@@ -53,9 +43,8 @@ pub(crate) struct Status {
     pub worker_id: String,
     pub generation: i32,
     pub version: Option<String>,
-    /// Our additions, which Java workers pass over: `retrying`, `progress`, `gauges`, `warnings`.
     #[serde(flatten)]
-    pub details: serde_json::Map<String, serde_json::Value>,
+    pub details: RunDetails,
 }
 
 #[derive(Default)]

@@ -1,4 +1,4 @@
-//! The host's own routes: the index, `/health` and `/metrics`.
+//! The host's own routes: the index, `/health`, `/metrics` and `/platform`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,10 +12,11 @@ use headwater_base::AclOperation;
 use headwater_runtime::metrics::text::{Format, Kind, Text};
 use serde_json::json;
 
-use super::routes::{HEALTH, INDEX, METRICS, Mount};
+use super::routes::{HEALTH, INDEX, METRICS, Mount, PLATFORM};
 use crate::caller::{Caller, Resource};
 use crate::config::Config;
 use crate::context::{Common, Context};
+use crate::reports;
 use crate::service::Service;
 
 /// How long a scrape waits for a broker to authorize it. The unrestricted metrics are also served during an outage.
@@ -25,7 +26,13 @@ const AUTHORIZATION_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) static HOST: Service = Service::new("host", "", start);
 
 fn start(context: Context) -> Router {
-    Router::new().route(HEALTH, get(health)).route(METRICS, get(metrics)).with_state(context.common)
+    let common = Arc::clone(&context.common);
+    let platform = async move |caller: Caller| context.report_for(&caller).await.map(Json);
+    Router::new()
+        .route(HEALTH, get(health))
+        .route(METRICS, get(metrics))
+        .route(PLATFORM, get(platform))
+        .with_state(common)
 }
 
 pub(crate) fn mount(config: &Config, context: Context) -> Arc<Mount> {
@@ -50,7 +57,9 @@ async fn health(State(common): State<Arc<Common>>) -> impl IntoResponse {
 async fn metrics(State(common): State<Arc<Common>>, caller: Caller, headers: HeaderMap) -> impl IntoResponse {
     const FAILED: &str = "headwater_services_task_failed";
     let authorization = caller.may(AclOperation::Describe, Resource::Cluster);
-    let sees_all = matches!(tokio::time::timeout(AUTHORIZATION_TIMEOUT, authorization).await, Ok(Ok(true)));
+    let (authorized, report) =
+        tokio::join!(tokio::time::timeout(AUTHORIZATION_TIMEOUT, authorization), common.report());
+    let sees_all = matches!(authorized, Ok(Ok(true)));
     let accept = headers.get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
     let format = Format::of_accept(accept.unwrap_or_default());
     let mut text = Text::new(format);
@@ -65,6 +74,7 @@ async fn metrics(State(common): State<Arc<Common>>, caller: Caller, headers: Hea
         text.sample(FAILED, &[("task", &task)], true);
     }
     common.metrics.write(&mut text);
+    reports::write_metrics(&report, sees_all, &mut text);
     if sees_all {
         common.metrics.write_restricted(&mut text);
     }

@@ -70,6 +70,7 @@ impl Handler {
 
     pub(super) async fn handle(&self, routes: &Routes, connection: Connection, request: Request) -> Response {
         let start = Instant::now();
+        let request = crate::base_path::strip(&self.common.base_path, request);
         let (method, uri) = (request.method().clone(), request.uri().clone());
         let accept = request.headers().get(header::ACCEPT).and_then(|accept| accept.to_str().ok());
         let (mount, prefix) = routes.find(uri.path(), accept.unwrap_or_default());

@@ -11,6 +11,7 @@ use crate::service::Service;
 /// The paths of the host itself.
 pub(super) const HEALTH: &str = "/health";
 pub(super) const METRICS: &str = "/metrics";
+pub(super) const PLATFORM: &str = "/platform";
 pub(super) const INDEX: &str = "/services";
 
 /// A started service.
@@ -30,7 +31,7 @@ impl Mount {
 /// The services of one listener, each with its prefix there.
 pub(crate) struct Routes {
     pub(crate) services: Vec<(&'static str, Arc<Mount>)>,
-    /// Serves `/health`, `/metrics`, `/services` and all paths that no service has.
+    /// Serves `/health`, `/metrics`, `/platform`, `/services` and all paths that no service has.
     pub(crate) host: Arc<Mount>,
 }
 
@@ -50,7 +51,7 @@ impl Routes {
             services.clone().find(|(_, mount)| mount.service.root_paths.iter().any(|it| is_below(it)));
         let at_root = services
             .clone()
-            .find(|(prefix, _)| prefix.is_empty() && ![HEALTH, METRICS, INDEX].contains(&path));
+            .find(|(prefix, _)| prefix.is_empty() && ![HEALTH, METRICS, PLATFORM, INDEX].contains(&path));
         let is_page =
             at_root.and_then(|(_, mount)| mount.service.open_paths).is_some_and(|is_open| is_open(path));
         let is_accepted = |name: &&str| name.starts_with("application/vnd.") && accept.contains(name);

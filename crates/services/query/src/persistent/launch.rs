@@ -180,11 +180,13 @@ pub(super) async fn start(
     let on_unusable = move |record: &UnusableRecord| {
         host.log(record.into());
         server.persistent.count_unusable(&application, record.cause);
-        if record.cause == Cause::Misplaced && fails_if_misplaced {
+        let decision = if record.cause == Cause::Misplaced && fails_if_misplaced {
             ControlFlow::Break(())
         } else {
             policy.decide(record.cause)
-        }
+        };
+        server.persistent.note_bad_record(&application, record, decision);
+        decision
     };
     Ok((instance.on_unusable_record(on_unusable).start().await?, built.table))
 }

@@ -173,7 +173,11 @@ mod tests {
     fn completion_depends_on_the_place_and_keeps_the_case() {
         let list = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
         let names = Names {
-            sources: vec![SourceNames { name: "ORDERS".to_owned(), columns: list(&["ORIGIN"]) }],
+            sources: vec![SourceNames {
+                name: "ORDERS".to_owned(),
+                columns: list(&["ORIGIN"]),
+                ..Default::default()
+            }],
             topics: list(&["`or-log`", "orders"]),
             keywords: list(&["ORDER"]),
             ..Names::default()

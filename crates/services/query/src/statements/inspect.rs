@@ -424,6 +424,8 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
     let source = |it: &Source| SourceNames {
         name: spelled(&it.name, false),
         columns: it.columns.iter().map(|it| spelled(&it.name, false)).collect(),
+        types: it.columns.iter().map(|it| it.ty.to_string()).collect(),
+        kind: kind_name(it.kind).to_owned(),
     };
     Ok(Names {
         sources: state

@@ -10,6 +10,7 @@ use headwater_client::{ConsumedRecord, PartitionIndex, TopicPartition};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::reporter::ReporterRecord;
 use headwater_connector_api::{Durable, Partition, PutContext, PutHost, SinkRecord, async_trait};
+use headwater_host::platform::RecordLocation;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
@@ -177,6 +178,8 @@ impl Running<'_, '_> {
     /// As in Kafka, a bad record goes to the dead-letter queue even if it then fails the task.
     async fn reject(&mut self, consumed: &ConsumedRecord<'_>, failure: &StageError) -> Result<()> {
         self.outputs.send_dead_letter(self.attempt, consumed, failure).await?;
+        let location = RecordLocation::new(consumed.topic, consumed.partition, consumed.offset());
+        self.attempt.task.status.note_bad_record(location, self.attempt.is_tolerant());
         self.attempt
             .tolerate(failure, &format!("the record at offset {} of {}", consumed.offset(), consumed.place()))
     }

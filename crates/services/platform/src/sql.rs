@@ -1,4 +1,4 @@
-//! The JSON of the resources that ksqlDB does not have, for the shell and the console.
+//! The JSON of the SQL service's resources that ksqlDB does not have, for the shell and the console.
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |
@@ -11,8 +11,9 @@ use serde_json::value::RawValue;
 
 /// A line of a script's response. A row is a JSON array instead, and an empty line keeps the connection open.
 #[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
-pub(crate) enum ScriptEvent {
+pub enum ScriptEvent {
     Message(String),
     /// Starts a result. A live one ends only at its LIMIT.
     Header {
@@ -20,7 +21,7 @@ pub(crate) enum ScriptEvent {
         live: bool,
     },
     /// A row that was deleted from a table.
-    Tombstone(Vec<Box<RawValue>>),
+    Tombstone(#[cfg_attr(test, ts(type = "unknown[]"))] Vec<Box<RawValue>>),
     /// In offsets of the scanned partitions.
     Progress {
         read: u64,
@@ -29,7 +30,7 @@ pub(crate) enum ScriptEvent {
     /// Ends a result.
     End(String),
     /// The `properties` and `sessionVariables` for the next request.
-    Session(serde_json::Value),
+    Session(#[cfg_attr(test, ts(type = "Record<string, unknown>"))] serde_json::Value),
     /// The last line after a failure. `line` counts from 1.
     Error {
         message: String,
@@ -40,7 +41,8 @@ pub(crate) enum ScriptEvent {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct ColumnInfo {
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ColumnInfo {
     pub name: String,
     #[serde(rename = "type")]
     pub sql_type: String,
@@ -48,7 +50,8 @@ pub(crate) struct ColumnInfo {
 
 /// What an editor completes, quoted where a statement needs it.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Names {
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct Names {
     pub sources: Vec<SourceNames>,
     pub topics: Vec<String>,
     pub queries: Vec<String>,
@@ -56,19 +59,27 @@ pub(crate) struct Names {
     pub keywords: Vec<String>,
 }
 
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct SourceNames {
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(default)]
+pub struct SourceNames {
     pub name: String,
     pub columns: Vec<String>,
+    /// The type of each column.
+    pub types: Vec<String>,
+    /// `STREAM` or `TABLE`.
+    pub kind: String,
 }
 
 /// A persistent query.
 #[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct RunningQuery {
+pub struct RunningQuery {
     pub id: String,
     pub statement: String,
     /// On this server.
+    #[cfg_attr(test, ts(type = "'RUNNING' | 'PAUSED' | 'ERROR'"))]
     pub state: &'static str,
     pub error: Option<String>,
     pub created_by: String,

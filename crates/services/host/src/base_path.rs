@@ -1,0 +1,47 @@
+//! `headwater.services.base.path`. Requests are served with and without it, because a reverse proxy may remove it, and because
+//! commands and other instances do not pass the proxy.
+
+use axum::extract::Request;
+use axum::http::Uri;
+
+use crate::error::StartError;
+use crate::service::Service;
+use crate::settings::Settings;
+
+/// The first segments of the host's and the console's own paths.
+const RESERVED: [&str; 6] = ["/health", "/metrics", "/services", "/platform", "/api", "/_app"];
+
+/// With a slash at the start and none at the end; empty if it is not set.
+pub(crate) fn normalize(settings: &Settings) -> String {
+    let segments = settings.text("base.path").unwrap_or_default().split('/');
+    segments.filter(|segment| !segment.is_empty()).flat_map(|segment| ["/", segment]).collect()
+}
+
+/// The path is inserted into the console's page, so it has only characters that need no escaping in URLs, HTML or JavaScript.
+pub(crate) fn check(settings: &Settings, services: &[&Service]) -> Result<(), StartError> {
+    let base = normalize(settings);
+    let invalid = |reason: &str| Err(StartError::about("headwater.services.base.path", reason));
+    if base.contains("/.") || !base.chars().all(|it| it.is_ascii_alphanumeric() || "/-_.~".contains(it)) {
+        return invalid("expected a path such as /kafka, of letters, digits and -_.~");
+    }
+    let of_services = services.iter().flat_map(|it| it.root_paths.iter().chain([&it.prefix]));
+    match of_services.chain(&RESERVED).find(|path| below(path, &base).is_some()) {
+        Some(path) => invalid(&format!("{path} is already a path of the services")),
+        None => Ok(()),
+    }
+}
+
+pub(crate) fn strip(base: &str, mut request: Request) -> Request {
+    if let Some(rest) = request.uri().path_and_query().and_then(|whole| below(base, whole.as_str()))
+        && let Ok(uri) = Uri::try_from(format!("/{}", rest.strip_prefix('/').unwrap_or(rest)))
+    {
+        *request.uri_mut() = uri;
+    }
+    request
+}
+
+/// The rest of a path that begins with the segments of a base that is not empty.
+fn below<'a>(base: &str, path: &'a str) -> Option<&'a str> {
+    path.strip_prefix(base)
+        .filter(|rest| !base.is_empty() && (rest.is_empty() || rest.starts_with(['/', '?'])))
+}

@@ -1,0 +1,207 @@
+//! Response bodies of Kafka Connect's REST API. They also read a Java worker's responses, which lack our additions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::RecordLocation;
+
+/// The gauge of the bad records that a task has tolerated since its start.
+pub const SKIPPED_RECORDS: &str = "skipped_records";
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "UPPERCASE")]
+pub enum RunState {
+    #[default]
+    Unassigned,
+    Running,
+    Paused,
+    Failed,
+    Restarting,
+    Stopped,
+}
+
+impl std::fmt::Display for RunState {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&format!("{self:?}").to_uppercase())
+    }
+}
+
+/// `GET /connectors/NAME/status`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ConnectorStatus {
+    pub connector: RunStatus,
+    pub name: String,
+    pub tasks: Vec<RunStatus>,
+    /// `source`, `sink` or `unknown`.
+    #[serde(rename = "type")]
+    pub kind: String,
+}
+
+impl ConnectorStatus {
+    /// The connector, and then its tasks.
+    pub fn runs(&self) -> impl Iterator<Item = &RunStatus> {
+        std::iter::once(&self.connector).chain(&self.tasks)
+    }
+
+    pub fn first_in(&self, state: RunState) -> Option<&RunStatus> {
+        self.runs().find(|run| run.state == state)
+    }
+}
+
+/// The status of a connector or of one task.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct RunStatus {
+    /// The task's number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<u32>,
+    pub state: RunState,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trace: Option<String>,
+    pub version: Option<String>,
+    pub worker_id: Option<String>,
+    #[serde(flatten)]
+    pub details: RunDetails,
+}
+
+impl RunStatus {
+    /// The lines of the trace, without a Java worker's stack frames.
+    pub fn causes(&self) -> impl Iterator<Item = &str> {
+        self.trace.iter().flat_map(|trace| trace.lines()).filter(|line| !line.starts_with('\t'))
+    }
+}
+
+/// Our additions to a status. They are also stored in the status topic, where Java workers ignore them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct RunDetails {
+    /// The cause of the outage during which a running task retries.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retrying: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub progress: Option<RunProgress>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub gauges: BTreeMap<String, i64>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+    /// The record at which a sink task has failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failed_record: Option<RecordLocation>,
+    /// The last bad record that a sink task has tolerated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub skipped_record: Option<RecordLocation>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct RunProgress {
+    pub description: String,
+    pub done: u64,
+    pub total: Option<u64>,
+}
+
+/// The response to `GET /connectors?expand=…`, by connector name.
+pub type Listing = BTreeMap<String, ExpandedConnector>;
+
+/// Has the parts that `expand` named.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ExpandedConnector {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub info: Option<ConnectorInfo>,
+    /// The offsets that a sink has not committed yet; null for a source, or if unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lag: Option<Option<i64>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<ConnectorStatus>,
+}
+
+/// `GET /connectors/NAME`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ConnectorInfo {
+    /// A Java worker can have null values.
+    pub config: BTreeMap<String, Option<String>>,
+    pub name: String,
+    pub tasks: Vec<TaskName>,
+    #[serde(rename = "type")]
+    pub kind: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct TaskName {
+    pub connector: String,
+    pub task: u32,
+}
+
+/// `GET /connectors/NAME/topics` has one, under the connector's name.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ActiveTopics {
+    pub topics: BTreeSet<String>,
+}
+
+/// An item of `GET /connector-plugins`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PluginInfo {
+    pub class: String,
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub version: Option<String>,
+}
+
+/// `PUT /connector-plugins/CLASS/config/validate`.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ValidationResult {
+    pub configs: Vec<ValidatedSetting>,
+    pub error_count: usize,
+    pub groups: Vec<String>,
+    pub name: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ValidatedSetting {
+    /// Null for a setting that only has a problem.
+    pub definition: Option<SettingDefinition>,
+    /// A Java worker sends null for a setting that the connector did not validate.
+    pub value: Option<SettingValue>,
+}
+
+/// An item of `GET /connector-plugins/CLASS/config`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(default)]
+pub struct SettingDefinition {
+    pub default_value: Option<String>,
+    pub dependents: Vec<String>,
+    pub display_name: Option<String>,
+    pub documentation: Option<String>,
+    pub group: Option<String>,
+    /// `HIGH`, `MEDIUM` or `LOW`.
+    pub importance: String,
+    pub name: String,
+    pub order_in_group: i64,
+    pub required: bool,
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub width: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct SettingValue {
+    pub errors: Vec<String>,
+    pub name: String,
+    pub recommended_values: Vec<String>,
+    pub value: Option<String>,
+    pub visible: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}

@@ -1,0 +1,101 @@
+//! Derives a report from connectors' statuses, for our own worker and for Java workers alike.
+
+use std::collections::BTreeSet;
+
+use crate::connect::{ConnectorStatus, ExpandedConnector, RunState, RunStatus, SKIPPED_RECORDS};
+use crate::{Job, JobState, Owned, Problem, ProblemKind, ServiceReport, SubjectKind};
+
+impl ServiceReport {
+    /// Adds a connector's job, group and problems. `topics` are those that its tasks have used.
+    pub fn add_connector(&mut self, connector: &ExpandedConnector, mut topics: BTreeSet<String>) {
+        let Some(status) = &connector.status else { return };
+        let setting = |name: &str| {
+            let value = connector.info.as_ref()?.config.get(name)?.as_deref()?.trim();
+            (!value.is_empty() && !value.contains("${")).then_some(value)
+        };
+        let mut job = Job {
+            subject: SubjectKind::Connector.named(&status.name),
+            state: job_state(status),
+            inputs: BTreeSet::new(),
+            outputs: BTreeSet::new(),
+            dead_letter_topic: None,
+            group: None,
+        };
+        if status.kind == "sink" {
+            // The used topics include those of earlier configurations.
+            let listed =
+                setting("topics").map(|list| list.split(',').map(|it| it.trim().to_owned()).collect());
+            job.inputs = listed.unwrap_or(topics);
+            job.dead_letter_topic = setting("errors.deadletterqueue.topic.name").map(str::to_owned);
+            let group = setting("consumer.override.group.id")
+                .map_or_else(|| format!("connect-{}", status.name), str::to_owned);
+            self.groups.push(Owned::exact(&group, &job.subject));
+            job.group = Some(group);
+        } else {
+            if topics.is_empty() {
+                topics.extend(setting("topic").or(setting("kafka.topic")).map(str::to_owned));
+            }
+            job.outputs = topics;
+        }
+        // Dead letters that name their source are reported with their topic, until they are sent back.
+        let has_headers = setting("errors.deadletterqueue.context.headers.enable")
+            .is_some_and(|it| it.eq_ignore_ascii_case("true"));
+        let skipped =
+            skipped_records(&job, status).filter(|_| job.dead_letter_topic.is_none() || !has_headers);
+        self.problems.extend(interruption(&job, status).into_iter().chain(skipped));
+        self.jobs.push(job);
+    }
+}
+
+fn outage(status: &ConnectorStatus) -> Option<&str> {
+    let mut running = status.runs().filter(|run| run.state == RunState::Running);
+    running.find_map(|run| run.details.retrying.as_deref())
+}
+
+fn job_state(status: &ConnectorStatus) -> JobState {
+    match status.connector.state {
+        _ if status.first_in(RunState::Failed).is_some() => JobState::Failed,
+        RunState::Paused => JobState::Paused,
+        RunState::Stopped => JobState::Stopped,
+        _ if outage(status).is_some() => JobState::Retrying,
+        _ if status.runs().all(|run| run.state == RunState::Running) => JobState::Running,
+        _ => JobState::Starting,
+    }
+}
+
+fn interruption(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
+    let problem = |kind, predicate, detail: &str| Problem::new(kind, &job.subject, predicate, detail);
+    match job.state {
+        JobState::Failed => {
+            let run = status.first_in(RunState::Failed)?;
+            let causes = Vec::from_iter(run.causes()).join(" ");
+            Some(
+                problem(ProblemKind::ConnectorFailed, "has failed", &causes)
+                    .at(run.details.failed_record.clone()),
+            )
+        }
+        JobState::Retrying => Some(problem(ProblemKind::ConnectorRetrying, "is retrying", outage(status)?)),
+        JobState::Starting => {
+            // A new task has had no worker yet.
+            let former_worker = |run: &RunStatus| {
+                run.worker_id.clone().filter(|id| run.state == RunState::Unassigned && !id.is_empty())
+            };
+            let detail = format!("It last ran on {}.", status.runs().find_map(former_worker)?);
+            Some(problem(ProblemKind::ConnectorUnassigned, "is waiting for a worker", &detail))
+        }
+        _ => None,
+    }
+}
+
+fn skipped_records(job: &Job, status: &ConnectorStatus) -> Option<Problem> {
+    let counts = status.runs().filter_map(|run| run.details.gauges.get(SKIPPED_RECORDS));
+    let count = counts.map(|count| count.unsigned_abs()).fold(0, u64::saturating_add);
+    (count > 0).then(|| {
+        let detail = match &job.dead_letter_topic {
+            Some(topic) => &format!("They are in the topic {topic}."),
+            None => "It has errors.tolerance=all and no dead-letter topic.",
+        };
+        Problem::of_skipped_records(ProblemKind::ConnectorSkipsRecords, &job.subject, count, detail)
+            .at(status.runs().find_map(|run| run.details.skipped_record.clone()))
+    })
+}

@@ -1,0 +1,27 @@
+//! What the services report about themselves, and the REST bodies that the commands and the console read.
+//!
+//! | File | Job |
+//! | --- | --- |
+//! | `report.rs` | the [`Report`] of `GET /platform`: instances, jobs, and the owners of topics and groups |
+//! | `problem.rs` | the kinds of problems, with their severities |
+//! | `visibility.rs` | the part of a report that a caller may see |
+//! | `connect.rs`, `sql.rs` | the bodies of Kafka Connect's REST API and of the SQL service |
+//! | `connectors.rs` | the jobs and problems that follow from connectors' statuses |
+//! | `typescript.rs` | a test that generates the console's TypeScript types |
+//!
+//! **It does not know** HTTP or Kafka, and does no IO.
+
+pub mod connect;
+mod connectors;
+mod problem;
+mod report;
+pub mod sql;
+#[cfg(test)]
+mod tests;
+#[cfg(test)]
+mod typescript;
+mod visibility;
+
+pub use problem::{Problem, ProblemKind, RecordLocation, Severity, Subject, SubjectKind};
+pub use report::{DeadLetterTopic, Job, JobState, Owned, Report, ServiceReport};
+pub use visibility::Visibility;

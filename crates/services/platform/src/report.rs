@@ -1,0 +1,158 @@
+//! The state of the platform, as the services of one process see it.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Problem, Subject, SubjectKind};
+
+/// The response to `GET /platform`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct Report {
+    /// The advertised `HOST:PORT` of the process that responded.
+    pub instance: String,
+    pub services: Vec<ServiceReport>,
+    /// The caller lacks DESCRIBE on the cluster, so connectors and other users' objects are left out.
+    pub is_partial: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct ServiceReport {
+    pub name: String,
+    /// `HOST:PORT` of this instance, and of the others that share its work.
+    pub instances: BTreeSet<String>,
+    /// Why the service's state is unknown or incomplete.
+    pub error: Option<String>,
+    pub problems: Vec<Problem>,
+    pub topics: Vec<Owned>,
+    pub groups: Vec<Owned>,
+    pub jobs: Vec<Job>,
+    pub dead_letters: Vec<DeadLetterTopic>,
+}
+
+/// An internal topic or group. It need not exist yet.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct Owned {
+    pub name: String,
+    /// Whether all names that begin with `name` have this owner. The longest match applies.
+    pub is_prefix: bool,
+    pub owner: Subject,
+}
+
+impl Owned {
+    pub fn exact(name: &str, owner: &Subject) -> Self {
+        Self { name: name.to_owned(), is_prefix: false, owner: owner.clone() }
+    }
+
+    pub fn prefix(name: &str, owner: &Subject) -> Self {
+        Self { is_prefix: true, ..Self::exact(name, owner) }
+    }
+
+    fn matches(&self, name: &str) -> bool {
+        name == self.name || self.is_prefix && name.starts_with(&self.name)
+    }
+}
+
+/// A connector or a persistent query.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct Job {
+    pub subject: Subject,
+    pub state: JobState,
+    /// The topics that it reads.
+    pub inputs: BTreeSet<String>,
+    /// The topics that it writes.
+    pub outputs: BTreeSet<String>,
+    pub dead_letter_topic: Option<String>,
+    /// The group that has its offsets.
+    pub group: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum JobState {
+    Running,
+    Starting,
+    Paused,
+    Stopped,
+    Retrying,
+    Failed,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct DeadLetterTopic {
+    pub topic: String,
+    /// The letters that no redrive has sent back; null if they have not been counted.
+    pub waiting: Option<u64>,
+    /// Whether the count ended at its time limit.
+    pub is_lower_bound: bool,
+    /// The timestamp of the newest waiting letter.
+    pub newest_ms: Option<i64>,
+    /// The topics from which the waiting letters came.
+    pub sources: BTreeSet<String>,
+    /// The connectors, queries and share groups that are configured to write it.
+    pub writers: Vec<Subject>,
+}
+
+impl Report {
+    /// The most urgent first.
+    pub fn problems(&self) -> Vec<&Problem> {
+        let mut problems: Vec<_> = self.services.iter().flat_map(|service| &service.problems).collect();
+        problems.sort_by_key(|problem| (problem.kind, &problem.subject));
+        problems
+    }
+
+    pub fn jobs(&self) -> impl Iterator<Item = &Job> {
+        self.services.iter().flat_map(|service| &service.jobs)
+    }
+
+    pub fn count_jobs(&self, kind: SubjectKind) -> usize {
+        self.jobs().filter(|job| job.subject.kind == kind).count()
+    }
+
+    pub fn topic_owner(&self, topic: &str) -> Option<&Subject> {
+        find_owner(self.services.iter().flat_map(|service| &service.topics), topic)
+    }
+
+    pub fn group_owner(&self, group: &str) -> Option<&Subject> {
+        find_owner(self.services.iter().flat_map(|service| &service.groups), group)
+    }
+
+    /// The services that have no other instance than this one.
+    pub fn only_at(&self, instance: &str) -> Vec<&str> {
+        let services = self.services.iter().filter(|service| service.instances.iter().eq([instance]));
+        services.map(|service| service.name.as_str()).collect()
+    }
+
+    /// Adds the report of another process of the same cluster. What both report is kept once.
+    pub fn merge(&mut self, other: Report) {
+        self.is_partial |= other.is_partial;
+        for service in other.services {
+            let Some(known) = self.services.iter_mut().find(|known| known.name == service.name) else {
+                self.services.push(service);
+                continue;
+            };
+            known.instances.extend(service.instances);
+            known.error = known.error.take().or(service.error);
+            add_missing(&mut known.problems, service.problems, |it| (it.kind, it.subject.clone()));
+            add_missing(&mut known.topics, service.topics, |it| it.name.clone());
+            add_missing(&mut known.groups, service.groups, |it| it.name.clone());
+            add_missing(&mut known.jobs, service.jobs, |it| it.subject.clone());
+            add_missing(&mut known.dead_letters, service.dead_letters, |it| it.topic.clone());
+        }
+    }
+}
+
+fn find_owner<'a>(owned: impl Iterator<Item = &'a Owned>, name: &str) -> Option<&'a Subject> {
+    owned.filter(|it| it.matches(name)).max_by_key(|it| it.name.len()).map(|it| &it.owner)
+}
+
+fn add_missing<T, K: Ord>(items: &mut Vec<T>, others: Vec<T>, key: impl Fn(&T) -> K) {
+    let known: BTreeSet<K> = items.iter().map(&key).collect();
+    items.extend(others.into_iter().filter(|item| !known.contains(&key(item))));
+}

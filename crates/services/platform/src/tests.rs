@@ -1,0 +1,89 @@
+//! The rules of reports.
+
+use serde_json::{Value, json};
+
+use crate::*;
+
+fn with_sink(instance: &str, task: Value, config: Value) -> Report {
+    let connector = json!({
+        "status": {"name": "s", "type": "sink", "connector": {"state": "RUNNING"}, "tasks": [task]},
+        "info": {"name": "s", "type": "sink", "config": config, "tasks": []},
+    });
+    let mut service = ServiceReport {
+        name: "connect".to_owned(),
+        instances: [instance.to_owned()].into(),
+        ..Default::default()
+    };
+    service
+        .add_connector(&serde_json::from_value(connector).expect("a connector"), ["used".to_owned()].into());
+    Report { services: vec![service], ..Default::default() }
+}
+
+fn problems(report: &Report) -> Vec<String> {
+    report.problems().iter().map(|it| format!("{}: {}", it.title, it.detail)).collect()
+}
+
+#[test]
+fn the_status_of_a_task_decides_the_problem() {
+    let skipping = json!({"state": "RUNNING", "gauges": {"skipped_records": 2}});
+    for (task, expected) in [
+        (json!({"state": "RUNNING"}), ""),
+        (json!({"state": "UNASSIGNED", "worker_id": ""}), ""),
+        (json!({"state": "UNASSIGNED", "worker_id": "b:1"}), "is waiting for a worker: It last ran on b:1."),
+        (json!({"state": "RUNNING", "retrying": "refused"}), "is retrying: refused"),
+        (
+            json!({"state": "FAILED", "trace": "A\n\tat Frame\nCaused by:\u{1b}B"}),
+            "has failed: A Caused by: B",
+        ),
+        (skipping.clone(), "has skipped 2 records: It has errors.tolerance=all and no dead-letter topic."),
+    ] {
+        let found = problems(&with_sink("a:1", task, json!({"unset": null}))).concat();
+        assert_eq!(found.trim_start_matches("Connector s "), expected);
+    }
+    let mut config = json!({"errors.deadletterqueue.topic.name": "bad"});
+    assert_eq!(with_sink("a:1", skipping.clone(), config.clone()).problems().len(), 1);
+    config["errors.deadletterqueue.context.headers.enable"] = "true".into();
+    assert!(with_sink("a:1", skipping, config).problems().is_empty());
+}
+
+#[test]
+fn merged_reports_have_all_instances_and_each_problem_once() {
+    let failed = |instance| {
+        with_sink(instance, json!({"state": "FAILED"}), json!({"consumer.override.group.id": "g"}))
+    };
+    let mut report = failed("a:1");
+    assert_eq!(report.only_at("a:1"), ["connect"]);
+    report.merge(failed("b:1"));
+    assert!(report.only_at("a:1").is_empty());
+    assert_eq!((report.problems().len(), report.jobs().count()), (1, 1));
+    assert_eq!(report.group_owner("g").expect("an owner").to_string(), "connector s");
+    assert_eq!(report.group_owner("g2"), None);
+}
+
+#[test]
+fn the_error_of_a_query_needs_its_topics_and_a_connector_needs_the_cluster() {
+    let seen = |cluster, topics: &[&str]| {
+        let mut report = with_sink("a:1", json!({"state": "FAILED", "trace": "trace"}), json!({}));
+        let service = &mut report.services[0];
+        let subject = SubjectKind::Query.named("Q");
+        service.problems.push(Problem::new(ProblemKind::QueryFailed, &subject, "has failed", "error"));
+        service.jobs.push(Job { subject, ..service.jobs[0].clone() });
+        let topics = topics.iter().map(|it| (*it).to_owned()).collect();
+        report.restrict(&Visibility { cluster, topics, ..Default::default() });
+        assert_eq!(report.jobs().count(), report.problems().len());
+        problems(&report)
+    };
+    assert!(seen(false, &[]).is_empty());
+    assert_eq!(seen(false, &["used"]), ["Query Q has failed: error"]);
+    assert_eq!(
+        seen(true, &[]),
+        ["Connector s has failed: trace", "Query Q has failed: The details need DESCRIBE on its topics."]
+    );
+}
+
+#[test]
+fn a_kind_has_one_name() {
+    for kind in ProblemKind::ALL {
+        assert_eq!(json!(kind), kind.name());
+    }
+}

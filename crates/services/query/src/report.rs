@@ -1,0 +1,111 @@
+//! The SQL service's part of `/platform`: its persistent queries.
+
+use std::sync::Arc;
+
+use headwater_client::ErrorCode;
+use headwater_host::platform::{
+    Job, JobState, Owned, Problem, ProblemKind, ServiceReport, Subject, SubjectKind,
+};
+use headwater_sql::PersistentQuery;
+
+use crate::failure::Result;
+use crate::server::Server;
+use crate::unusable::dead_letter_topic;
+
+const SERVICE: &str = "sql";
+
+pub(crate) async fn collect(server: Arc<Server>) -> ServiceReport {
+    let owner = SubjectKind::Service.named(SERVICE);
+    let prefix = Owned::prefix(&server.name(""), &owner);
+    let mut report = ServiceReport {
+        topics: vec![prefix.clone(), Owned::exact(&server.processing_log.topic, &owner)],
+        groups: vec![prefix],
+        ..ServiceReport::default()
+    };
+    report.error = add_queries(&server, &mut report).await.err().map(|failure| failure.message);
+    report
+}
+
+async fn add_queries(server: &Arc<Server>, report: &mut ServiceReport) -> Result<()> {
+    let admin = server.context.clients().admin()?;
+    if !server.catalog.initialized() {
+        match admin.describe_topic(&server.name("catalog")).await {
+            Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => return Ok(()),
+            outcome => drop(outcome?),
+        }
+    }
+    let state = server.catalog().await?.current();
+    if let Some(reason) = &state.blocked {
+        report.problems.push(Problem::of_service(SERVICE, "cannot apply its catalog", reason));
+    }
+    let queries: Vec<_> =
+        state.catalog.queries().map(|query| (state.application(&query.id), query)).collect();
+    for (application, query) in &queries {
+        add_query(server, application, query, report);
+    }
+    for (application, query) in &queries {
+        report.problems.extend(skipped_records(server, application, query).await?);
+    }
+    // Every server is a member of each running query's group.
+    let groups = Vec::from_iter(
+        report.jobs.iter().find(|job| job.state == JobState::Running).and_then(|job| job.group.clone()),
+    );
+    for (_, group) in admin.run(async move |admin| admin.describe_streams_groups(&groups).await).await? {
+        let endpoints = group.into_iter().flat_map(|it| it.members).filter_map(|it| it.user_endpoint);
+        report.instances.extend(endpoints.map(|it| {
+            match it.host.contains(':') && !it.host.starts_with('[') {
+                true => format!("[{}]:{}", it.host, it.port),
+                false => format!("{}:{}", it.host, it.port),
+            }
+        }));
+    }
+    Ok(())
+}
+
+/// A query is named after the stream or table that it defines. Several can insert into one stream, so those keep their ids.
+fn subject(query: &PersistentQuery) -> Subject {
+    let defines_sink = query.id.starts_with("CSAS_") || query.id.starts_with("CTAS_");
+    SubjectKind::Query
+        .named(query.plan.sink.as_ref().filter(|_| defines_sink).map_or(&query.id, |sink| &sink.name))
+}
+
+fn add_query(server: &Server, application: &str, query: &PersistentQuery, report: &mut ServiceReport) {
+    let subject = subject(query);
+    let instance = server.persistent.get(application).unwrap_or_default();
+    let state = match instance.error {
+        _ if query.paused => JobState::Paused,
+        Some(error) => {
+            let problem = Problem::new(ProblemKind::QueryFailed, &subject, "has failed", &error);
+            report.problems.push(problem.at(instance.bad_records.failed));
+            JobState::Failed
+        }
+        None if instance.running.is_some() => JobState::Running,
+        None => JobState::Starting,
+    };
+    let group = server.name(application);
+    report.topics.push(Owned::prefix(&format!("{group}-"), &subject));
+    report.groups.push(Owned::exact(&group, &subject));
+    report.jobs.push(Job {
+        subject,
+        state,
+        inputs: query.plan.sources().iter().map(|source| source.topic.clone()).collect(),
+        outputs: query.plan.sink.iter().map(|sink| sink.topic.clone()).collect(),
+        dead_letter_topic: dead_letter_topic(&query.properties).map(str::to_owned),
+        group: Some(group),
+    });
+}
+
+/// The reasons can quote records, so they stay in the processing log, which has its own ACLs.
+async fn skipped_records(
+    server: &Server,
+    application: &str,
+    query: &PersistentQuery,
+) -> Result<Option<Problem>> {
+    let offsets = server.context.clients().admin()?.last_committed_offsets(&server.name(application)).await?;
+    let count = headwater_streams::unusable_records(offsets.iter().map(|(_, offset)| offset));
+    Ok(server.persistent.observe_skipped(application, count).then(|| {
+        let detail = format!("The topic {} has the reasons.", server.processing_log.topic);
+        Problem::of_skipped_records(ProblemKind::QuerySkipsRecords, &subject(query), count, &detail)
+            .at(server.persistent.get(application).and_then(|instance| instance.bad_records.skipped))
+    }))
+}
