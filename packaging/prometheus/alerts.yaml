@@ -69,17 +69,51 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.service }} on {{ $labels.instance }} fail"}
-      - alert: HeadwaterConnectTaskFailed
-        expr: headwater_connect_tasks{state="failed"} > 0
-        for: 1m
-        labels: {severity: critical}
-        annotations: {summary: "{{ $value }} connector tasks on {{ $labels.instance }} have failed"}
-      - alert: HeadwaterQueryFailed
-        expr: headwater_sql_query_failed > 0
+      # The problems that `headwater status` and the console show. Their subjects need DESCRIBE on the cluster.
+      - alert: HeadwaterServiceFailed
+        expr: max without (instance) (headwater_services_problems{kind="service-failed"}) > 0
         for: 5m
         labels: {severity: critical}
-        annotations: {summary: "the persistent query {{ $labels.query }} on {{ $labels.instance }} has failed"}
+        annotations: {summary: '{{ or $labels.subject "a service" }} has failed'}
+      - alert: HeadwaterConnectTaskFailed
+        expr: max without (instance) (headwater_services_problems{kind="connector-failed"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: '{{ or $labels.subject "a connector" }} has failed'}
+      - alert: HeadwaterConnectorInterrupted
+        expr: max without (instance) (headwater_services_problems{kind=~"connector-retrying|connector-unassigned"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a connector" }} waits for its external system or for a worker'}
+      - alert: HeadwaterConnectorSkipsRecords
+        expr: max without (instance) (headwater_services_problems{kind="connector-skips-records"}) > 0
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a connector" }} has skipped records'}
+      - alert: HeadwaterQueryFailed
+        expr: max without (instance) (headwater_services_problems{kind="query-failed"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: '{{ or $labels.subject "a query" }} has failed'}
       - alert: HeadwaterQuerySkipsRecords
+        expr: max without (instance) (headwater_services_problems{kind="query-skips-records"}) > 0
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a query" }} has skipped records; the processing log has the reasons'}
+      - alert: HeadwaterGroupStalled
+        expr: max without (instance) (headwater_services_problems{kind=~"group-stuck|group-behind"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a group" }} is stuck or falls behind'}
+      - alert: HeadwaterDeadLettersWaiting
+        expr: max without (instance) (headwater_services_problems{kind="dead-letters"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: '{{ or $labels.subject "a topic" }} has waiting dead letters'}
+      - alert: HeadwaterQueryProcessingErrors
         expr: increase(headwater_sql_processing_errors_total[10m]) > 0
         labels: {severity: warning}
         annotations: {summary: "queries on {{ $labels.instance }} could not process some records; the processing log has them"}
+      - alert: HeadwaterServiceStateUnknown
+        expr: headwater_services_state_unknown > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.service }} on {{ $labels.instance }} does not report its state"}

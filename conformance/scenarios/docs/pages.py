@@ -54,7 +54,8 @@ CHANGING = [
     (r"(?m)^The consumer rebalance protocol \(KIP-848\).*\n", ""),
 ]
 # `headwater status` shows figures: only its words are compared. A machine that is nearly full or busy also gets warnings.
-FIGURES = [(r"(?m)^  warning (.* has \d+ % free|the threads for connections are \d+ % busy)\n", ""), (", with warnings", ""),
+FIGURES = [(r"(?m)^  warning (.* has \d+ % free|the threads for connections are \d+ % busy|.* its state in time\.)\n", ""),
+           (", with warnings", ""),
            (r"[█░#.]{5,}", "BAR"), (r"\d[\d.,]*", "N"), (r"\b[KMGT]?i?B\b", "B"), (r" +", " ")]
 # What bash says of jobs, in a terminal or without one.
 JOBS = re.compile(r"^(\[\d+\][-+ ].*|\[\d+\] \d+|.*: line \d+: +\d+ (Killed|Terminated).*)\n", re.MULTILINE)

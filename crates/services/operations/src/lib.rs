@@ -1,6 +1,7 @@
 //! Operates a cluster from outside, with Kafka's requests, so that all of it also works on Apache Kafka.
 //!
 //! - [`balance`] plans and carries out moves of replicas and leaders.
+//! - [`placement`] chooses the brokers for new replicas.
 //! - [`stop_check`] tells what the stop of one node would break.
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`backup`] copies a running cluster to a directory, and restores it.
@@ -15,6 +16,7 @@ pub mod balance;
 pub mod doctor;
 mod error;
 mod inventory;
+pub mod placement;
 pub mod stop_check;
 
 pub use error::{Error, Result};

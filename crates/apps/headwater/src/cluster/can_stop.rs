@@ -14,6 +14,7 @@ use headwater_operations::stop_check::{self, Verdict};
 use crate::failure::Failure;
 use crate::nodes::Running;
 use crate::remote::credentials;
+use crate::remote::platform::{self, Sources};
 use crate::remote::watch::Watch;
 use crate::terminal::{OutputFormat, Reporter};
 
@@ -21,29 +22,81 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long `stop` waits for each step. A cluster that does not respond is broken already, and must not delay the stop.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Checks that the services continue without a node.
+pub struct ServicesCheck {
+    pub sources: Sources,
+    /// Whether an objection is a reason to refuse, or only a warning.
+    pub is_required: bool,
+}
+
+impl ServicesCheck {
+    async fn objections(&self, admin: &Admin, node: i32) -> Result<Vec<String>, Failure> {
+        let mut platform = self.sources.read(platform::TIMEOUT);
+        if self.is_required {
+            platform.require_instances();
+        }
+        let mut objections: Vec<_> = platform
+            .unknown
+            .iter()
+            .map(|cause| format!("The state of the services is unknown: {cause}"))
+            .collect();
+        for (instance, instance_node) in &platform.instances {
+            let services = platform.report.only_at(instance);
+            let is_on_node = match instance_node {
+                Some(id) => *id == node,
+                None => {
+                    let (host, _) = crate::address::split(instance)?;
+                    admin
+                        .describe_cluster(false)
+                        .await?
+                        .brokers
+                        .iter()
+                        .any(|it| it.broker_id == node && it.host == host)
+                }
+            };
+            if is_on_node && !services.is_empty() {
+                objections.push(format!(
+                    "The node runs the only known instance of these services: {}.",
+                    services.join(", ")
+                ));
+            }
+        }
+        Ok(objections)
+    }
+}
+
 pub async fn run(
     runtime: &Runtime,
     given: &Properties,
     node: i32,
     wait: Duration,
     allow_unreplicated: bool,
+    services: &ServicesCheck,
     format: OutputFormat,
 ) -> Result<ExitCode, Failure> {
     let (admin, watch) = (Admin::from_properties(runtime, given)?, Watch::of_cluster(runtime, given)?);
     let (mut reporter, began) = (Reporter::new(format), runtime.now());
-    let verdict = loop {
+    let (verdict, objections) = loop {
         let checked =
             watch.run(async { Ok(Verdict::of(runtime, &admin, node, allow_unreplicated).await?) }).await;
         let waited = runtime.now().since(began);
         if checked.as_ref().is_ok_and(Verdict::can_stop) || waited >= wait {
-            break checked?;
+            let verdict = checked?;
+            let objections = services.objections(&admin, node).await?;
+            if objections.is_empty() || !services.is_required || waited >= wait {
+                break (verdict, objections);
+            }
         }
         reporter.progress("seconds", waited.as_secs(), wait.as_secs());
         runtime.sleep(POLL_INTERVAL).await;
     };
     admin.close();
-    let reasons = verdict.reasons();
-    let can_stop = verdict.can_stop();
+    let mut reasons = verdict.reasons();
+    let can_stop = verdict.can_stop() && (objections.is_empty() || !services.is_required);
+    match services.is_required {
+        true => reasons.extend(objections),
+        false => objections.iter().for_each(|objection| eprintln!("warning: {objection}")),
+    }
     reporter.say(&format!("Node {node} {}.", if can_stop { "can stop" } else { "cannot stop now" }));
     reasons.iter().for_each(|reason| reporter.say(reason));
     if let Some(example) = verdict.unreplicated.first() {

@@ -7,7 +7,6 @@ pub mod balance;
 pub mod can_stop;
 mod defaults;
 pub mod grow;
-mod placement;
 pub mod probe;
 pub mod remove;
 mod replicas;

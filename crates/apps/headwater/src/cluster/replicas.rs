@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use headwater_client::admin::{ElectionType, TransactionFilter};
 use headwater_client::{ErrorCode, TopicPartition};
+use headwater_operations::placement::plan;
 
-use super::placement::plan;
 use super::session::Session;
 use crate::failure::Failure;
 use headwater_health::Placed;

@@ -9,6 +9,7 @@ use crate::cluster::{Session, balance, can_stop, grow, remove};
 use crate::commands::recover::{self, RecoverArguments};
 use crate::commands::status::{self, StatusArguments};
 use crate::failure::Failure;
+use crate::remote::platform::ServicesOption;
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
@@ -68,6 +69,11 @@ pub enum ClusterCommand {
         /// Accept that partitions with a single replica are offline while the node is stopped.
         #[arg(long)]
         allow_unreplicated: bool,
+        /// Also refuse if the node runs the only instance of a service, or if that is unknown. Otherwise this is a warning.
+        #[arg(long)]
+        services: bool,
+        #[command(flatten)]
+        urls: ServicesOption,
         /// The output format.
         #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
         format: OutputFormat,
@@ -97,10 +103,13 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
                 balance::run(session, planner, execute.then_some(throttle), format).await
             })
         }
-        ClusterCommand::CanStop { node, wait, allow_unreplicated, format } => {
+        ClusterCommand::CanStop { node, wait, allow_unreplicated, services, ref urls, format } => {
             let wait = Duration::from_secs(wait.into());
             ask(&arguments.server, async |runtime, given| {
-                can_stop::run(&runtime, &given, node, wait, allow_unreplicated, format).await
+                let sources =
+                    urls.of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
+                let services = can_stop::ServicesCheck { sources, is_required: services };
+                can_stop::run(&runtime, &given, node, wait, allow_unreplicated, &services, format).await
             })
         }
         ClusterCommand::Recover(ref arguments) => recover::run(arguments),

@@ -7,9 +7,11 @@ use headwater_client::Admin;
 use headwater_client::config::ClientConfig;
 use headwater_health::words::things;
 use headwater_operations::Observer as _;
-use headwater_operations::doctor::{self, Examination};
+use headwater_operations::doctor::{self, Examination, Finding};
+use headwater_platform::{Problem, ProblemKind, Severity, SubjectKind};
 
 use crate::failure::Failure;
+use crate::remote::platform::{self, ServicesOption};
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::{OutputFormat, Reporter};
@@ -19,6 +21,8 @@ use crate::terminal::{OutputFormat, Reporter};
 pub struct DoctorArguments {
     #[command(flatten)]
     pub server: ServerOption,
+    #[command(flatten)]
+    pub urls: ServicesOption,
     /// How long to watch the traffic. Below 10, growing lag is not checked; at 0, batch sizes are not either.
     #[arg(long, value_name = "SECONDS", default_value_t = 15)]
     pub interval_s: u32,
@@ -29,7 +33,7 @@ pub struct DoctorArguments {
 
 pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
-    let findings = ask(&arguments.server, async |runtime, given| {
+    let (mut findings, servers) = ask(&arguments.server, async |runtime, given| {
         let (admin, clock) = (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
         let gather = async {
             let examination = Examination::begin(&admin, clock).await?;
@@ -42,8 +46,17 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         let mut facts = Watch::of_cluster(&runtime, &given)?.run(gather).await?;
         admin.close();
         facts.add_certificates(&ClientConfig::from_properties(&given)?.0)?;
-        Ok(doctor::examine(&facts))
+        Ok((doctor::examine(&facts), given["bootstrap.servers"].clone()))
     })?;
+    let platform = arguments
+        .urls
+        .of_servers(&servers, arguments.server.command_config.as_deref())
+        .read(platform::TIMEOUT);
+    let (critical, warnings): (Vec<_>, Vec<_>) =
+        platform.report.problems().into_iter().partition(|it| it.severity == Severity::Critical);
+    findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
+    findings.extend(warnings.into_iter().map(|problem| finding_of(problem, &servers)));
+    platform.unknown.iter().for_each(|cause| eprintln!("warning: {cause}"));
     for finding in &findings {
         reporter.say(&format!("{}\n  {}\n  {}", finding.title, finding.evidence, finding.advice));
         if let Some(command) = &finding.command {
@@ -60,4 +73,51 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         reporter.json(&serde_json::json!({ "findings": findings }));
     }
     Ok(if findings.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn finding_of(problem: &Problem, servers: &str) -> Finding {
+    let advice = match problem.kind {
+        ProblemKind::ServiceFailed | ProblemKind::Other => "Check the log of the services.",
+        ProblemKind::ConnectorFailed => "Remove the cause, and restart the connector.",
+        ProblemKind::QueryFailed => "Remove the cause, and RESUME the query.",
+        ProblemKind::ConnectorRetrying => {
+            "Check the external system. The connector continues when it responds."
+        }
+        ProblemKind::ConnectorUnassigned => {
+            "Start that worker, or wait for scheduled.rebalance.max.delay.ms."
+        }
+        ProblemKind::ConnectorSkipsRecords => {
+            "Correct the records. A sink keeps them if errors.deadletterqueue.topic.name is set."
+        }
+        ProblemKind::QuerySkipsRecords => "Correct the records, or the columns of the query's source.",
+        ProblemKind::GroupStuck => "Check whether its consumers fail on the next record.",
+        ProblemKind::GroupBehind => "Check its consumers, or add more of them.",
+        ProblemKind::DeadLetters => "Remove the cause, and send the letters back.",
+    };
+    let name = doctor::word(&problem.subject.name);
+    let command = match (&problem.record, problem.subject.kind) {
+        (Some(at), _) => Some((
+            "the record",
+            format!(
+                "consume {} --partition {} --offset {} -n 1",
+                doctor::word(&at.topic),
+                at.partition,
+                doctor::word(&at.offset)
+            ),
+        )),
+        (None, SubjectKind::Connector) => Some(("its tasks", format!("connectors status {name}"))),
+        (None, SubjectKind::Group) => Some(("its partitions", format!("groups describe {name}"))),
+        (None, SubjectKind::Topic) => Some(("their causes", format!("redrive {name}"))),
+        (None, SubjectKind::Service | SubjectKind::Query) => None,
+    };
+    Finding {
+        check: problem.kind.name(),
+        title: problem.title.clone(),
+        evidence: problem.detail.clone(),
+        advice: command
+            .as_ref()
+            .map_or_else(|| advice.to_owned(), |(shown, _)| format!("{advice} This shows {shown}:")),
+        command: command
+            .map(|(_, arguments)| format!("headwater {arguments} --server {}", doctor::word(servers))),
+    }
 }

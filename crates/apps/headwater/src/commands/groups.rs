@@ -14,7 +14,7 @@ use headwater_tools::table::{Cell, Screen, Table};
 
 use super::arguments::refuse_name_before_verb;
 use super::configs::ConfigArguments;
-use super::internal::Listing;
+use super::internal::{Listing, read_report};
 use super::outcomes;
 use crate::failure::Failure;
 use crate::remote::admin::READ_ALL;
@@ -123,7 +123,7 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                     format!("Group {name} has committed no offset.\n")
                 }
                 (_, Some(_), [(group, positions), ..]) => one(group, positions).render(Screen::of_process()),
-                (_, None, _) => list(&groups, shows_all),
+                (_, None, _) => list(&groups, shows_all, &arguments.server),
             })?;
             Ok(ExitCode::SUCCESS)
         };
@@ -201,12 +201,16 @@ async fn discount_markers(
     consumer.close().await
 }
 
-fn list(groups: &[(ListedGroup, Vec<Position>)], shows_all: bool) -> String {
+fn list(groups: &[(ListedGroup, Vec<Position>)], shows_all: bool, server: &ServerOption) -> String {
     if groups.is_empty() {
         return "There is no group.\n".to_owned();
     }
-    let mut listing =
-        Listing::new(AclResourceType::Group, &["GROUP", "TYPE", "STATE", "PARTITIONS", "LAG"], shows_all);
+    let mut listing = Listing::new(
+        AclResourceType::Group,
+        &["GROUP", "TYPE", "STATE", "PARTITIONS", "LAG"],
+        shows_all,
+        read_report(server),
+    );
     for (group, positions) in groups {
         let state = Cell::group_state(&group.group_state);
         let lag = Cell::lag(total_lag(positions).to_string());

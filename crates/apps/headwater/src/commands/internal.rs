@@ -2,16 +2,35 @@
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
+use std::time::Duration;
 
 use headwater_base::acl::AclResourceType;
 use headwater_health::words::things;
+use headwater_platform::Report;
 use headwater_tools::table::{Cell, Screen, Table};
 
+use crate::remote::platform::ServicesOption;
+use crate::remote::servers::{self, ServerOption};
 use crate::services::state::Owners;
 
 const OWNER: &str = "OWNER";
 /// The most owners that the summary names.
 const MAX_OWNERS: usize = 8;
+/// A list waits only briefly for the services, because the default names cover most internal rows.
+const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The services' report for [`Listing::new`]; empty unless the output is a terminal.
+pub fn read_report(server: &ServerOption) -> Report {
+    match std::io::stdout().is_terminal().then(|| servers::client_properties(server)) {
+        Some(Ok(given)) => {
+            ServicesOption::default()
+                .of_servers(&given["bootstrap.servers"], server.command_config.as_deref())
+                .read(REPORT_TIMEOUT)
+                .report
+        }
+        _ => Report::default(),
+    }
+}
 
 /// A table of topics or groups.
 pub struct Listing {
@@ -19,20 +38,36 @@ pub struct Listing {
     kind: AclResourceType,
     /// `None` unless the output is a terminal.
     owners: Option<Owners>,
+    report: Report,
     shows_all: bool,
     /// The owner of each row that was left out.
     folded: Vec<String>,
 }
 
 impl Listing {
-    pub fn new(kind: AclResourceType, header: &[&str], shows_all: bool) -> Self {
+    pub fn new(kind: AclResourceType, header: &[&str], shows_all: bool, report: Report) -> Self {
         let owners = std::io::stdout().is_terminal().then(|| Owners::of(kind));
-        Self { table: Table::new(&[header, &[OWNER]].concat()), kind, owners, shows_all, folded: Vec::new() }
+        Self {
+            table: Table::new(&[header, &[OWNER]].concat()),
+            kind,
+            owners,
+            report,
+            shows_all,
+            folded: Vec::new(),
+        }
     }
 
     /// Adds a row of the name and the cells after it.
     pub fn row(&mut self, name: &str, cells: impl IntoIterator<Item = Cell>) {
-        match self.owners.as_ref().and_then(|owners| owners.find(name)) {
+        let reported = match self.kind {
+            AclResourceType::Group => self.report.group_owner(name),
+            _ => self.report.topic_owner(name),
+        };
+        match self
+            .owners
+            .as_ref()
+            .and_then(|owners| reported.map(ToString::to_string).or_else(|| owners.find(name)))
+        {
             Some(owner) if !self.shows_all => self.folded.push(owner),
             owner => self
                 .table
@@ -64,7 +99,8 @@ mod tests {
         let rendered = |is_terminal: bool, shows_all| {
             let kind = AclResourceType::Topic;
             let owners = is_terminal.then(|| Owners::of(kind));
-            let mut listing = Listing { owners, ..Listing::new(kind, &["TOPIC"], shows_all) };
+            let mut listing =
+                Listing { owners, ..Listing::new(kind, &["TOPIC"], shows_all, Report::default()) };
             listing.row("_schemas", []);
             listing.row("orders", []);
             listing.render(Screen::default())

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::arguments::refuse_name_before_verb;
 use super::configs::{self, ConfigArguments};
-use super::internal::Listing;
+use super::internal::{Listing, read_report};
 use super::outcomes;
 use crate::cluster::{Session, replicate};
 use crate::failure::Failure;
@@ -96,19 +96,22 @@ pub fn run(arguments: &TopicsArguments) -> Result<ExitCode, Failure> {
     };
     let command = arguments.command.as_ref().unwrap_or(&implied);
     ask(&arguments.server, async |runtime, given| {
-        Watch::of_cluster(&runtime, &given)?.run(execute(command, arguments.format, &runtime, given)).await
+        Watch::of_cluster(&runtime, &given)?
+            .run(execute(command, &arguments.server, arguments.format, &runtime, given))
+            .await
     })
 }
 
 async fn execute(
     command: &TopicsCommand,
+    server: &ServerOption,
     format: OutputFormat,
     runtime: &Runtime,
     given: Properties,
 ) -> Result<ExitCode, Failure> {
     let admin = Admin::from_properties(runtime, &given)?;
     match command {
-        TopicsCommand::List { all } => list(&admin, *all, format).await,
+        TopicsCommand::List { all } => list(&admin, server, *all, format).await,
         TopicsCommand::Config(config) => config.run(&admin, ResourceType::Topic, format).await,
         TopicsCommand::Describe { names } => describe(&admin, names, format).await,
         TopicsCommand::Create { topics, partitions, replication_factor, config } => {
@@ -175,7 +178,12 @@ fn text(table: String, names: &[String]) -> String {
     if names.is_empty() { "There is no topic.\n".to_owned() } else { table }
 }
 
-async fn list(admin: &Admin, shows_all: bool, format: OutputFormat) -> Result<ExitCode, Failure> {
+async fn list(
+    admin: &Admin,
+    server: &ServerOption,
+    shows_all: bool,
+    format: OutputFormat,
+) -> Result<ExitCode, Failure> {
     let names = all_names(admin).await?;
     let mut topics: BTreeMap<String, (usize, Option<i64>)> = BTreeMap::new();
     let (mut led, mut offline) = (Vec::new(), Vec::new());
@@ -196,7 +204,12 @@ async fn list(admin: &Admin, shows_all: bool, format: OutputFormat) -> Result<Ex
             *records = records.zip(listed.ok()).map(|(sum, listed)| sum + sign * listed.offset);
         }
     }
-    let mut listing = Listing::new(AclResourceType::Topic, &["TOPIC", "PARTITIONS", "RECORDS"], shows_all);
+    let mut listing = Listing::new(
+        AclResourceType::Topic,
+        &["TOPIC", "PARTITIONS", "RECORDS"],
+        shows_all,
+        read_report(server),
+    );
     let mut listed = Vec::new();
     for (topic, (partitions, records)) in topics {
         listed.push(json!({ "topic": topic, "partitions": partitions, "records": records }));

@@ -4,6 +4,7 @@ pub mod admin;
 pub mod connect;
 pub mod credentials;
 mod endpoint;
+pub mod platform;
 pub mod registry;
 pub mod servers;
 pub mod watch;

@@ -61,7 +61,7 @@ pub fn examine(facts: &Facts) -> Vec<Finding> {
 }
 
 /// A name as one word of a shell command. Group ids and transactional ids can be any text.
-fn word(name: &str) -> String {
+pub fn word(name: &str) -> String {
     let is_plain = |it: char| it.is_ascii_alphanumeric() || "._-:,/".contains(it);
     if !name.is_empty() && name.chars().all(is_plain) {
         name.to_owned()

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use headwater_platform::connect::{ConnectorStatus, Listing, RunState, ValidationResult};
 use headwater_serdes::{Error, JsonClient, block_on};
 use serde_json::{Value, json};
 
@@ -86,7 +87,7 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
     match arguments.command.as_ref().unwrap_or(&implied) {
         ConnectorsCommand::List => {
             let connectors = worker.get(&["connectors"], "?expand=status&expand=lag")?;
-            format.print(&text::list(&connectors), &connectors)?;
+            format.print(&text::list(&parse(&connectors)?), &connectors)?;
         }
         ConnectorsCommand::Status { name } => is_healthy = worker.show_status(name, None)?,
         ConnectorsCommand::Apply { files, check } => {
@@ -112,10 +113,14 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
         ConnectorsCommand::Delete { name } => worker.change("DELETE", &[name], "", "Deleted")?,
         ConnectorsCommand::Plugins => {
             let plugins = worker.get(&["connector-plugins"], "")?;
-            format.print(&text::plugins(&plugins), &plugins)?;
+            format.print(&text::plugins(parse(&plugins)?), &plugins)?;
         }
     }
     Ok(if is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn parse<T: serde::de::DeserializeOwned>(body: &Value) -> Result<T, Failure> {
+    T::deserialize(body).map_err(|error| Failure::about("Unexpected response of the Connect worker", error))
 }
 
 struct Worker {
@@ -145,14 +150,18 @@ impl Worker {
     /// Returns false if the connector or a task has failed. `result` is the outcome of `apply`.
     fn show_status(&self, name: &str, result: Option<&str>) -> Result<bool, Failure> {
         let mut status = self.get(&["connectors", name, "status"], "")?;
-        let lags =
-            if status["type"] == "sink" { self.get(&["connectors"], "?expand=lag")? } else { Value::Null };
+        let typed: ConnectorStatus = parse(&status)?;
+        let lags = match typed.kind.as_str() {
+            "sink" => parse(&self.get(&["connectors"], "?expand=lag")?)?,
+            _ => Listing::new(),
+        };
+        let lag = lags.get(name).and_then(|connector| connector.lag.flatten());
         if let Some(members) = status.as_object_mut() {
-            members.insert("lag".to_owned(), lags[name]["lag"].clone());
+            members.insert("lag".to_owned(), lag.into());
             members.extend(result.map(|result| ("result".to_owned(), result.into())));
         }
-        self.format.print(&text::status(&status, &status["lag"]), &status)?;
-        Ok(!text::states(&status).contains(&"FAILED"))
+        self.format.print(&text::status(&typed, lag), &status)?;
+        Ok(typed.first_in(RunState::Failed).is_none())
     }
 
     /// Returns false if the connector is invalid or has failed.
@@ -166,8 +175,9 @@ impl Worker {
         let validation =
             self.call("PUT", &["connector-plugins", class.trim(), "config", "validate"], "", Some(config));
         let validation = validation.map_err(|failure| Failure::about(file.display(), failure))?;
+        let validation: ValidationResult = parse(&validation)?;
         eprint!("{}", text::problems(file, &validation));
-        if validation["error_count"] != 0 {
+        if validation.error_count != 0 {
             return self.format.print("", &json!({ "name": name, "result": "invalid" })).map(|()| false);
         }
         if only_checks {
@@ -196,14 +206,16 @@ impl Worker {
     }
 
     fn wait_until_settled(&self, name: &str) {
-        let (deadline, mut previous) = (Instant::now() + START_TIMEOUT, String::new());
+        let deadline = Instant::now() + START_TIMEOUT;
+        let mut previous = Vec::new();
         while Instant::now() < deadline {
             // A Java worker has no status at first.
             let status = self.get(&["connectors", name, "status"], "").unwrap_or_default();
-            let states = text::states(&status);
-            let is_starting = states == ["RUNNING"]
-                || states.iter().any(|state| ["", "UNASSIGNED", "RESTARTING"].contains(state));
-            if std::mem::replace(&mut previous, states.concat()) == states.concat() && !is_starting {
+            let status: ConnectorStatus = parse(&status).unwrap_or_default();
+            let states: Vec<_> = status.runs().map(|run| run.state).collect();
+            let is_starting = states == [RunState::Running]
+                || states.iter().any(|state| matches!(state, RunState::Unassigned | RunState::Restarting));
+            if std::mem::replace(&mut previous, states.clone()) == states && !is_starting {
                 return;
             }
             std::thread::sleep(STATUS_INTERVAL);

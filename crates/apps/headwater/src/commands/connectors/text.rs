@@ -2,25 +2,26 @@
 
 use std::path::Path;
 
+use headwater_platform::connect::{
+    ConnectorStatus, Listing, PluginInfo, RunProgress, RunState, RunStatus, ValidationResult,
+};
 use headwater_tools::table::{Cell, Screen, Table};
-use serde_json::Value;
 
-pub(super) fn list(connectors: &Value) -> String {
-    let Some(connectors) = connectors.as_object().filter(|it| !it.is_empty()) else {
+pub(super) fn list(connectors: &Listing) -> String {
+    if connectors.is_empty() {
         return "There are no connectors.\n".to_owned();
-    };
+    }
     let mut table = Table::new(&["CONNECTOR", "TYPE", "STATE", "TASKS", "LAG", "NOTE"]);
     for (name, entry) in connectors {
-        let status = &entry["status"];
-        let states = states(status);
-        let running = states[1..].iter().filter(|state| **state == "RUNNING").count();
-        let note = parts(status).find_map(|part| notes(part).into_iter().next()).unwrap_or_default();
+        let status = entry.status.clone().unwrap_or_default();
+        let running = status.tasks.iter().filter(|task| task.state == RunState::Running).count();
+        let note = status.runs().find_map(|run| notes(run).into_iter().next()).unwrap_or_default();
         table.row([
             printable(name).into(),
-            text(&status["type"]).into(),
-            state_cell(if states.contains(&"FAILED") { "FAILED" } else { states[0] }),
-            format!("{running}/{}", states.len() - 1).into(),
-            Cell::lag(entry["lag"].as_i64().map_or("-".to_owned(), |lag| lag.to_string())),
+            status.kind.as_str().into(),
+            state_cell(status.first_in(RunState::Failed).unwrap_or(&status.connector).state),
+            format!("{running}/{}", status.tasks.len()).into(),
+            Cell::lag(entry.lag.flatten().map_or("-".to_owned(), |lag| lag.to_string())),
             note.into(),
         ]);
     }
@@ -28,92 +29,77 @@ pub(super) fn list(connectors: &Value) -> String {
     table.render(Screen::of_process())
 }
 
-pub(super) fn status(status: &Value, lag: &Value) -> String {
-    let lag = lag.as_i64().map(|lag| format!(", lag {lag}")).unwrap_or_default();
+pub(super) fn status(status: &ConnectorStatus, lag: Option<i64>) -> String {
+    let lag = lag.map(|lag| format!(", lag {lag}")).unwrap_or_default();
     let mut lines = String::new();
-    for part in parts(status) {
-        let state = text(&part["state"]);
-        lines += &match (part["id"].as_i64(), text(&part["worker_id"])) {
-            (None, _) => {
-                format!("{} ({}): {state}{lag}\n", printable(text(&status["name"])), text(&status["type"]))
-            }
+    for run in status.runs() {
+        let state = run.state;
+        lines += &match (run.id, run.worker_id.as_deref().unwrap_or_default()) {
+            (None, _) => format!("{} ({}): {state}{lag}\n", printable(&status.name), status.kind),
             (Some(id), "") => format!("  task {id}: {state}\n"),
             (Some(id), worker) => format!("  task {id}: {state} on {worker}\n"),
         };
-        let gauges = part["gauges"]
-            .as_object()
-            .into_iter()
-            .flatten()
-            .map(|(name, value)| format!("{}: {value}", name.replace('_', " ")));
-        lines.extend(notes(part).into_iter().chain(gauges).map(|note| format!("    {note}\n")));
+        let gauges =
+            run.details.gauges.iter().map(|(name, value)| format!("{}: {value}", name.replace('_', " ")));
+        lines.extend(notes(run).into_iter().chain(gauges).map(|note| format!("    {note}\n")));
     }
     lines
 }
 
-pub(super) fn plugins(plugins: &Value) -> String {
+pub(super) fn plugins(plugins: Vec<PluginInfo>) -> String {
     let mut table = Table::new(&["CLASS", "TYPE"]);
-    for plugin in items(plugins) {
-        table.row([text(&plugin["class"]), text(&plugin["type"])]);
+    for plugin in plugins {
+        table.row([plugin.class, plugin.kind]);
     }
     table.render(Screen::of_process())
 }
 
 /// The errors and warnings of a validation, each once.
-pub(super) fn problems(file: &Path, validation: &Value) -> String {
+pub(super) fn problems(file: &Path, validation: &ValidationResult) -> String {
+    let values = || validation.configs.iter().filter_map(|setting| setting.value.as_ref());
+    let errors = values().flat_map(|value| &value.errors).map(|message| ("error", message));
+    let warnings = values().flat_map(|value| &value.warnings).map(|message| ("warning", message));
     let mut lines = Vec::new();
-    for (field, label) in [("errors", "error"), ("warnings", "warning")] {
-        for message in items(&validation["configs"]).flat_map(|config| items(&config["value"][field])) {
-            let line = format!("{}: {label}: {}\n", file.display(), printable(text(message)));
-            lines.extend((!lines.contains(&line)).then_some(line));
-        }
+    for (label, message) in errors.chain(warnings) {
+        let line = format!("{}: {label}: {}\n", file.display(), printable(message));
+        lines.extend((!lines.contains(&line)).then_some(line));
     }
     lines.concat()
 }
 
-/// The state of the connector, and then those of its tasks.
-pub(super) fn states(status: &Value) -> Vec<&str> {
-    parts(status).map(|part| text(&part["state"])).collect()
-}
-
-fn parts(status: &Value) -> impl Iterator<Item = &Value> {
-    std::iter::once(&status["connector"]).chain(items(&status["tasks"]))
-}
-
-/// The messages of a connector or task, the most urgent first. A Java stack trace is reduced to its first line and its causes.
-fn notes(part: &Value) -> Vec<String> {
-    let trace = text(&part["trace"]).lines().filter(|line| !line.starts_with('\t')).map(str::to_owned);
-    let retrying = part["retrying"].as_str().map(|cause| format!("retrying: {cause}"));
-    let progress = part["progress"]["done"].as_u64().map(|done| {
-        match (text(&part["progress"]["description"]), part["progress"]["total"].as_u64()) {
-            (what, Some(total)) if total >= done.max(1) => {
-                format!("{what}: {done} of about {total} ({}%)", u128::from(done) * 100 / u128::from(total))
-            }
-            (what, _) => format!("{what}: {done}"),
+/// The messages of a connector or task, the most urgent first.
+fn notes(run: &RunStatus) -> Vec<String> {
+    let retrying = run.details.retrying.iter().map(|cause| format!("retrying: {cause}"));
+    let progress = run.details.progress.clone().map(|RunProgress { description, done, total }| match total {
+        Some(total) if total >= done.max(1) => {
+            format!(
+                "{description}: {done} of about {total} ({}%)",
+                u128::from(done) * 100 / u128::from(total)
+            )
         }
+        _ => format!("{description}: {done}"),
     });
-    let warnings = items(&part["warnings"]).map(|warning| format!("warning: {}", text(warning)));
-    trace.chain(retrying).chain(progress).chain(warnings).map(|note| printable(&note)).collect()
+    let warnings = run.details.warnings.iter().map(|warning| format!("warning: {warning}"));
+    run.causes()
+        .map(str::to_owned)
+        .chain(retrying)
+        .chain(progress)
+        .chain(warnings)
+        .map(|note| printable(&note))
+        .collect()
 }
 
-fn state_cell(state: &str) -> Cell {
+fn state_cell(state: RunState) -> Cell {
     match state {
-        "RUNNING" => Cell::good(state),
-        "FAILED" => Cell::bad(state),
-        _ => Cell::warn(state),
+        RunState::Running => Cell::good(state.to_string()),
+        RunState::Failed => Cell::bad(state.to_string()),
+        _ => Cell::warn(state.to_string()),
     }
 }
 
 /// Messages can quote records, whose control characters must not reach the terminal.
 fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
-}
-
-fn items(array: &Value) -> impl Iterator<Item = &Value> {
-    array.as_array().into_iter().flatten()
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -128,10 +114,8 @@ mod tests {
             {"id": 0, "state": "FAILED", "worker_id": "a:1", "trace": "Outer\n\tat Frame\nCaused by: Inner\u{1b}"},
             {"id": 1, "state": "RUNNING", "worker_id": "a:1", "progress": {"description": "snapshot", "done": 25, "total": 100}},
         ]);
-        let shown = status(
-            &json!({"name": "c", "type": "sink", "connector": {"state": "RUNNING"}, "tasks": tasks}),
-            &json!(7),
-        );
+        let body = json!({"name": "c", "type": "sink", "connector": {"state": "RUNNING"}, "tasks": tasks});
+        let shown = status(&serde_json::from_value(body).expect("a status"), Some(7));
         let expected = [
             "c (sink): RUNNING, lag 7",
             "  task 0: FAILED on a:1",

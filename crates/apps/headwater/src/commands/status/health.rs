@@ -19,6 +19,7 @@ use super::rows::services::Services;
 use super::rows::traffic::Traffic;
 use super::rows::transactions::Transactions;
 use crate::failure::Failure;
+use crate::remote::platform::Platform;
 
 /// All data that `status` shows. Values that the source does not provide are `None` or empty.
 #[derive(Debug, Default)]
@@ -44,6 +45,9 @@ pub struct Health {
     pub connections: Connections,
     pub process: Option<Process>,
     pub services: Option<Services>,
+    pub platform: Platform,
+    /// Whether failures of the services affect the exit code.
+    pub requires_services: bool,
     pub findings: Vec<(Severity, String)>,
     pub unknown: Vec<Unknown>,
 }

@@ -6,7 +6,8 @@
 //! [`rows`] defines the content of the screen, the JSON object and the findings.
 //!
 //! The exit code is 0 for a healthy node, 1 for one that needs attention, 2 if there is no response. A silent node needs attention.
-//! Topics that are hidden from the user make the state unknown, but do not change the exit code.
+//! Topics that are hidden from the user make the state unknown, but do not change the exit code. The problems that
+//! the services report are warnings, unless `--services` is given.
 
 mod health;
 mod json;
@@ -31,6 +32,7 @@ use crate::cluster::waiting::missing_majority;
 use crate::failure::Failure;
 use crate::nodes;
 use crate::remote::credentials;
+use crate::remote::platform::ServicesOption;
 use crate::remote::servers::{self, ServerOption};
 use crate::terminal::OutputFormat;
 use health::Health;
@@ -55,6 +57,11 @@ pub struct StatusArguments {
     /// A file with the properties of a client, such as security.protocol, for a secured broker.
     #[arg(long, value_name = "FILE")]
     pub command_config: Option<PathBuf>,
+    /// Also exit with 1 if a service, connector or query has failed, or if the services' state is unknown.
+    #[arg(long)]
+    pub services: bool,
+    #[command(flatten)]
+    pub urls: ServicesOption,
     /// The output format.
     #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
     pub format: OutputFormat,
@@ -78,10 +85,16 @@ impl StatusArguments {
             metrics: None,
             bootstrap_server: server.server.clone(),
             command_config: server.command_config.clone(),
+            services: false,
+            urls: ServicesOption::default(),
             format,
             interval_s: INTERVAL_S,
             timeout_s: TIMEOUT_S,
         }
+    }
+
+    fn timeout(&self) -> Duration {
+        Duration::from_secs_f64(self.timeout_s.clamp(0.1, 3_600.0))
     }
 
     fn node(&self) -> Option<String> {
@@ -112,6 +125,15 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
             return Ok(ExitCode::from(NO_ANSWER));
         }
     };
+    // After the scrapes, so that the services' requests do not count as traffic.
+    health.platform = arguments
+        .urls
+        .of_cluster(&health.cluster_id, arguments.command_config.as_deref())
+        .read(arguments.timeout());
+    health.requires_services = arguments.services;
+    if arguments.services {
+        health.platform.require_instances();
+    }
     health.judge();
     let text = match arguments.format {
         OutputFormat::Json => json::text(&health),
@@ -131,7 +153,7 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
 }
 
 fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
-    let timeout = Duration::from_secs_f64(arguments.timeout_s.clamp(0.1, 3_600.0));
+    let timeout = arguments.timeout();
     let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
     let broker = arguments.broker(timeout)?;
     // A node of this machine that a file or the environment names is shown with its metrics.

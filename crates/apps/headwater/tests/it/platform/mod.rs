@@ -3,6 +3,7 @@
 mod access;
 mod commands;
 mod failover;
+mod report;
 
 use std::fs;
 use std::io::{Read, Write as _};

@@ -1,12 +1,15 @@
-//! `services`: the node's child process. The node's health does not depend on it.
+//! `services`: the node's child process, and what the cluster's services report.
 
-use super::{Row, line, no_findings};
-use crate::commands::status::health::Health;
+use headwater_health::words::things;
+use headwater_platform::{Report, SubjectKind};
+
+use super::{Row, line};
+use crate::commands::status::health::{Health, Severity};
 use crate::commands::status::json::{Object, null, object, optional, quoted};
 use crate::commands::status::paint::Paint;
 
-/// The run file has this row's facts; the node's metrics do not.
-pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings: no_findings };
+/// The run file and the services have this row's facts; the node's metrics do not.
+pub const ROW: Row = Row { read: |_, _| {}, lines, fields, findings };
 
 #[derive(Debug)]
 pub struct Services {
@@ -20,11 +23,37 @@ fn lines(health: &Health, paint: Paint) -> Vec<String> {
         Some(pid) => format!("{url}   process {pid}"),
         None => format!("{url}   restarting"),
     });
-    text.map(|text| line(paint, "services", &text)).collect()
+    let text = text.chain(summary(&health.platform.report));
+    text.enumerate()
+        .map(|(index, text)| line(paint, if index == 0 { "services" } else { "" }, &text))
+        .collect()
+}
+
+/// `None` while there is no connector or query.
+fn summary(report: &Report) -> Option<String> {
+    report.jobs().next()?;
+    let instances = report.services.iter().map(|service| service.instances.len()).max()?;
+    let connectors = things(report.count_jobs(SubjectKind::Connector) as u64, "connector");
+    let queries = report.count_jobs(SubjectKind::Query);
+    let noun = if queries == 1 { "query" } else { "queries" };
+    Some(format!("{}   {connectors}   {queries} {noun}", things(instances as u64, "instance")))
+}
+
+fn findings(health: &Health) -> Vec<(Severity, String)> {
+    let failure = if health.requires_services { Severity::Problem } else { Severity::Warning };
+    let problems = health.platform.report.problems().into_iter().map(|problem| {
+        let is_critical = problem.severity == headwater_platform::Severity::Critical;
+        (
+            if is_critical { failure } else { Severity::Warning },
+            format!("{}. {}", problem.title, problem.detail),
+        )
+    });
+    problems.chain(health.platform.unknown.iter().map(|text| (failure, text.clone()))).collect()
 }
 
 fn fields(health: &Health, out: &mut Object) {
     let fields =
         |services: &Services| object(&[("url", quoted(&services.url)), ("pid", optional(services.pid))]);
     out.field("services", health.services.as_ref().map_or_else(null, fields));
+    out.field("platform", serde_json::json!(health.platform.report.services).to_string());
 }

@@ -51,6 +51,29 @@ pub fn plan(view: &View, leaving: Option<i32>, wanted: impl Fn(&Placed) -> usize
     moves
 }
 
+/// The reassignments that give each partition of a topic `factor` replicas, all on `brokers`, which must be up. Replicas on those
+/// brokers stay, and so does a preferred leader among them. Where there are too many, replicas that are out of sync are removed first.
+pub fn plan_topic(view: &View, topic: &str, brokers: &[i32], factor: usize) -> Vec<Move> {
+    let mut trimmed = view.clone();
+    trimmed.members.retain(|id, _| brokers.contains(id));
+    trimmed.partitions.retain(|it| it.name.topic == topic);
+    let current = trimmed.partitions.clone();
+    for Placed { replicas, isr, .. } in &mut trimmed.partitions {
+        replicas.retain(|id| brokers.contains(id));
+        if replicas.len() > factor {
+            replicas.sort_by_key(|id| !isr.contains(id));
+            replicas.truncate(factor);
+        }
+    }
+    let mut extended = BTreeMap::from_iter(plan(&trimmed, None, |_| factor));
+    let moves = current.into_iter().zip(trimmed.partitions).filter_map(|(old, kept)| {
+        let mut replicas = extended.remove(&old.name).unwrap_or(kept.replicas);
+        replicas.sort_by_key(|id| Some(id) != old.replicas.first());
+        (replicas != old.replicas).then_some((old.name, replicas))
+    });
+    moves.collect()
+}
+
 fn count(loads: &mut BTreeMap<i32, Load>, replicas: &[i32]) {
     for (number, replica) in replicas.iter().enumerate() {
         if let Some(load) = loads.get_mut(replica) {
@@ -66,6 +89,19 @@ mod tests {
 
     fn replicas(moves: Vec<Move>) -> Vec<Vec<i32>> {
         moves.into_iter().map(|(_, replicas)| replicas).collect()
+    }
+
+    #[test]
+    fn a_topic_grows_shrinks_and_leaves_a_broker() {
+        let mut view = View::sample("vbb", &[&[1, 2], &[2, 3]]);
+        view.partitions[1].isr = vec![3];
+        let planned = |brokers: &[i32], factor| {
+            replicas(plan_topic(&view, &view.partitions[0].name.topic, brokers, factor))
+        };
+        assert_eq!(planned(&[1, 2, 3], 3), [[1, 2, 3], [2, 3, 1]]);
+        assert_eq!(planned(&[1, 2, 3], 1), [[1], [3]]);
+        assert_eq!(planned(&[1, 2], 2), [[2, 1]]);
+        assert!(planned(&[1, 2, 3], 2).is_empty());
     }
 
     #[test]

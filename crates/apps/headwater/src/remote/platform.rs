@@ -1,0 +1,129 @@
+//! Reads `/platform` from the services of a cluster, and merges the reports.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use headwater_platform::Report;
+use headwater_serdes::{RegistryClient, block_on};
+
+use super::{credentials, registry};
+use crate::failure::Failure;
+use crate::nodes::{self, Running};
+use crate::settings;
+
+/// Longer than a host waits for its services.
+pub const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Where the services of other machines are.
+#[derive(Debug, Default, clap::Args)]
+pub struct ServicesOption {
+    /// The services of a node, such as https://host:9021; can be repeated. Default: those of the cluster's nodes on this machine.
+    #[arg(long, value_name = "URL", value_delimiter = ',')]
+    pub services_url: Vec<String>,
+}
+
+/// The services process of one node.
+struct Source {
+    url: String,
+    /// Known for a node of this machine.
+    node_id: Option<i32>,
+    client_file: Option<PathBuf>,
+}
+
+/// The services processes of one cluster.
+pub struct Sources(Vec<Source>);
+
+#[derive(Debug, Default)]
+pub struct Platform {
+    pub report: Report,
+    /// The advertised address of each process that responded, with its node if that is known.
+    pub instances: Vec<(String, Option<i32>)>,
+    /// Why a part of the state is unknown.
+    pub unknown: Vec<String>,
+}
+
+impl ServicesOption {
+    /// `file` is `--command-config`. Without it, a node of this machine is asked with its own client properties.
+    pub fn of_cluster(&self, cluster_id: &str, file: Option<&Path>) -> Sources {
+        let mut local = nodes::all_running().unwrap_or_default();
+        local.retain(|node| node.is_ready() && node.cluster_id == cluster_id);
+        let source = |url: &String| {
+            let url = url.trim_end_matches('/');
+            let node: Option<&Running> = local.iter().find(|node| node.services.as_deref() == Some(url));
+            Source {
+                url: url.to_owned(),
+                node_id: node.and_then(|node| node.node_id.parse().ok()),
+                client_file: file.map(Path::to_owned).or_else(|| Some(node?.client_config.as_ref()?.into())),
+            }
+        };
+        match self.services_url.is_empty() {
+            true => Sources(local.iter().filter_map(|node| node.services.as_ref()).map(source).collect()),
+            false => Sources(self.services_url.iter().map(source).collect()),
+        }
+    }
+
+    /// As [`Self::of_cluster`], for comma-separated bootstrap servers.
+    pub fn of_servers(&self, servers: &str, file: Option<&Path>) -> Sources {
+        let node = servers.split(',').find_map(credentials::node_at);
+        self.of_cluster(&node.map(|node| node.cluster_id).unwrap_or_default(), file)
+    }
+}
+
+impl Sources {
+    /// Blocks until all processes have responded or timed out.
+    pub fn read(&self, timeout: Duration) -> Platform {
+        let mut platform = Platform::default();
+        std::thread::scope(|scope| {
+            let requests: Vec<_> =
+                self.0.iter().map(|source| scope.spawn(move || source.read(timeout))).collect();
+            for (source, request) in self.0.iter().zip(requests) {
+                match request.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)) {
+                    Ok(report) => {
+                        platform.instances.push((report.instance.clone(), source.node_id));
+                        platform.report.merge(report);
+                    }
+                    Err(failure) => {
+                        platform.unknown.push(format!("no report from {}: {failure}", source.url))
+                    }
+                }
+            }
+        });
+        let services = platform.report.services.iter();
+        platform.unknown.extend(services.filter_map(|it| {
+            Some(format!("the report of {} is incomplete: {}", it.name, it.error.as_ref()?))
+        }));
+        if platform.report.is_partial {
+            platform.unknown.push("the services' whole report needs DESCRIBE on the cluster".to_owned());
+        }
+        platform
+    }
+}
+
+impl Source {
+    fn read(&self, timeout: Duration) -> Result<Report, Failure> {
+        let mut properties =
+            self.client_file.as_deref().map(settings::read_client).transpose()?.unwrap_or_default();
+        let has_password = properties.get("sasl.jaas.config").is_some_and(|it| it.contains("password"));
+        if let Some(file) = self.client_file.as_ref().filter(|_| has_password) {
+            registry::inherit_credentials(&mut properties, file)?;
+        }
+        let timeout_ms = timeout.as_millis().to_string();
+        let client = RegistryClient::builder(&self.url)
+            .properties(&properties)
+            .set("max.retries", "0")
+            .set("http.connect.timeout.ms", &timeout_ms)
+            .set("http.read.timeout.ms", &timeout_ms)
+            .build_json("services process")?;
+        let body = block_on(client.call("GET", &["platform"], "", None))?;
+        serde_json::from_value(body).map_err(|error| Failure::about("the response", error))
+    }
+}
+
+impl Platform {
+    /// For a command that was asked to check the services.
+    pub fn require_instances(&mut self) {
+        if self.instances.is_empty() && self.unknown.is_empty() {
+            self.unknown.push("no services were found; name them with --services-url".to_owned());
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! A problem of a service shows in every command, in the metrics and in the console.
+
+use headwater_testkit::wait_until;
+use serde_json::json;
+
+use super::{Platform, create_stream};
+
+#[test]
+fn a_failed_connector_and_a_skipping_query_show_everywhere() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("guest", &[]);
+    let statements = create_stream("orders", "orders") + "CREATE STREAM copied AS SELECT * FROM orders;";
+    platform.expect(200, "admin", &statements);
+    let config = json!({
+        "connector.class": "FileStreamSink", "topics": "orders", "file": "out.txt",
+        "value.converter": "org.apache.kafka.connect.json.JsonConverter", "value.converter.schemas.enable": "false",
+    });
+    platform.expect(201, "admin", &format!("PUT /connect/connectors/file/config {config}"));
+    wait_until("all is well", || platform.run("status --services --interval-s 0", b"").0);
+    platform.ok_with("produce orders", "{\"n\": 1}\nbroken\n");
+
+    let has_both = |text: &str| {
+        text.contains("Connector file has failed") && text.contains("Query COPIED has skipped 1 record")
+    };
+    for (command, succeeds, part) in [
+        ("status", true, "warning Connector"),
+        ("status --services", false, "PROBLEM Connector"),
+        ("doctor", false, "consume orders --partition 0 --offset 1"),
+    ] {
+        wait_until(command, || {
+            let (has_succeeded, output) = platform.run(&format!("{command} --interval-s 0"), b"");
+            has_succeeded == succeeds && has_both(&output) && output.contains(part)
+        });
+    }
+    wait_until("the overview has both", || has_both(&platform.request("admin", "GET /api/overview")));
+    for (user, subject) in [("admin", "connector file"), ("guest", "")] {
+        let sample = format!(r#"{{kind="connector-failed",severity="critical",subject="{subject}"}} 1"#);
+        wait_until(&sample, || platform.request(user, "GET /metrics").contains(&sample));
+    }
+    let restricted = platform.expect(200, "guest", "GET /platform");
+    assert!(["orders", "COPIED", "file"].iter().all(|name| !restricted.contains(name)), "{restricted}");
+    wait_until("can-stop names the services", || {
+        platform.run("cluster can-stop 1 --services", b"").1.contains("only known instance")
+    });
+
+    platform.ok("connectors delete file");
+    wait_until("only a warning remains", || platform.run("status --services --interval-s 0", b"").0);
+}
