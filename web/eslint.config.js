@@ -4,7 +4,7 @@ import globals from 'globals'
 import ts from 'typescript-eslint'
 
 export default ts.config(
-  { ignores: ['.svelte-kit', 'build', 'src/lib/api/types.ts'] },
+  { ignores: ['.svelte-kit', 'build', 'src/lib/api/platform.ts', 'src/lib/api/types.ts'] },
   js.configs.recommended,
   ts.configs.recommended,
   svelte.configs.recommended,
@@ -14,8 +14,16 @@ export default ts.config(
     rules: {
       // TypeScript reports unknown names, and knows the type parameters of components.
       'no-undef': 'off',
-      // The console is always served at the root, and `lib/address.ts` builds every address.
+      // Addresses come from `lib/address.ts` or begin with `base`.
       'svelte/no-navigation-without-resolve': 'off',
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector:
+            "SvelteAttribute[key.name='href'] > SvelteLiteral:first-child[value=/^\\x2f/], CallExpression[callee.name='goto'] > Literal",
+          message: 'Begin the address with `base` of $app/paths.',
+        },
+      ],
       // Collections here are replaced, not changed in place.
       'svelte/prefer-svelte-reactivity': 'off',
       // Users' text must never become markup.

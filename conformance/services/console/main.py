@@ -123,6 +123,22 @@ def connectors(run: Run) -> None:
     run.walk(["connectors"], url, FILES=str(files))
 
 
+def pipeline(run: Run) -> None:
+    (run.work / "pipeline").mkdir()
+    cluster = Cluster(str(run.work / "pipeline"), "static", voters=1, features=[])
+    nodes = [cluster.add(1, run.kind, BOTH, SETTINGS), cluster.add(2, run.kind, "broker", SETTINGS), cluster.add(3, run.kind, "broker", SETTINGS)]
+    for node in nodes:
+        run.cleanup.callback(node.close)
+    cluster.start(*nodes)
+    address = f"127.0.0.1:{free_port()}"
+    settings = {**CONSOLE_SETTINGS, "headwater.services.base.path": "/tools/kafka", "headwater.services.dir": f"{run.work}/pipeline.services"}
+    config = run.work / "pipeline.properties"
+    config.write_text("\n".join(f"{name}={value}" for name, value in settings.items()))
+    run.spawn("pipeline-services", [HEADWATER, "services", "--bootstrap-server", cluster.bootstrap, "--listen", address, "--config", str(config)])
+    eventually(lambda: OPENER.open(f"http://{address}/api/cluster", timeout=30).close(), 60)
+    run.walk(["pipeline"], f"http://{address}")
+
+
 def large(run: Run) -> None:
     bootstrap, url = run.broker_with_services("large")
     data.large(bootstrap)
@@ -135,7 +151,8 @@ def main() -> int:
     kind, work, *names = sys.argv[1:]
     run = Run(kind, Path(work))
     names = names or ["messages", "pages"]
-    own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture}
+    own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture,
+                                                     "pipeline": pipeline}
     if modules := [name for name in names if name not in own_cluster]:
         with run.cleanup:
             with_flights(run, modules)

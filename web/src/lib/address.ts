@@ -1,5 +1,6 @@
 // Every state has an address. This module builds them and changes the current one.
 import { goto } from '$app/navigation'
+import { base } from '$app/paths'
 import { page } from '$app/state'
 
 export type Query = Record<string, string | number | boolean | null | undefined>
@@ -10,8 +11,8 @@ const segment = (name: string) => encodeURIComponent(/^(\.{0,2}$|~)/.test(name) 
 /** The name in a parameter of the current route. */
 export const routeName = (parameter: keyof typeof page.params) => (page.params[parameter] ?? '').replace(/^~/, '')
 
-export function withQuery(path: string, query: Query, base?: URLSearchParams): string {
-  const parameters = new URLSearchParams(base)
+export function withQuery(path: string, query: Query, initial?: URLSearchParams): string {
+  const parameters = new URLSearchParams(initial)
   for (const [name, value] of Object.entries(query)) {
     if (value === undefined || value === null || value === false || value === '') parameters.delete(name)
     else parameters.set(name, String(value))
@@ -20,11 +21,12 @@ export function withQuery(path: string, query: Query, base?: URLSearchParams): s
   return text ? `${path}?${text}` : path
 }
 
-export const topicAddress = (name: string, tab = '') => `/topics/${segment(name)}${tab && `/${tab}`}`
-export const groupAddress = (id: string) => `/groups/${segment(id)}`
-export const subjectAddress = (name: string) => `/schemas/${segment(name)}`
-export const connectorAddress = (name: string) => `/connectors/${segment(name)}`
-export const brokerAddress = (id: number) => `/brokers/${id}`
+export const topicAddress = (name: string, tab = '') => `${base}/topics/${segment(name)}${tab && `/${tab}`}`
+export const groupAddress = (id: string) => `${base}/groups/${segment(id)}`
+export const subjectAddress = (name: string) => `${base}/schemas/${segment(name)}`
+export const connectorAddress = (name: string) => `${base}/connectors/${segment(name)}`
+export const queryAddress = (name: string) => withQuery(`${base}/queries/running`, { q: name })
+export const brokerAddress = (id: number) => `${base}/brokers/${id}`
 
 /** A partition from one offset on, with the record there selected. */
 export function recordAddress(topic: string, partition: number, offset: string): string {

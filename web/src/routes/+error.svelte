@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { base } from '$app/paths'
   import { page } from '$app/state'
   import Empty from '$lib/ui/Empty.svelte'
   import PageHead from '$lib/ui/PageHead.svelte'
@@ -6,7 +7,7 @@
 
 {#if page.status === 404}
   <PageHead title="Not found" />
-  <Empty title="The console has no page at this address"><a class="button" href="/">Go to the overview</a></Empty>
+  <Empty title="The console has no page at this address"><a class="button" href="{base}/">Go to the overview</a></Empty>
 {:else}
   <PageHead title="Error" />
   <Empty title="This page could not be loaded">

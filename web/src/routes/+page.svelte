@@ -1,13 +1,13 @@
 <script lang="ts">
-  import CircleAlert from '@lucide/svelte/icons/circle-alert'
   import CircleCheck from '@lucide/svelte/icons/circle-check'
-  import TriangleAlert from '@lucide/svelte/icons/triangle-alert'
-  import { brokerAddress, groupAddress, topicAddress } from '$lib/address'
+  import { base } from '$app/paths'
+  import { brokerAddress, connectorAddress, groupAddress, queryAddress, topicAddress } from '$lib/address'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
   import type { Link } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
   import { describePace } from '$lib/groups/pace'
+  import Problems from '$lib/platform/Problems.svelte'
   import { byteRate, bytes, duration, plural, rate } from '$lib/text/numbers'
   import Amount from '$lib/ui/Amount.svelte'
   import History, { type ChartSpec } from '$lib/ui/History.svelte'
@@ -34,7 +34,10 @@
   function addressOf(link: Link): string {
     if (link.type === 'topic') return topicAddress(link.name, 'partitions')
     if (link.type === 'group') return groupAddress(link.id)
-    return link.type === 'broker' ? brokerAddress(link.id) : `/${link.type}`
+    if (link.type === 'connector') return connectorAddress(link.name)
+    if (link.type === 'query') return queryAddress(link.name)
+    if (link.type === 'dead_letters') return topicAddress(link.name, 'dead-letters')
+    return link.type === 'broker' ? brokerAddress(link.id) : `${base}/${link.type}`
   }
 </script>
 
@@ -52,22 +55,9 @@
           </span>
         </div>
         {#if data.problems.length}
-          <ul>
-            {#each data.problems as problem, index (index)}
-              {const critical = $derived(problem.severity === 'critical')}
-              <li>
-                <a href={addressOf(problem.link)}>
-                  <span class="inline severity {critical ? 'bad' : 'warn'}">
-                    {#if critical}<CircleAlert />Critical{:else}<TriangleAlert />Warning{/if}
-                  </span>
-                  <span class="grow">
-                    <b><Text text={problem.title} /></b> <span class="muted cause"><Text text={problem.cause} /></span>
-                  </span>
-                  <span class="link">Show</span>
-                </a>
-              </li>
-            {/each}
-          </ul>
+          <Problems
+            problems={data.problems.map(problem => ({ ...problem, detail: problem.cause, address: addressOf(problem.link) }))}
+          />
         {/if}
       </section>
       <Stats
@@ -87,7 +77,7 @@
       {#if !data.topics}
         <NoTopics />
       {:else}
-        <History title="History" load={api.history} charts={CHARTS} />
+        <History title="History" load={api.history} charts={CHARTS} showsLatest={false} />
         <div class="lists">
           <section>
             <div class="heading"><h2>Busiest topics</h2></div>
@@ -134,32 +124,6 @@
 </div>
 
 <style>
-  li a {
-    display: flex;
-    gap: 12px;
-    padding: 8px 12px;
-    color: inherit;
-    overflow-wrap: anywhere;
-  }
-  li a:hover {
-    background: var(--hover);
-  }
-  li + li {
-    border-top: 1px solid var(--line);
-  }
-  ul {
-    overflow: hidden;
-    border-radius: var(--radius);
-    background: var(--panel);
-  }
-  .severity {
-    flex: none;
-    width: 80px;
-    height: 20px;
-  }
-  .cause {
-    margin-left: 4px;
-  }
   .lists {
     display: grid;
     grid-template-columns: repeat(auto-fit, minmax(min(420px, 100%), 1fr));

@@ -24,7 +24,7 @@
       <h2>Doctor</h2>
       <span class="muted grow" role="status">
         {#if findings.data}
-          {findings.data.length ? plural(findings.data.length, 'finding') : 'No findings'}{findings.pending
+          {findings.data.length ? plural(findings.data.length, 'finding') : 'No findings in settings and usage'}{findings.pending
             ? '; watching the traffic…'
             : ''}
         {/if}

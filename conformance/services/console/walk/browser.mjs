@@ -128,7 +128,7 @@ async function audit(name) {
     faults.push(`${name} is wider than the window`)
 }
 
-/** Checks the page as it is with axe-core. With SHOTS it saves pictures in both themes and at 700 px. */
+/** Checks the page as it is with axe-core. With SHOTS it saves pictures in both themes and at 420 px. */
 export async function inspect(name) {
   await page.locator('.skeleton').first().waitFor({ state: 'detached' })
   await audit(name)
@@ -136,10 +136,12 @@ export async function inspect(name) {
   await page.screenshot({ path: `${SHOTS}/${name}-light.png` })
   for (const [variant, colorScheme, viewport] of [
     ['dark', 'dark', VIEWPORT],
-    ['narrow', 'light', { width: 700, height: 900 }],
+    ['narrow', 'light', { width: 420, height: 900 }],
   ]) {
     await page.emulateMedia({ colorScheme })
     await page.setViewportSize(viewport)
+    // Charts and graphs follow the window's size one frame later.
+    await page.evaluate(() => new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))))
     await page.screenshot({ path: `${SHOTS}/${name}-${variant}.png` })
   }
   await page.setViewportSize(VIEWPORT)

@@ -13,7 +13,8 @@ check('a connector is created from its form, which is checked against the file s
   await see(main, 'No connectors yet')
   await click('Create connector')
   await field('Name').fill('people')
-  await dialog.getByRole('combobox').selectOption('headwater.connect.DirectorySourceConnector')
+  await inspect('connector-classes')
+  await click(/^Directory/)
   await field('topic').fill('people')
   await field('tasks.max').fill('many')
   await see(dialog, 'Not a number of type INT')
@@ -86,13 +87,13 @@ check('a snapshot shows its progress, and an outage its cause', async () => {
   const running = { state: 'RUNNING', worker_id: 'w:1' }
   const progress = { description: 'snapshot of public.orders', done: 250, total: 1000 }
   const tasks = [
-    { ...running, id: 0, progress, gauges: { retained_bytes: 2_000_000 } },
+    { ...running, id: 0, progress, gauges: { retained_bytes: 2 * 2 ** 20 } },
     { ...running, id: 1, retrying: 'Connection refused' },
   ]
   const json = { people: { status: { name: 'people', type: 'source', connector: running, tasks }, lag: null } }
   await page.route(/expand=status/, route => route.fulfill({ json }))
   await open('/connectors/people')
-  await see(main, 'snapshot of public.orders: 250 of about 1', /retained bytes 2(\.0+)? MB/, 'Retrying', 'Connection refused')
+  await see(main, 'snapshot of public.orders: 250 of about 1', /retained bytes 2(\.0+)? MiB/, 'Retrying', 'Connection refused')
   await inspect('connector-snapshot')
   await page.unrouteAll()
 })

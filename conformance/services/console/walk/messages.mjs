@@ -218,7 +218,7 @@ check('a value of 1 MB is folded, and searched to its end', async () => {
   await click(/^items/, panel)
   await see(panel, 'item 0000099', 'Show more (62,900 left)')
   await click('Text', panel)
-  await see(panel, /Show more \(1\.\d+ MB left\)/)
+  await see(panel, /Show more \([01]\.\d+ MiB left\)/)
 })
 
 check('a compacted topic shows its gaps, its latest values and the history of a key', async () => {

@@ -7,6 +7,7 @@ check('docs/console.png is written', async () => {
   await records.nth(3).click()
   await see(panel, 'Passed by')
   await page.getByRole('slider', { name: 'Timeline' }).waitFor()
-  await see(page.getByRole('navigation', { name: 'Main' }), 'Healthy')
+  // The demo has waiting dead letters, which are a warning.
+  await see(page.getByRole('navigation', { name: 'Main' }), /Healthy|Warning/)
   await page.screenshot({ path: fileURLToPath(new URL('../../../../docs/console.png', import.meta.url)) })
 })

@@ -38,7 +38,7 @@ check('a persistent query is listed with its flow, and a push query shows its ro
   await link(/^Running queries/).click()
   const copy = `${stream}_copy`.toUpperCase()
   await see(row(copy), 'running', 'ANONYMOUS')
-  await see(page.getByRole('figure', { name: 'Flow between topics' }), stream, copy)
+  await see(page.getByRole('figure', { name: 'Pipeline' }), stream, copy)
   await inspect('sql-running')
   await choose(/^Actions for/, 'Pause')
   await see(row(copy), 'paused')

@@ -2,16 +2,19 @@
 
 use std::collections::HashMap;
 use std::io::Write as _;
-use std::sync::{LazyLock, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 
 use axum::body::Bytes;
+use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use sha2::{Digest as _, Sha256};
 
 use crate::api::ApiError;
-use crate::console::lock;
+use crate::console::{Console, lock};
 use crate::error::Result;
 
 #[derive(rust_embed::Embed)]
@@ -28,22 +31,32 @@ const PAGE_POLICY: &str = "frame-ancestors 'none'; base-uri 'none'; object-src '
 /// For all that is not the page: if a browser opens it, nothing in it runs.
 pub(crate) const DATA_POLICY: &str = "default-src 'none'; frame-ancestors 'none'";
 
-/// Each file is compressed at its first request.
+/// By entity tag. Each file is compressed at its first request.
 static COMPRESSED: LazyLock<Mutex<HashMap<String, Bytes>>> = LazyLock::new(Mutex::default);
 
 /// A file, or for any other path the page, which has its own router.
-pub(crate) async fn serve(method: Method, uri: Uri, request: HeaderMap) -> Result<Response> {
+pub(crate) async fn serve(
+    State(console): State<Arc<Console>>,
+    method: Method,
+    uri: Uri,
+    request: HeaderMap,
+) -> Result<Response> {
     let path = uri.path().trim_start_matches('/');
     let absent = || ApiError::not_found(format!("There is no {method} {}.", uri.path()));
     if path.starts_with("api/") || !matches!(method, Method::GET | Method::HEAD) {
         return Err(absent());
     }
-    let (name, file) = match Assets::get(path) {
+    let (name, mut file) = match Assets::get(path) {
         Some(file) => (path, file),
         None if path.starts_with(BUILD_DIRECTORY) => return Err(absent()),
         None => (INDEX, Assets::get(INDEX).ok_or_else(absent)?),
     };
-    let hash = file.metadata.sha256_hash();
+    let mut hash = file.metadata.sha256_hash();
+    let base = console.context.base_path();
+    if name == INDEX && !base.is_empty() {
+        file.data = with_base_path(&String::from_utf8_lossy(&file.data), base).into_bytes().into();
+        hash = Sha256::digest(&file.data).into();
+    }
     let tag = format!("W/\"{}\"", crate::records::hex(&hash[..12]));
     let is_immutable = name.starts_with("_app/immutable/");
     let headers = [
@@ -66,8 +79,19 @@ pub(crate) async fn serve(method: Method, uri: Uri, request: HeaderMap) -> Resul
     if !has(header::ACCEPT_ENCODING, "gzip") || name.ends_with(".woff2") {
         return Ok((headers, file.data).into_response());
     }
-    let body = lock(&COMPRESSED).entry(name.to_owned()).or_insert_with(|| gzip(&file.data).into()).clone();
+    let body = lock(&COMPRESSED).entry(tag.clone()).or_insert_with(|| gzip(&file.data).into()).clone();
     Ok((headers, [(header::CONTENT_ENCODING, "gzip")], body).into_response())
+}
+
+/// SvelteKit reads the base path from the page's start script, so the policy needs that script's new hash.
+fn with_base_path(page: &str, base: &str) -> String {
+    let script_hash = |page: &str| {
+        let script = page.split_once("<script>").and_then(|(_, rest)| rest.split_once("</script>"));
+        BASE64_STANDARD.encode(Sha256::digest(script.unwrap_or_default().0))
+    };
+    let moved =
+        page.replace("\"/", &format!("\"{base}/")).replace("base: \"\"", &format!("base: \"{base}\""));
+    moved.replace(&script_hash(page), &script_hash(&moved))
 }
 
 pub(crate) fn gzip(bytes: &[u8]) -> Vec<u8> {

@@ -6,9 +6,11 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, header};
+use headwater_host::platform::Report;
 use headwater_host::{Caller, Context};
 
 use crate::api::{ApiError, ErrorKind};
+use crate::connect::ExternalConnect;
 use crate::error::Result;
 use crate::history::History;
 use crate::kafka::Kafka;
@@ -16,6 +18,7 @@ use crate::lag::NextRecords;
 use crate::metrics::{Metrics, MetricsEndpoint};
 use crate::records::{Budget, Timelines};
 use crate::registry::{Registries, Registry};
+use crate::report::LetterCounts;
 
 const MAX_EXAMINATIONS: usize = 2;
 
@@ -23,6 +26,8 @@ pub(crate) struct Console {
     pub(crate) context: Context,
     pub(crate) budget: Budget,
     pub(crate) registries: Registries,
+    pub(crate) external_connect: Option<Arc<ExternalConnect>>,
+    pub(crate) letter_counts: LetterCounts,
     pub(crate) metrics: Metrics,
     pub(crate) history: History,
     pub(crate) timelines: Timelines,
@@ -38,6 +43,8 @@ impl Console {
         let console = Arc::new(Self {
             budget: Budget::new(context.settings()),
             registries: Registries::new(&context),
+            external_connect: ExternalConnect::new(&context).map(Arc::new),
+            letter_counts: LetterCounts::default(),
             metrics: Metrics::new(&context, local_nodes),
             history: History::new(context.settings()),
             timelines: Timelines::default(),
@@ -78,6 +85,10 @@ pub(crate) struct Call {
 }
 
 impl Call {
+    pub(crate) async fn report(&self) -> Result<Report> {
+        Ok(self.console.context.report_for(&self.caller).await?)
+    }
+
     /// The registry with the caller's rights; `Unsupported` if there is none.
     pub(crate) fn registry(&self) -> Result<Arc<Registry>> {
         self.console.registries.of(self.authorization.as_ref())

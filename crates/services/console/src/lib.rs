@@ -6,18 +6,21 @@
 //! | `routes/` | the handlers, one file per area |
 //! | `records/` | scans, formats, downloads and imports |
 //! | `history/` | the sampler, its store, and the pace of groups |
+//! | `report/` | the problems of groups and dead-letter topics, for `/platform` |
+//! | `connect.rs` | requests to an existing Connect cluster |
 //! | `kafka.rs`, `lag.rs` | requests to brokers with a caller's rights |
 //! | `registry.rs`, `metrics.rs` | requests to the Schema Registry and to the nodes' metrics endpoints |
 //!
 //! **Invariants.** A request reaches brokers only with its caller's credentials. What the sampler collected with the services'
 //! credentials is returned only for resources that the caller may describe. Every scan holds a permit of a shared budget, has limits
 //! on bytes and time (a redrive has none, and its preview only on time), and ends when its connection does.
-//! Nothing is sampled or stored before the console's first use.
+//! Before the console's first use nothing is stored, and only a request for a report takes a sample.
 //!
 //! **It does not know** the broker other than through the client and the metrics endpoint, so it also serves Apache Kafka.
 
 pub mod api;
 mod assets;
+mod connect;
 mod console;
 mod error;
 mod history;
@@ -26,6 +29,7 @@ mod lag;
 mod metrics;
 mod records;
 mod registry;
+mod report;
 mod routes;
 mod settings;
 mod stream;
@@ -46,5 +50,10 @@ pub static CONSOLE: Service = Service {
 
 /// Builds the router. `local_nodes` finds the metrics endpoints of a cluster's nodes on this machine, by cluster id; it may block.
 pub fn start(context: Context, local_nodes: fn(&str) -> Vec<MetricsEndpoint>) -> Router {
-    routes::router(console::Console::new(context, local_nodes))
+    let console = console::Console::new(context, local_nodes);
+    console.context.add_report(CONSOLE.name, &console, report::collect);
+    if let Some(connect) = &console.external_connect {
+        console.context.add_report(connect::SERVICE, connect, connect::ExternalConnect::report);
+    }
+    routes::router(console)
 }

@@ -9,6 +9,8 @@ pub(crate) const ROWS: &[Definition] = &[
     text("schema.registry.url", NULL).doc("The Schema Registry. By default the one that runs beside the console."),
     password("schema.registry.basic.auth.user.info", NULL).doc("USER:PASSWORD for that registry. By default the caller's credentials."),
     text("sql.url", NULL).doc("The SQL service. By default the one that runs beside the console."),
+    text("connect.url", NULL).doc("An existing Kafka Connect cluster. By default the worker that runs beside the console."),
+    password("connect.basic.auth.user.info", NULL).doc("USER:PASSWORD for that cluster."),
     list("metrics.urls", is("")).doc("The metrics endpoints of nodes on other machines, such as http://host:9404."),
     password("metrics.token", NULL).doc("Their headwater.metrics.token."),
     int("max.scans", is("8")).at_least(1.0).doc("The most pages of records that are read at a time."),

@@ -1,4 +1,5 @@
 // Requests to the console's server. `routes.ts` gives them their types.
+import { base } from '$app/paths'
 import { withQuery, type Query } from '../address'
 import { connection } from './connection.svelte'
 import type { ApiError } from './types'
@@ -55,7 +56,7 @@ export interface Options {
 
 async function respond(method: string, path: string, { query = {}, body, signal }: Options): Promise<Response> {
   const isFile = body instanceof Blob
-  const response = await fetch(withQuery(`/api${path}`, query), {
+  const response = await fetch(withQuery(`${base}/api${path}`, query), {
     method,
     signal,
     headers: method === 'GET' ? {} : { 'Content-Type': isFile ? 'application/octet-stream' : 'application/json' },

@@ -1,6 +1,8 @@
 // One function for each route of `crates/services/console/src/api`.
+import { base } from '$app/paths'
 import { withQuery, type Query } from '../address'
 import { request, stream } from './client'
+import type { Report } from './platform'
 import type * as T from './types'
 
 const get = <R>(path: string, signal?: AbortSignal, query?: Query) => request<R>('GET', path, { signal, query })
@@ -25,6 +27,11 @@ function topic(name: string) {
     describe: (signal?: AbortSignal) => get<T.Topic>(path, signal),
     delete: () => remove(path),
     addPartitions: (body: T.AddPartitions) => post(`${path}/partitions`, body),
+    reassignments: (signal: AbortSignal) => get<T.ReplicaChange[]>(`${path}/reassignment`, signal),
+    previewReassignment: (body: T.ReassignmentTarget, signal: AbortSignal) =>
+      post<T.ReplicaChange[]>(`${path}/reassignment-preview`, body, signal),
+    reassign: (body: T.ReplicaChange[]) => put(`${path}/reassignment`, body),
+    cancelReassignments: () => remove(`${path}/reassignment`),
     empty: (body: T.EmptyTopic) => post(`${path}/empty`, body),
     groups: (signal: AbortSignal) => get<T.TopicGroup[]>(`${path}/groups`, signal),
     producers: (signal: AbortSignal) => get<T.Producer[]>(`${path}/producers`, signal),
@@ -36,7 +43,7 @@ function topic(name: string) {
     record: (id: T.RecordId, query: T.FormatQuery, signal: AbortSignal) => get<T.RecordDetail>(recordPath(id), signal, query),
     keyHistory: (id: T.RecordId, query: T.FormatQuery, signal: AbortSignal) =>
       get<T.KeyHistory>(`${recordPath(id)}/history`, signal, query),
-    downloadAddress: (query: T.ScanQuery & T.DownloadQuery) => withQuery(`/api${path}/download`, scanParameters(query)),
+    downloadAddress: (query: T.ScanQuery & T.DownloadQuery) => withQuery(`${base}/api${path}/download`, scanParameters(query)),
     produce: (body: T.NewRecord) => post<T.Produced>(`${path}/records`, body),
     check: (body: T.NewRecord, signal: AbortSignal) => post<T.RecordCheck>(`${path}/check`, body, signal),
     copy: (body: T.CopyRecords) => post<T.ProducedMany>(`${path}/copy`, body),
@@ -72,6 +79,8 @@ export const api = {
   deleteSearch: (query: T.SavedSearchId) => remove('/saved', query),
   filter: (query: T.FilterQuery, signal: AbortSignal) => get<T.FilterInfo>('/filter', signal, query),
   findings: (query: T.FindingsQuery, signal: AbortSignal) => get<T.Finding[]>('/findings', signal, query),
+  platform: (signal: AbortSignal) => get<Report>('/platform', signal),
+  rates: (signal: AbortSignal) => get<T.Rates>('/rates', signal),
   overview: (signal: AbortSignal) => get<T.Overview>('/overview', signal),
   history: (query: T.HistoryQuery, signal: AbortSignal) => get<T.Chart>('/history', signal, query),
   topics: (signal: AbortSignal) => get<T.TopicName[]>('/topics', signal),

@@ -1,49 +1,15 @@
 // The part of the SQL service's API that the pages use. The console's server forwards it.
 import { parseJson, type Json } from '../text/json'
 import { lines, request } from './client'
+import type { Names as SqlNames, RunningQuery, ScriptEvent as ServerEvent } from './platform'
 
-/** What the editor completes. */
-export interface SqlNames {
-  sources: { name: string; columns: string[] }[]
-  topics: string[]
-  queries: string[]
-  functions: string[]
-  keywords: string[]
-}
-
-export interface RunningQuery {
-  id: string
-  statement: string
-  state: 'RUNNING' | 'PAUSED' | 'ERROR'
-  error: string | null
-  createdBy: string
-  group: string
-  sourceTopics: string[]
-  sinkTopic: string | null
-  lag: number | null
-}
+export type { RunningQuery, SqlNames }
 
 /** What SET and DEFINE have changed. The next script gets it back. */
-export interface SqlSession {
-  properties: Record<string, unknown>
-  sessionVariables: Record<string, unknown>
-}
+export type SqlSession = Extract<ServerEvent, { session: unknown }>['session']
 
-export interface SqlError {
-  message: string
-  /** The place in the script, counted from 1. */
-  line: number | null
-}
-
-export type ScriptEvent =
-  | { message: string }
-  | { header: { columns: { name: string; type: string }[]; live: boolean } }
-  | { row: Json[]; deleted: boolean }
-  | { progress: { read: number; total: number } }
-  | { end: string }
-  | { error: SqlError }
-  | { session: SqlSession }
-  | { done: true }
+/** Rows and tombstones are parsed without rounding their numbers. */
+export type ScriptEvent = Exclude<ServerEvent, { tombstone: unknown }> | { row: Json[]; deleted: boolean }
 
 const cells = (row: Json | undefined) => (row && 'entries' in row ? row.entries.map(([, cell]) => cell) : [])
 

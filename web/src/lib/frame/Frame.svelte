@@ -8,6 +8,7 @@
   import { api } from '$lib/api/routes'
   import type { Session } from '$lib/api/types'
   import { handleShortcut, useShortcuts } from '$lib/keys.svelte'
+  import { indexReport } from '$lib/platform/report'
   import { clock } from '$lib/text/time'
   import { describeMissingAcl, setFrame } from './context'
   import Help from './Help.svelte'
@@ -19,11 +20,17 @@
 
   const cluster = new Resource(api.cluster, { everyMs: REFRESH_MS })
   const hasRegistry = $derived(cluster.data?.has_registry)
+  const report = new Resource(api.platform, { everyMs: REFRESH_MS })
+  const platform = $derived(indexReport(report.data))
   setFrame({
     get session() {
       return session
     },
     cluster,
+    report,
+    get platform() {
+      return platform
+    },
     subjects: new Resource(signal => (hasRegistry ? registry.subjects(signal) : undefined), { everyMs: 30_000 }),
     savedSearches: new Resource(api.savedSearches, { everyMs: 30_000 }),
     forbidden(operation, denied = cluster.data?.denied) {

@@ -2,11 +2,13 @@
 <script lang="ts">
   import Search from '@lucide/svelte/icons/search'
   import { goto } from '$app/navigation'
+  import { base } from '$app/paths'
   import { page } from '$app/state'
   import {
     brokerAddress,
     connectorAddress,
     groupAddress,
+    queryAddress,
     recordAddress,
     routeName,
     subjectAddress,
@@ -40,9 +42,9 @@
       ? [link('Action', `Produce to ${routeName('topic')}`, `${topicAddress(routeName('topic'))}?produce=new`)]
       : []),
     ...(page.params.group ? [link('Action', `Reset offsets of ${routeName('group')}`, `${page.url.pathname}?reset=true`)] : []),
-    link('Action', 'Create a topic', '/topics?create=true'),
-    link('Action', 'Register a schema', '/schemas?register=true'),
-    link('Action', 'Grant access', '/access?edit=acl'),
+    link('Action', 'Create a topic', `${base}/topics?create=true`),
+    link('Action', 'Register a schema', `${base}/schemas?register=true`),
+    link('Action', 'Grant access', `${base}/access?edit=acl`),
   ])
   const entries = $derived([
     ...PAGES.map(({ label, address }) => link('Page', label, address)),
@@ -54,6 +56,9 @@
     ...(names.data?.groups ?? []).map(id => link('Group', id, groupAddress(id))),
     ...(frame.subjects.data ?? []).map(name => link('Schema', name, subjectAddress(name))),
     ...(connectors.data ?? []).map(name => link('Connector', name, connectorAddress(name))),
+    ...frame.platform.jobs.flatMap(({ subject: { kind, name } }) =>
+      kind === 'query' ? link('Query', name, queryAddress(name)) : [],
+    ),
     ...(names.data?.brokers ?? []).map(id => link('Broker', `Broker ${id}`, brokerAddress(id))),
     ...(['light', 'dark', 'system'] as const).map(theme => ({
       kind: 'Action',

@@ -3,11 +3,12 @@
   import ChevronDown from '@lucide/svelte/icons/chevron-down'
   import Pin from '@lucide/svelte/icons/pin'
   import Search from '@lucide/svelte/icons/search'
+  import { base } from '$app/paths'
   import { page } from '$app/state'
   import { topicAddress } from '$lib/address'
   import { api } from '$lib/api/routes'
   import { preferences } from '$lib/preferences.svelte'
-  import { count } from '$lib/text/numbers'
+  import { count, sum } from '$lib/text/numbers'
   import { localZone, zone } from '$lib/text/time'
   import Menu, { type MenuItem } from '$lib/ui/Menu.svelte'
   import Text from '$lib/ui/Text.svelte'
@@ -28,9 +29,15 @@
   const frame = useFrame()
   const cluster = $derived(frame.cluster.data)
   const [health, tone] = $derived(frame.cluster.error ? ['Offline', 'bad'] : cluster ? HEALTH[cluster.health] : [])
+  const jobs = (kind: string) => frame.platform.jobs.filter(job => job.subject.kind === kind)
+  const failed = (kind: string) => jobs(kind).filter(job => job.state === 'failed').length
+  const failures: Record<string, number> = $derived({ SQL: failed('query'), Connectors: failed('connector') })
   const counts: Record<string, number | undefined> = $derived({
     Topics: cluster?.topics,
     Groups: cluster?.groups,
+    'Dead letters': sum(frame.platform.deadLetters, topic => topic.waiting),
+    SQL: jobs('query').length,
+    Connectors: jobs('connector').length,
     Schemas: frame.subjects.data?.length,
     Brokers: cluster?.brokers,
   })
@@ -69,7 +76,7 @@
         <ChevronDown />
       </span>
     </Menu>
-    {#if health}<a href="/" class="label health {tone}">{health}</a>{/if}
+    {#if health}<a href="{base}/" class="label health {tone}">{health}</a>{/if}
   </div>
   <button type="button" class="entry muted go" onclick={onpalette}>
     <Search /><span class="label grow">Go to…</span><kbd class="label">
@@ -81,11 +88,12 @@
       class="entry"
       href={address}
       title={label}
-      aria-current={`/${page.url.pathname.split('/')[1]}` === address ? 'page' : undefined}
+      aria-current={`${base}/${page.route.id?.split('/')[1]}` === address ? 'page' : undefined}
     >
       <Icon /><span class="label grow">{label}</span>
-      {#if address === '/' && tone && tone !== 'ok'}<span class="dot {tone}" role="img" aria-label={health}></span>{/if}
-      {#if counts[label]}<span class="label note">{count(counts[label])}</span>{/if}
+      {#if label === 'Overview' && tone && tone !== 'ok'}<span class="dot {tone}" role="img" aria-label={health}></span>{/if}
+      {#if failures[label]}<span class="label note"><span class="bad">{failures[label]} failed</span></span>
+      {:else if counts[label]}<span class="label note">{count(counts[label])}</span>{/if}
     </a>
   {/each}
   <div class="pinned grow">

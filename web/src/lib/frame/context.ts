@@ -1,11 +1,16 @@
 // What the frame loads for every page.
 import { createContext } from 'svelte'
+import type { Report } from '../api/platform'
 import type { Resource } from '../api/resource.svelte'
 import type { Cluster, MissingAcl, SavedSearch, Session } from '../api/types'
+import type { Platform } from '../platform/report'
 
 export interface Frame {
   session: Session
   cluster: Resource<Cluster>
+  report: Resource<Report>
+  /** Empty until the report is loaded. */
+  platform: Platform
   subjects: Resource<string[]>
   savedSearches: Resource<SavedSearch[]>
   /** Why the user may not make a change, or undefined. `denied` is that of the resource, by default of the cluster. */

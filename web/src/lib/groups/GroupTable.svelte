@@ -14,7 +14,7 @@
     { title: 'Status', sort: group => group.lag_ms },
     { title: 'Lag, last hour', width: 112, wide: true },
     { title: 'Lag', width: 88, right: true, sort: group => group.lag },
-    { title: 'Members', width: 92, right: true, sort: group => group.members },
+    { title: 'Members', width: 92, wide: true, right: true, sort: group => group.members },
     { title: 'Kind', width: 100, wide: true, sort: describeKind },
     { title: 'Topics', wide: true },
   ]
@@ -27,7 +27,7 @@
     <td class={tone} title={text}><Text {text} /></td>
     <td class="wide"><Sparkline values={group.sparkline} /></td>
     <td class="right"><Amount value={group.lag} /></td>
-    <td class="right"><Amount value={group.members} /></td>
+    <td class="right wide"><Amount value={group.members} /></td>
     <td class="wide muted"><Text text={describeKind(group)} /></td>
     <td class="wide muted">
       {#each group.topics.slice(0, 8) as name, index (name)}{index ? ', ' : ''}<Name kind="topic" {name} />{/each}{group.topics

@@ -8,9 +8,9 @@ export function exact(value: Quantity): string {
   return grouped.format(typeof value === 'string' ? BigInt(value) : value)
 }
 
-function scaled(value: number, units: string[]): string {
+function scaled(value: number, units: string[], step = 1000): string {
   let unit = 0
-  for (; Math.abs(value) >= 999.5 && unit < units.length - 1; unit++) value /= 1000
+  for (; Math.abs(value) >= 999.5 && unit < units.length - 1; unit++) value /= step
   return `${Number(value.toPrecision(3))}${units[unit]}`
 }
 
@@ -19,7 +19,7 @@ export function count(value: Quantity): string {
   return Math.abs(number) < 100_000 ? exact(Math.round(number)) : scaled(number, ['', ' k', ' M', ' G', ' T', ' P', ' E'])
 }
 
-export const bytes = (value: Quantity) => scaled(Number(value), [' B', ' kB', ' MB', ' GB', ' TB', ' PB', ' EB'])
+export const bytes = (value: Quantity) => scaled(Number(value), [' B', ' KiB', ' MiB', ' GiB', ' TiB', ' PiB', ' EiB'], 1024)
 export const byteRate = (value: number) => `${bytes(value < 10 ? Math.round(value) : value)}/s`
 
 export function rate(value: number): string {

@@ -60,10 +60,10 @@ test('search words are not patterns', () => {
 })
 
 test('quantities have three digits and a unit', () => {
-  expect([count(99_999), count(1_010_328), bytes(999_600), bytes(0), rate(0.004), rate(12.34)]).toEqual([
+  expect([count(99_999), count(1_010_328), bytes(1_048_500), bytes(0), rate(0.004), rate(12.34)]).toEqual([
     '99,999',
     '1.01 M',
-    '1 MB',
+    '1 MiB',
     '0 B',
     '<0.01/s',
     '12.3/s',

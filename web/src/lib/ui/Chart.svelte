@@ -8,7 +8,7 @@
 </script>
 
 <script lang="ts">
-  import { duration, largest } from '$lib/text/numbers'
+  import { byteRate, bytes, duration, largest } from '$lib/text/numbers'
   import { clock, day, minute, moment } from '$lib/text/time'
 
   interface Props {
@@ -20,11 +20,22 @@
     marks?: number[]
     /** Shown if there are no samples. */
     empty?: string
+    /** False if the page shows the current value, from which the mean of the last interval differs. */
+    showsLatest?: boolean
   }
-  let { title, times, lines, format, marks = [], empty = 'No samples yet. The console samples while it runs.' }: Props = $props()
+  let {
+    title,
+    times,
+    lines,
+    format,
+    marks = [],
+    showsLatest = true,
+    empty = 'No samples yet. The console samples while it runs.',
+  }: Props = $props()
 
-  const [HEIGHT, TOP, BOTTOM, LEFT] = [148, 8, 126, 56]
+  const [HEIGHT, TOP, BOTTOM, LEFT] = [148, 8, 126, 62]
   const TIME_UNITS_MS = [86_400_000, 3_600_000, 60_000]
+  const SIZE_UNITS = [2 ** 40, 2 ** 30, 2 ** 20, 2 ** 10]
   const COLOURS = ['accent', 'number', 'string', 'warn', 'muted']
   let width = $state(0)
 
@@ -33,7 +44,8 @@
   const last = $derived(times.findLastIndex((_, index) => lines.some(line => typeof line.values[index] === 'number')))
   const top = $derived.by(() => {
     const most = largest(lines, line => largest(line.values, value => value)) || 2
-    const unit = (format === duration && TIME_UNITS_MS.find(unit => most >= unit)) || 1
+    const units = format === duration ? TIME_UNITS_MS : format === bytes || format === byteRate ? SIZE_UNITS : []
+    const unit = units.find(unit => most >= 0.8 * unit) ?? 1
     const power = unit * 10 ** Math.floor(Math.log10(most / unit))
     return [1, 2, 3, 4, 6, 8, 10].find(step => step * power >= most)! * power
   })
@@ -62,7 +74,7 @@
       {const value = $derived(line.values[shown])}
       <span class="right">
         {#if lines.length > 1}<span style:color="var(--{COLOURS[index]})">{line.label}</span>{/if}
-        <b>{typeof value === 'number' ? format(value) : '–'}</b>
+        {#if showsLatest || hovered >= 0}<b>{typeof value === 'number' ? format(value) : '–'}</b>{/if}
       </span>
     {/each}
   </figcaption>

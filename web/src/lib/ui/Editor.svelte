@@ -14,6 +14,9 @@
 
   let editor = $state.raw<ReturnType<typeof createEditor>>()
 
+  /** Replaces the selection. */
+  export const insert = (text: string) => editor?.insert(text)
+
   function mount(parent: HTMLElement) {
     const [isJson, support] = [json, sql]
     const created = import('./codemirror').then(

@@ -23,8 +23,9 @@
     load: (query: T.HistoryQuery, signal: AbortSignal) => Promise<T.Chart>
     charts: ChartSpec[]
     marks?: number[]
+    showsLatest?: boolean
   }
-  let { title, load, charts, marks }: Props = $props()
+  let { title, load, charts, marks, showsLatest }: Props = $props()
 
   const HOURS: Record<string, number> = { '1h': 1, '6h': 6, '24h': 24, '7d': 168 }
   const NO_METRICS = "Not available: Kafka's protocol does not carry this, and the cluster has no Headwater metrics endpoint."
@@ -67,6 +68,7 @@
       {title}
       {format}
       {marks}
+      {showsLatest}
       times={history.data?.times.slice(first) ?? []}
       lines={Object.entries(series).map(([name, label]) => ({ label, values: valuesOf(name) }))}
       empty={!history.data ? '' : needsMetrics && frame.cluster.data?.has_metrics === false ? NO_METRICS : undefined}

@@ -71,4 +71,23 @@
     color: var(--text);
     font-weight: 500;
   }
+  @media (max-width: 600px) {
+    div {
+      flex-wrap: wrap;
+      row-gap: 4px;
+      height: auto;
+      padding-block: 10px;
+    }
+    h1 {
+      flex: auto;
+    }
+    .parent {
+      display: none;
+    }
+    p.grow {
+      flex: 100%;
+      order: 1;
+      margin: 0;
+    }
+  }
 </style>

@@ -55,6 +55,10 @@ export function createEditor(
       if (text === view.state.doc.toString()) return
       view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text }, userEvent: 'load' })
     },
+    insert(text: string) {
+      view.dispatch(view.state.replaceSelection(text))
+      view.focus()
+    },
     /** Underlines a line, counted from 1. */
     markLine(number: number | undefined, message: string) {
       const line = number && number <= view.state.doc.lines ? view.state.doc.line(number) : undefined

@@ -18,12 +18,13 @@
   import { describeConnector, describeProgress, REFRESH_MS } from './status'
 
   const COLUMNS: Column<Connector>[] = [
-    { title: 'Connector', width: 260, sort: ({ name }) => name },
+    { title: 'Connector', sort: ({ name }) => name },
     { title: 'Type', width: 88, wide: true, sort: ({ type }) => type },
     { title: 'State', width: 110, sort: connector => describeConnector(connector).text },
     { title: 'Tasks', width: 80, right: true, wide: true },
     { title: 'Lag', width: 88, right: true, sort: ({ lag }) => lag },
-    { title: 'Details' },
+    { title: 'Topics', wide: true },
+    { title: 'Details', wide: true },
   ]
 
   const frame = useFrame()
@@ -32,6 +33,11 @@
   const search = $derived(parameter('q'))
   const rows = $derived((connectors.data ?? []).filter(({ name }) => matches(name, search)))
   const failed = $derived(connectors.data?.filter(connector => describeConnector(connector).tone === 'bad').length)
+
+  function topicsOf({ name }: Connector): string[] {
+    const job = frame.platform.job({ kind: 'connector', name })
+    return job ? [...job.inputs, ...job.outputs].slice(0, 8) : []
+  }
 
   function details(connector: Connector): string {
     const progress = connector.tasks.find(task => task.progress)?.progress
@@ -53,7 +59,11 @@
 </PageHead>
 
 {#if absent}
-  <Empty title="No Connect worker"><p>Run the service <code>connect</code> beside the console.</p></Empty>
+  <Empty title="No Connect worker">
+    <p>
+      Run the service <code>connect</code> beside the console, or set <code>headwater.console.connect.url</code> to an existing cluster.
+    </p>
+  </Empty>
 {:else}
   <div class="toolbar"><Search label="Search connectors" /></div>
   <div class="scroll">
@@ -69,7 +79,10 @@
               {connector.tasks.filter(task => task.state === 'RUNNING').length} of {connector.tasks.length}
             </td>
             <td class="right"><Amount value={connector.lag} /></td>
-            <td class="muted"><Text text={details(connector)} /></td>
+            <td class="wide">
+              {#each topicsOf(connector) as name, index (name)}{index ? ', ' : ''}<Name kind="topic" {name} />{/each}
+            </td>
+            <td class="wide muted" title={details(connector)}><Text text={details(connector)} /></td>
           {/snippet}
         </Table>
       {:else if search}

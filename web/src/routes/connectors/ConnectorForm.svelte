@@ -13,6 +13,7 @@
   import Sheet from '$lib/ui/Sheet.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { showToast } from '$lib/ui/toasts.svelte'
+  import ClassPicker from './ClassPicker.svelte'
   import { changes, fromJson, looksSecret, toJson } from './config'
   import Settings from './Settings.svelte'
   import { shortClass } from './status'
@@ -125,16 +126,17 @@
         />
       </Field>
     {/if}
-    <Field label="Class" hint={current} error={errorOf('connector.class')}>
-      <select value={current} onchange={event => set('connector.class', event.currentTarget.value)}>
-        {#if !classes.data?.some(plugin => plugin.class === current)}<option value={current}>
-            {shortClass(current) || 'Choose…'}
-          </option>{/if}
-        {#each classes.data ?? [] as plugin (plugin.class)}
-          <option value={plugin.class}>{shortClass(plugin.class)} ({plugin.class.split('.').slice(0, 2).join('.')})</option>
-        {/each}
-      </select>
-    </Field>
+    {#if current}
+      <div class="inline">
+        <p class="grow clip" title={current}>
+          <b><Text text={shortClass(current)} /></b> <span class="note"><Text text={current} /></span>
+        </p>
+        <button type="button" class="button" onclick={() => set('connector.class', '')}>Change the class</button>
+      </div>
+      {#if errorOf('connector.class')}<p class="bad" role="alert"><Text text={errorOf('connector.class') || ''} /></p>{/if}
+    {:else if classes.data}
+      <ClassPicker plugins={classes.data} onchoose={name => set('connector.class', name)} />
+    {/if}
     {#if classes.error}<ErrorNote what="Could not load the classes" error={classes.error} flush />{/if}
     <Settings {entries} {config} {isSecret} showsMissing={isChecked} onchange={set} />
   {/if}

@@ -24,7 +24,10 @@
   const all: Entry[] = $derived.by(() => {
     const listed = entries.map(({ value }) => value.name)
     const others = [...new Set([...Object.keys(config), ...edited])].filter(name => !listed.includes(name))
-    const unlisted = others.map(name => ({ definition: null, value: { name, recommended_values: [], errors: [] } }))
+    const unlisted = others.map(name => ({
+      definition: null,
+      value: { name, recommended_values: [], errors: [], value: null, visible: true },
+    }))
     return [...entries, ...unlisted].filter(({ value }) => !['name', 'connector.class'].includes(value.name))
   })
   const isShown = ({ definition, value }: Entry) =>

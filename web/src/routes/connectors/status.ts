@@ -1,10 +1,11 @@
 // A connector's state in words.
-import type { Connector, Run } from '$lib/api/connect'
+import type { Connector } from '$lib/api/connect'
+import type { RunProgress, RunState, RunStatus } from '$lib/api/platform'
 import { count } from '$lib/text/numbers'
 
 export const REFRESH_MS = 2000
 
-const STATES: Record<Run['state'], [text: string, tone: string]> = {
+const STATES: Record<RunState, [text: string, tone: string]> = {
   FAILED: ['Failed', 'bad'],
   RESTARTING: ['Restarting', 'muted'],
   UNASSIGNED: ['Starting', 'muted'],
@@ -13,7 +14,7 @@ const STATES: Record<Run['state'], [text: string, tone: string]> = {
   RUNNING: ['Running', 'ok'],
 }
 
-export function describeRun(run: Run): { text: string; tone: string; cause?: string } {
+export function describeRun(run: RunStatus): { text: string; tone: string; cause?: string | null } {
   const [text, tone] = run.state === 'RUNNING' && run.retrying ? ['Retrying', 'warn'] : STATES[run.state]
   return { text, tone, cause: run.trace ?? run.retrying }
 }
@@ -26,7 +27,7 @@ export function describeConnector({ connector, tasks }: Connector) {
   return describeRun(worst ?? connector)
 }
 
-export function describeProgress({ description, done, total }: NonNullable<Run['progress']>): string {
+export function describeProgress({ description, done, total }: RunProgress): string {
   return `${description}: ${count(done)}${total ? ` of about ${count(total)}` : ''}`
 }
 

@@ -8,6 +8,7 @@
   import Empty from '$lib/ui/Empty.svelte'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Text from '$lib/ui/Text.svelte'
+  import Catalog from './Catalog.svelte'
   import Head from './Head.svelte'
   import ResultTable from './ResultTable.svelte'
   import { MAX_ROWS, Script } from './script.svelte'
@@ -19,6 +20,7 @@
   const script = new Script()
   // A link fills the editor and runs nothing.
   let text = $state(parameter('sql'))
+  let editor = $state<Editor>()
 
   const result = $derived(script.result)
   const first = $derived(names.data?.sources[0]?.name ?? names.data?.topics[0])
@@ -47,36 +49,42 @@
 />
 
 {#if names.error}<ErrorNote what="Could not reach the SQL service" error={names.error} retry={() => names.refresh()} />{/if}
-<div class="editor">
-  <Editor
-    label="Statements"
-    bind:value={text}
-    height={160}
-    sql={{ names: () => names.data, run }}
-    problem={script.error && { line: script.errorLine, message: script.error.message }}
-  />
-</div>
-<div class="toolbar">
-  <button type="button" class="button primary" disabled={!text.trim()} onclick={run}>Run</button>
-  <button type="button" class="button" disabled={!script.running} onclick={() => script.stop()}>Stop</button>
-  <span class="note"><kbd>Ctrl Enter</kbd> runs, <kbd>Ctrl Space</kbd> completes</span>
-</div>
+<div class="panes">
+  <div class="work">
+    <div class="editor">
+      <Editor
+        bind:this={editor}
+        label="Statements"
+        bind:value={text}
+        height={160}
+        sql={{ names: () => names.data, run }}
+        problem={script.error && { line: script.errorLine, message: script.error.message }}
+      />
+    </div>
+    <div class="toolbar">
+      <button type="button" class="button primary" disabled={!text.trim()} onclick={run}>Run</button>
+      <button type="button" class="button" disabled={!script.running} onclick={() => script.stop()}>Stop</button>
+      <span class="note wide"><kbd>Ctrl Enter</kbd> runs, <kbd>Ctrl Space</kbd> completes</span>
+    </div>
 
-<!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-<div class="scroll" role="region" aria-label="Output" tabindex="0">
-  {#each script.outputs as output, index (index)}
-    {#if typeof output === 'string'}<pre><Text text={output} multiline /></pre>{:else}<ResultTable result={output} />{/if}
-  {/each}
-  {#if script.error}
-    <div class="failure"><ErrorNote what="The statement failed" error={script.error} /></div>
-  {:else if !script.outputs.length && !script.running && !script.outcome}
-    <Empty title="Query a topic, a stream or a table">
-      <p>A SELECT reads the records that exist now. With <code>EMIT CHANGES</code> it follows new ones.</p>
-      {#each [...examples, 'SHOW TOPICS;'] as example (example)}
-        <button type="button" class="link mono" onclick={() => runExample(example)}><Text text={example} /></button>
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
+    <div class="scroll" role="region" aria-label="Output" tabindex="0">
+      {#each script.outputs as output, index (index)}
+        {#if typeof output === 'string'}<pre><Text text={output} multiline /></pre>{:else}<ResultTable result={output} />{/if}
       {/each}
-    </Empty>
-  {/if}
+      {#if script.error}
+        <div class="failure"><ErrorNote what="The statement failed" error={script.error} /></div>
+      {:else if !script.outputs.length && !script.running && !script.outcome}
+        <Empty title="Query a topic, a stream or a table">
+          <p>A SELECT reads the records that exist now. With <code>EMIT CHANGES</code> it follows new ones.</p>
+          {#each [...examples, 'SHOW TOPICS;'] as example (example)}
+            <button type="button" class="link mono" onclick={() => runExample(example)}><Text text={example} /></button>
+          {/each}
+        </Empty>
+      {/if}
+    </div>
+  </div>
+  {#if names.data}<Catalog names={names.data} oninsert={name => editor?.insert(name)} />{/if}
 </div>
 
 <div class="foot" role="status">
@@ -96,6 +104,21 @@
 </div>
 
 <style>
+  .panes,
+  .work {
+    display: flex;
+    flex: 1;
+    min-width: 0;
+    min-height: 0;
+  }
+  .work {
+    flex-direction: column;
+  }
+  @media (max-width: 900px) {
+    .panes {
+      flex-direction: column;
+    }
+  }
   .editor {
     flex: none;
     padding: 12px 16px 0;

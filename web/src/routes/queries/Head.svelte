@@ -1,5 +1,6 @@
 <script lang="ts">
   import type { Snippet } from 'svelte'
+  import { base } from '$app/paths'
   import PageHead from '$lib/ui/PageHead.svelte'
 
   let { queries, facts, children }: { queries?: number; facts?: string[]; children?: Snippet } = $props()
@@ -9,8 +10,8 @@
   title="SQL"
   {facts}
   tabs={[
-    { label: 'Editor', address: '/queries' },
-    { label: 'Running queries', address: '/queries/running', count: queries },
+    { label: 'Editor', address: `${base}/queries` },
+    { label: 'Running queries', address: `${base}/queries/running`, count: queries },
   ]}
 >
   {@render children?.()}

@@ -44,11 +44,11 @@
           label="Subjects"
           columns={[
             { title: 'Subject', sort: (subject: string) => subject },
-            { title: 'Format', width: 130 },
+            { title: 'Format', width: 110 },
             { title: 'Version', width: 88, right: true },
             { title: 'Id', width: 88, right: true, wide: true },
             { title: 'Compatibility', width: 200, wide: true },
-            { title: 'Topic' },
+            { title: 'Topic', wide: true },
           ]}
           {rows}
           key={subject => subject}

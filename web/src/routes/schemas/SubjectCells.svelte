@@ -21,6 +21,6 @@
 <td class="right">{latest?.version}</td>
 <td class="right wide muted">{latest?.id}</td>
 <td class="wide muted">{config && levelName(config.compatibilityLevel)}</td>
-<td>
+<td class="wide">
   {#if topics.has(topicOf(subject))}<Name kind="topic" name={topicOf(subject)} />{:else}<span class="muted">–</span>{/if}
 </td>

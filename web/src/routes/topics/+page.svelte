@@ -1,9 +1,11 @@
 <script lang="ts">
+  import { base } from '$app/paths'
   import { parameter, setParameters } from '$lib/address'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
   import type { TopicName, TopicStats } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
+  import { describeSubject } from '$lib/platform/report'
   import { count, duration, plural, rate, sum } from '$lib/text/numbers'
   import { matches } from '$lib/text/safe'
   import { moment } from '$lib/text/time'
@@ -18,6 +20,7 @@
   import Search from '$lib/ui/Search.svelte'
   import Sparkline from '$lib/ui/Sparkline.svelte'
   import Table, { type Column } from '$lib/ui/Table.svelte'
+  import Text from '$lib/ui/Text.svelte'
   import CreateTopic from './CreateTopic.svelte'
   import NoTopics from './NoTopics.svelte'
   import { useTopicStats } from './stats.svelte'
@@ -40,10 +43,11 @@
   const search = $derived(parameter('q'))
   const show = $derived(parameter('show'))
   const filter = $derived(FILTERS.get(show))
-  const ordinary = $derived((topics.data ?? []).filter(topic => !topic.internal))
+  const isInternal = (topic: TopicName) => topic.internal || !!frame.platform.owner('topic', topic.name)
+  const ordinary = $derived((topics.data ?? []).filter(topic => !isInternal(topic)))
   const named = $derived(
     (topics.data ?? []).filter(
-      topic => (show === 'internal' ? topic.internal : !topic.internal || search) && matches(topic.name, search),
+      topic => (show === 'internal' ? isInternal(topic) : !isInternal(topic) || search) && matches(topic.name, search),
     ),
   )
 
@@ -61,10 +65,10 @@
     { title: 'Last hour', width: 96, wide: true },
     { title: 'Rate', width: 76, right: true, sort: ({ name }) => stats.of(name)?.rate },
     { title: 'Records', width: 92, right: true, sort: ({ name }) => stats.of(name)?.records },
-    { title: 'Size', width: 92, right: true, sort: ({ name }) => stats.of(name)?.size_bytes },
+    { title: 'Size', width: 92, wide: true, right: true, sort: ({ name }) => stats.of(name)?.size_bytes },
     { title: 'Last write', width: 140, right: true, wide: true, sort: ({ name }) => stats.of(name)?.last_write },
     { title: 'Readers', width: 200, wide: true, sort: ({ name }) => stats.of(name)?.readers[0]?.lag },
-    { title: 'Partitions', width: 96, right: true, sort: topic => topic.partitions },
+    { title: 'Partitions', width: 96, wide: true, right: true, sort: topic => topic.partitions },
     { title: 'Retention', width: 108, right: true, wide: true, sort: ({ name }) => stats.of(name)?.retention_ms },
   ]
 
@@ -119,7 +123,9 @@
       <Table label="Topics" {columns} {rows} key={topic => topic.name} onvisible={shown => (visible = shown)}>
         {#snippet row(topic)}
           {const figures = $derived(stats.of(topic.name))}
+          {const owner = $derived(frame.platform.owner('topic', topic.name))}
           <td>
+            {#if owner}<span class="tag"><Text text={describeSubject(owner)} /></span>{/if}
             <Name kind="topic" name={topic.name} {search} />
             {#if topic.offline_partitions}<span class="note"><span class="bad">{topic.offline_partitions} offline</span></span>
             {:else if topic.under_replicated_partitions}<span class="note">
@@ -135,7 +141,7 @@
           <td class="right">
             {#if figures}<Amount value={figures.records} />{/if}
           </td>
-          <td class="right">
+          <td class="right wide">
             {#if figures}<Amount value={figures.size_bytes} unit="bytes" />{/if}
           </td>
           <td class="right wide muted">{figures ? (figures.last_write ? moment(figures.last_write) : '–') : ''}</td>
@@ -150,7 +156,7 @@
               </div>
             {:else if figures}<span class="muted">–</span>{/if}
           </td>
-          <td class="right">
+          <td class="right wide">
             {count(topic.partitions)} <span class="muted" title="Replication factor">× {topic.replication_factor}</span>
           </td>
           <td class="right wide muted">{figures && retention(figures)}</td>
@@ -160,7 +166,7 @@
       <NoTopics />
     {:else if !unchecked}
       <Empty title="No {show} topic {search && `matches “${search}”`}">
-        <a class="button" href="/topics">Show all topics</a>
+        <a class="button" href="{base}/topics">Show all topics</a>
       </Empty>
     {/if}
   </Load>

@@ -1,5 +1,6 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
+  import { base } from '$app/paths'
   import { useFrame } from '$lib/frame/context'
   import ActionButton from '$lib/ui/ActionButton.svelte'
   import Command from '$lib/ui/Command.svelte'
@@ -15,5 +16,5 @@
     <p>Clients connect to <code>{servers}</code>. This command writes each line that you type as a record:</p>
     <Command words={['headwater', 'produce', '--bootstrap-server', servers, 'greetings']} />
   {/if}
-  <ActionButton label="Create a topic" forbidden={frame.forbidden()} onclick={() => goto('/topics?create=true')} />
+  <ActionButton label="Create a topic" forbidden={frame.forbidden()} onclick={() => goto(`${base}/topics?create=true`)} />
 </Empty>

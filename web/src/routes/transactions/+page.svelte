@@ -38,11 +38,11 @@
 
   const columns: Column<Transaction>[] = [
     { title: 'Transactional id', sort: transaction => transaction.transactional_id },
-    { title: 'State', width: 220, sort: transaction => transaction.state },
+    { title: 'State', sort: transaction => transaction.state },
     { title: 'Writes to', wide: true },
     { title: 'Producer id', width: 150, wide: true },
-    { title: 'Timeout', width: 88, right: true, sort: transaction => transaction.timeout_ms },
-    { title: 'Actions', width: 116, right: true, untitled: true },
+    { title: 'Timeout', width: 88, wide: true, right: true, sort: transaction => transaction.timeout_ms },
+    { title: 'Actions', width: 108, right: true, untitled: true },
   ]
 
   async function abort({ transactional_id }: Transaction) {
@@ -83,7 +83,7 @@
               </span>{/each}
           </td>
           <td class="wide">{transaction.producer_id} <span class="note">epoch {transaction.producer_epoch}</span></td>
-          <td class="right muted">{duration(transaction.timeout_ms)}</td>
+          <td class="right muted wide">{duration(transaction.timeout_ms)}</td>
           <td class="right">
             {#if isOpen(transaction)}<ActionButton
                 label="Abort"

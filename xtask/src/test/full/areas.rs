@@ -246,11 +246,11 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "console",
-        what: "the console in Chromium: a million records and 10,000 topics, and its pages in front of Apache Kafka",
+        what: "the console in Chromium: a million records and 10,000 topics, the pipeline under a base path, and its pages in front of Apache Kafka",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["large", "apache"],
-            run: "conformance/services/console/run $([ $part = apache ] && echo apache messages pages || echo headwater large)",
+            names: &["large", "pipeline", "apache"],
+            run: "conformance/services/console/run $([ $part = apache ] && echo apache messages pages || echo headwater $part)",
         },
     },
     Area {

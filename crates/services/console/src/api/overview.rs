@@ -3,9 +3,14 @@
 //! | Route | Request | Response |
 //! | --- | --- | --- |
 //! | `GET /overview` | | [`Overview`] |
+//! | `GET /platform` | | the [`Report`](headwater_host::platform::Report) of the services |
+//! | `GET /rates` | | [`Rates`] |
 //! | `GET /findings` | query [`FindingsQuery`] | list of [`Finding`], the most urgent first; needs Describe on the cluster |
 //! | `GET /history` | query [`HistoryQuery`](super::HistoryQuery) | [`Chart`](super::Chart): `records_in` (per second), `disk_bytes`; with metrics also `bytes_in`, `bytes_out` (per second), `produce_p50_ms`, `produce_p99_ms` |
 
+use std::collections::BTreeMap;
+
+use headwater_host::platform::RecordLocation;
 use serde::{Deserialize, Serialize};
 
 use super::GroupSummary;
@@ -53,6 +58,16 @@ pub struct Problem {
     /// Such as "Broker 2 is down."
     pub cause: String,
     pub link: Link,
+    #[cfg_attr(test, ts(type = "import('./platform').RecordLocation | null"))]
+    pub record: Option<RecordLocation>,
+}
+
+/// Records per second at the last sample: written to each topic, and read by each group.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct Rates {
+    pub topics: BTreeMap<String, f64>,
+    pub groups: BTreeMap<String, f64>,
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -85,6 +100,10 @@ pub enum Link {
     Broker { id: i32 },
     Brokers,
     Transactions,
+    Pipeline,
+    Connector { name: String },
+    Query { name: String },
+    DeadLetters { name: String },
 }
 
 #[derive(Clone, Debug, Serialize)]

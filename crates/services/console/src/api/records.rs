@@ -120,6 +120,8 @@ pub enum Format {
     /// A big-endian integer of 4 or 8 bytes.
     Integer,
     Hex,
+    /// A record of `__consumer_offsets`, as JSON.
+    GroupRecord,
 }
 
 /// `start` comes first and `end` or `error` last.

@@ -19,7 +19,7 @@ fn the_typescript_types_are_current() {
         Int64, ApiError, ErrorKind, MissingAcl, Span, Chart, Series, HistoryQuery, Setting, SettingChanges,
         GroupQuery, GroupSummary, Pace, Group, Member, GroupPartition, Rebalance, ResetRequest, ResetTarget,
         ResetPlan, OffsetChange, SetOffsets, Health, Overview, Problem, FindingsQuery, Finding,
-        Link, BusyTopic, NewRecord, NewHeader,
+        Link, Rates, ReassignmentTarget, ReplicaChange, BusyTopic, NewRecord, NewHeader,
         Input, Produced, RecordCheck, CopyRecords, RecordId, ImportQuery, DecimalSign, ImportFormat, ProducedMany,
         RedriveRequest, RedriveEvent, DeadLetters, DeadLetterCause, SkippedLetters, RedriveTarget,
         FilterQuery, FilterInfo, FilterKind, Direction, ScanQuery, FormatQuery, DownloadQuery, DownloadFormat,

@@ -4,16 +4,18 @@ mod pace;
 mod sampler;
 mod store;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use headwater_client::TopicPartition;
 use headwater_host::Settings;
 
 use crate::api::{Chart, GroupPartition, GroupSummary, HistoryQuery, Int64};
 use crate::console::{Console, lock, now_ms};
+use crate::error::Result;
+use crate::kafka::Kafka;
 use crate::lag::GroupState;
 use pace::Track;
 pub(crate) use store::Scope;
@@ -35,8 +37,18 @@ struct Recent {
     /// Records per second by topic.
     rates: HashMap<String, f64>,
     tracks: HashMap<String, BTreeMap<TopicPartition, Track>>,
-    /// The groups with a stuck partition.
-    stuck: Vec<String>,
+    groups: Arc<GroupSample>,
+}
+
+/// The last sample of all groups.
+#[derive(Default)]
+pub(crate) struct GroupSample {
+    taken: Option<Instant>,
+    pub(crate) summaries: Vec<GroupSummary>,
+    /// Records read per second, by group.
+    pub(crate) rates: HashMap<String, f64>,
+    /// The topics in which some group has offsets and no lag.
+    pub(crate) consumed_topics: HashSet<String>,
 }
 
 impl History {
@@ -70,8 +82,19 @@ impl History {
         lock(&self.recent).rates.get(topic).copied()
     }
 
-    pub(crate) fn stuck_groups(&self) -> Vec<String> {
-        lock(&self.recent).stuck.clone()
+    pub(crate) fn groups(&self) -> Arc<GroupSample> {
+        Arc::clone(&lock(&self.recent).groups)
+    }
+
+    /// Samples the groups if a sample is due and the sampler does not run. So reports need no background work.
+    pub(crate) async fn sample_on_demand(console: &Console, kafka: &Kafka) -> Result<()> {
+        let history = &console.history;
+        let is_due = history.groups().taken.is_none_or(|taken| taken.elapsed() >= history.interval);
+        if is_due && !history.interval.is_zero() && !history.is_started.load(Ordering::Relaxed) {
+            let now = now_ms();
+            sampler::sample_groups(console, kafka, now..=now).await?;
+        }
+        Ok(())
     }
 
     /// A measured group with what the samples add.

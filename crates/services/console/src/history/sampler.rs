@@ -12,8 +12,7 @@ use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_host::{CancellationToken, TaskResult};
 use tokio::task::spawn_blocking;
 
-use super::{Scope, Store};
-use crate::api::Pace;
+use super::{GroupSample, Scope, Store};
 use crate::console::{Console, lock, now_ms, replace_file};
 use crate::error::Result;
 use crate::kafka::{Kafka, is_internal, name_of, offset_in, partition_sizes, partitions_of};
@@ -99,7 +98,7 @@ impl Sampler {
         let ends = self.sample_topics(&kafka, &metadata, since..=now, &old_ends).await;
         self.last = Some((now, ends));
         self.sample_nodes(&metadata, since..=now).await;
-        self.sample_groups(&kafka, since..=now).await
+        sample_groups(&self.console, &kafka, since..=now).await
     }
 
     async fn sample_topics(
@@ -172,42 +171,52 @@ impl Sampler {
             }
         }
     }
+}
 
-    async fn sample_groups(&self, kafka: &Kafka, times: RangeInclusive<i64>) -> Result<()> {
-        let mut groups = lag::describe(kafka, lag::list(kafka).await?).await;
-        self.console.next_records.measure(kafka, &mut groups).await?;
-        let (history, now) = (&self.console.history, now_ms());
-        let (mut room, mut stuck) = (MAX_TRACKS, Vec::new());
-        for group in groups.iter().filter(|group| group.error.is_none()) {
-            let mut recent = lock(&history.recent);
-            let tracks = recent.tracks.entry(group.id.clone()).or_default();
-            tracks.retain(|key, _| group.partitions.contains_key(key));
-            let followed = group.partitions.iter().take(room);
-            let read = followed.filter_map(|(key, it)| {
-                tracks.entry(key.clone()).or_default().record(now, it, !group.members.is_empty())
-            });
-            let read = read.reduce(|a, b| a + b).filter(|_| times.start() < times.end());
-            room = room.saturating_sub(tracks.len());
-            drop(recent);
-            let summary = history.summarize(group).0;
-            stuck.extend(matches!(summary.pace, Pace::Stuck { .. }).then(|| group.id.clone()));
-            let rate = read.map(|read| read as f64 * 1_000.0 / (times.end() - times.start()) as f64);
-            let figures = [
-                ("lag", summary.lag.map(|it| it as f64)),
-                ("lag_ms", summary.lag_ms.map(|it| it as f64)),
-                ("records_read", rate),
-            ];
-            for (figure, value) in figures.into_iter().filter_map(|(figure, value)| Some((figure, value?))) {
-                lock(&history.store).record((Scope::Group, &group.id), figure, times.clone(), value);
-            }
-        }
-        let ids: HashSet<_> = groups.iter().map(|group| &*group.id).collect();
+pub(super) async fn sample_groups(
+    console: &Console,
+    kafka: &Kafka,
+    times: RangeInclusive<i64>,
+) -> Result<()> {
+    let mut groups = lag::describe(kafka, lag::list(kafka).await?).await;
+    console.next_records.measure(kafka, &mut groups).await?;
+    let history = &console.history;
+    let now = now_ms();
+    let mut room = MAX_TRACKS;
+    let mut sample = GroupSample { taken: Some(Instant::now()), ..GroupSample::default() };
+    for group in groups.iter().filter(|group| group.error.is_none()) {
         let mut recent = lock(&history.recent);
-        recent.tracks.retain(|id, _| ids.contains(&**id));
-        recent.stuck = stuck;
+        let tracks = recent.tracks.entry(group.id.clone()).or_default();
+        tracks.retain(|key, _| group.partitions.contains_key(key));
+        let followed = group.partitions.iter().take(room);
+        let read = followed.filter_map(|(key, it)| {
+            tracks.entry(key.clone()).or_default().record(now, it, !group.members.is_empty())
+        });
+        let read = read.reduce(|a, b| a + b).filter(|_| times.start() < times.end());
+        room = room.saturating_sub(tracks.len());
         drop(recent);
-        // A broker that is down lists no groups, so a missing group's history stays unless the room is needed.
-        lock(&history.store).make_room(Scope::Group, |id| ids.contains(id));
-        Ok(())
+        let summary = history.summarize(group).0;
+        let rate = read.map(|read| read as f64 * 1_000.0 / (times.end() - times.start()) as f64);
+        let figures = [
+            ("lag", summary.lag.map(|it| it as f64)),
+            ("lag_ms", summary.lag_ms.map(|it| it as f64)),
+            ("records_read", rate),
+        ];
+        for (figure, value) in figures.into_iter().filter_map(|(figure, value)| Some((figure, value?))) {
+            lock(&history.store).record((Scope::Group, &group.id), figure, times.clone(), value);
+        }
+        let behind = group.partitions.iter().filter(|(_, position)| position.lag != Some(0));
+        let behind: HashSet<_> = behind.map(|(partition, _)| &partition.topic).collect();
+        sample.consumed_topics.extend(summary.topics.iter().filter(|topic| !behind.contains(topic)).cloned());
+        sample.rates.extend(rate.map(|rate| (group.id.clone(), rate)));
+        sample.summaries.push(summary);
     }
+    let ids: HashSet<_> = groups.iter().map(|group| &*group.id).collect();
+    let mut recent = lock(&history.recent);
+    recent.tracks.retain(|id, _| ids.contains(&**id));
+    recent.groups = Arc::new(sample);
+    drop(recent);
+    // A broker that is down lists no groups, so a missing group's history stays unless the room is needed.
+    lock(&history.store).make_room(Scope::Group, |id| ids.contains(id));
+    Ok(())
 }

@@ -173,7 +173,10 @@ impl Store {
             let count = values.iter().flatten().count();
             (count > 0).then(|| values.iter().flatten().sum::<f64>() / count as f64)
         };
-        values.chunks(slots / SPARKLINE_POINTS).map(mean).collect()
+        // A series that is younger than the hour is spread over all points.
+        let age = slots - values.iter().take_while(|value| value.is_none()).count();
+        let slots_per_point = age.div_ceil(SPARKLINE_POINTS).max(1);
+        values[slots - slots_per_point * SPARKLINE_POINTS..].chunks(slots_per_point).map(mean).collect()
     }
 }
 
@@ -188,6 +191,16 @@ mod tests {
 
     fn values(store: &Store, now: i64, range_ms: i64) -> Vec<Option<f64>> {
         store.chart(GROUP, &["lag"], now, range_ms).series.remove(0).values
+    }
+
+    #[test]
+    fn the_sparkline_of_a_new_series_has_a_point_for_each_sample() {
+        let mut store = Store::default();
+        for time in [NOW - 20_000, NOW - 10_000, NOW] {
+            store.record(GROUP, "lag", time..=time, 1.0);
+        }
+        let points = store.sparkline(GROUP, "lag", NOW);
+        assert_eq!((points.len(), points.iter().flatten().count()), (SPARKLINE_POINTS, 3));
     }
 
     #[test]

@@ -15,6 +15,7 @@ use serde::{Serialize, Serializer};
 use tokio::runtime::Handle;
 
 use super::chunk::Stored;
+use super::group_records;
 use crate::api::{ApiError, Content, ErrorKind, Format, SchemaRef};
 use crate::error::Result;
 use crate::registry::Registry;
@@ -152,6 +153,11 @@ impl Decoder {
             Some(Format::Integer) => integer(data),
             Some(Format::Avro | Format::Protobuf | Format::JsonSchema) => {
                 self.by_schema(self.subject(part, stored), header, data)
+            }
+            _ if self.topic == group_records::TOPIC => {
+                group_records::to_json(part, stored.key.unwrap_or_default(), data)
+                    .map(|json| Decoded::new(Format::GroupRecord, json.to_string()))
+                    .map_err(|error| error.to_string())
             }
             _ if header.is_some() => self.by_schema(self.subject(part, stored), header, data),
             // Ids begin at 1, and an integer can begin like an id.

@@ -8,6 +8,7 @@ mod budget;
 mod chunk;
 pub(crate) mod download;
 mod format;
+mod group_records;
 pub(crate) mod import;
 pub(crate) mod input;
 mod loader;

@@ -23,9 +23,16 @@ pub(super) async fn forward(
     if method != Method::GET {
         call.console.require_writable()?;
     }
+    if let Some(connect) = &call.console.external_connect {
+        return connect.forward(&call.caller, method, path, uri.query().unwrap_or_default(), body).await;
+    }
     let context = &call.console.context;
-    let absent =
-        || ApiError::new(ErrorKind::Unsupported, "The service connect does not run beside this console.");
+    let absent = || {
+        ApiError::new(
+            ErrorKind::Unsupported,
+            "The service connect does not run beside this console. Set headwater.console.connect.url.",
+        )
+    };
     let url = context.url_of("connect").ok_or_else(absent)?;
     // Of repeated parameters, the worker obeys the first.
     let url = format!("{url}{path}?redact=true&{}", uri.query().unwrap_or_default());

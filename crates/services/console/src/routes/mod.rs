@@ -8,6 +8,7 @@ mod findings;
 mod groups;
 mod overview;
 mod produce;
+mod reassignment;
 mod records;
 mod saved;
 mod schemas;
@@ -68,6 +69,8 @@ fn reads() -> Router<Arc<Console>> {
         .route("/saved", get(saved::list))
         .route("/cluster", get(overview::cluster))
         .route("/overview", get(overview::overview))
+        .route("/platform", get(overview::platform))
+        .route("/rates", get(overview::rates))
         .route("/findings", get(findings::list))
         .route("/history", get(overview::history))
         .route("/filter", get(records::check_filter))
@@ -87,6 +90,8 @@ fn reads() -> Router<Arc<Console>> {
         .route("/topics/{topic}/timeline", get(records::timeline))
         .route("/topics/{topic}/check", post(produce::check))
         .route("/topics/{topic}/dead-letters", post(dead_letters::preview))
+        .route("/topics/{topic}/reassignment", get(reassignment::ongoing))
+        .route("/topics/{topic}/reassignment-preview", post(reassignment::preview))
         .route("/groups", get(groups::list))
         .route("/group", get(groups::one))
         .route("/sql/{resource}", any(sql::forward))
@@ -108,6 +113,7 @@ fn changes() -> Router<Arc<Console>> {
         .route("/topics", post(topics::create))
         .route("/topics/{topic}", delete(topics::delete))
         .route("/topics/{topic}/partitions", post(topics::add_partitions))
+        .route("/topics/{topic}/reassignment", put(reassignment::start).delete(reassignment::cancel))
         .route("/topics/{topic}/empty", post(topics::empty))
         .route("/topics/{topic}/settings", patch(settings::change_topic))
         .route("/topics/{topic}/records", post(produce::produce))

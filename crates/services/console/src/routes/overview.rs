@@ -9,6 +9,7 @@ use headwater_client::Admin;
 use headwater_client::admin::{TransactionFilter, TransactionState};
 use headwater_health::words::{listed, things};
 use headwater_health::{Directory, LeaderlessCause, Severity};
+use headwater_host::platform::{self, Report, SubjectKind};
 
 use super::brokers::Snapshot;
 use super::{groups, transactions};
@@ -16,7 +17,7 @@ use crate::api::*;
 use crate::console::{Call, now_ms};
 use crate::error::Result;
 use crate::history::Scope;
-use crate::kafka::{is_internal, name_of};
+use crate::kafka::{TopicMetadata, is_internal, name_of};
 use crate::lag;
 
 const TOP: usize = 5;
@@ -32,7 +33,34 @@ fn problem(severity: Health, title: String, cause: impl AsRef<str>, link: Link) 
     let mut characters = cause.as_ref().chars();
     let cause =
         characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).chain(['.']).collect();
-    Problem { severity, title, cause, link }
+    Problem { severity, title, cause, link, record: None }
+}
+
+fn reported_problems(report: &Report) -> impl Iterator<Item = Problem> {
+    let reported = report.problems().into_iter().map(|problem| {
+        let name = problem.subject.name.clone();
+        Problem {
+            severity: match problem.severity {
+                platform::Severity::Warning => Health::Warning,
+                platform::Severity::Critical => Health::Critical,
+            },
+            title: problem.title.clone(),
+            cause: problem.detail.clone(),
+            link: match problem.subject.kind {
+                SubjectKind::Service => Link::Pipeline,
+                SubjectKind::Connector => Link::Connector { name },
+                SubjectKind::Query => Link::Query { name },
+                SubjectKind::Group => Link::Group { id: name },
+                SubjectKind::Topic => Link::DeadLetters { name },
+            },
+            record: problem.record.clone(),
+        }
+    });
+    let unknown = report.services.iter().filter_map(|service| {
+        let title = format!("The report of service {} is incomplete", service.name);
+        Some(problem(Health::Warning, title, service.error.as_ref()?.trim_end_matches('.'), Link::Pipeline))
+    });
+    reported.chain(unknown)
 }
 
 fn node_problems(snapshot: &Snapshot) -> Vec<Problem> {
@@ -134,25 +162,10 @@ async fn leaderless_problems(call: &Call, snapshot: &Snapshot) -> Result<Vec<Pro
     Ok(problems.collect())
 }
 
-async fn problems(call: &Call, snapshot: &Snapshot, groups: &[GroupSummary]) -> Result<Vec<Problem>> {
+async fn problems(call: &Call, snapshot: &Snapshot, report: &Report) -> Result<Vec<Problem>> {
     let mut problems = leaderless_problems(call, snapshot).await?;
     problems.extend(node_problems(snapshot));
-    for group in groups {
-        if let Pace::Stuck { topic, partition, offset, since } = &group.pace {
-            let seconds = (now_ms() - since) / 1_000;
-            let time = if seconds < 120 { format!("{seconds} s") } else { format!("{} min", seconds / 60) };
-            let cause = format!(
-                "it has members, but has not passed offset {} of {topic}-{partition} for {time}",
-                offset.0
-            );
-            problems.push(problem(
-                Health::Warning,
-                format!("Group {} is stuck", group.id),
-                cause,
-                Link::Group { id: group.id.clone() },
-            ));
-        }
-    }
+    problems.extend(reported_problems(report));
     let (states, longer_than_ms) = (vec![TransactionState::Ongoing], Some(LONG_TRANSACTION_MS));
     for it in transactions::describe(call, TransactionFilter { states, longer_than_ms, ..Default::default() })
         .await
@@ -175,16 +188,43 @@ fn health(problems: &[Problem]) -> Health {
     problems.first().map_or(Health::Healthy, |worst| worst.severity)
 }
 
-/// Every page asks for this, so only groups that the sampler saw stuck are measured.
+fn user_topics<'a>(snapshot: &'a Snapshot, report: &Report) -> Vec<&'a TopicMetadata> {
+    snapshot
+        .metadata
+        .topics
+        .iter()
+        .filter(|it| !is_internal(it) && report.topic_owner(name_of(it)).is_none())
+        .collect()
+}
+
+pub(super) async fn platform(call: Call) -> Result<Json<Report>> {
+    call.report().await.map(Json)
+}
+
+pub(super) async fn rates(call: Call) -> Result<Json<Rates>> {
+    let (metadata, groups) = tokio::try_join!(call.kafka.metadata(None), lag::list(&call.kafka))?;
+    let history = &call.console.history;
+    let sample = history.groups();
+    Ok(Json(Rates {
+        topics: metadata
+            .topics
+            .iter()
+            .map(name_of)
+            .filter_map(|name| Some((name.to_owned(), history.rate(name)?)))
+            .collect(),
+        groups: groups
+            .into_iter()
+            .filter_map(|it| sample.rates.get(&it.group_id).map(|rate| (it.group_id, *rate)))
+            .collect(),
+    }))
+}
+
 pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
     use AclOperation::{Alter, AlterConfigs, Create, Describe, DescribeConfigs};
     use headwater_client::messages::describe_cluster_request::DescribeClusterRequest;
-    let (snapshot, mut groups) = tokio::try_join!(Snapshot::take(&call, false), lag::list(&call.kafka))?;
-    let (group_count, stuck) = (groups.len(), call.console.history.stuck_groups());
-    groups.retain(|group| stuck.contains(&group.group_id));
-    let stuck = groups::summaries(&call, lag::describe(&call.kafka, groups).await).await?;
-    let problems =
-        problems(&call, &snapshot, &stuck.into_iter().map(|it| it.summary).collect::<Vec<_>>()).await?;
+    let (snapshot, groups, report) =
+        tokio::try_join!(Snapshot::take(&call, false), lag::list(&call.kafka), call.report())?;
+    let problems = problems(&call, &snapshot, &report).await?;
     let request =
         DescribeClusterRequest { include_cluster_authorized_operations: true, ..Default::default() };
     let described = call
@@ -199,8 +239,8 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
         name: call.console.context.settings().text("cluster.name").unwrap_or_default().to_owned(),
         bootstrap_servers: addresses.join(","),
         health: health(&problems),
-        topics: snapshot.metadata.topics.iter().filter(|topic| !is_internal(topic)).count(),
-        groups: group_count,
+        topics: user_topics(&snapshot, &report).len(),
+        groups: groups.iter().filter(|group| report.group_owner(&group.group_id).is_none()).count(),
         brokers: addresses.len(),
         has_registry: call.console.registries.exists(),
         has_metrics: !call.console.metrics.nodes(&view.cluster_id).await.is_empty(),
@@ -209,12 +249,13 @@ pub(super) async fn cluster(call: Call) -> Result<Json<Cluster>> {
 }
 
 pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
-    let (snapshot, listed) = tokio::try_join!(Snapshot::take(&call, true), lag::list(&call.kafka))?;
+    let (snapshot, listed, report) =
+        tokio::try_join!(Snapshot::take(&call, true), lag::list(&call.kafka), call.report())?;
     let groups = groups::summaries(&call, lag::describe(&call.kafka, listed).await).await?;
     let groups: Vec<_> = groups.into_iter().map(|it| it.summary).collect();
-    let problems = problems(&call, &snapshot, &groups).await?;
+    let problems = problems(&call, &snapshot, &report).await?;
     let history = &call.console.history;
-    let topics: Vec<_> = snapshot.metadata.topics.iter().filter(|topic| !is_internal(topic)).collect();
+    let topics = user_topics(&snapshot, &report);
     let mut rates: Vec<_> =
         topics.iter().filter_map(|topic| Some((name_of(topic), history.rate(name_of(topic))?))).collect();
     rates.sort_by(|a, b| b.1.total_cmp(&a.1));

@@ -14,9 +14,9 @@ use serde_json::{Value, json};
 
 use crate::support::{World, block_on, encoded, now_ms, number, wait_for};
 
-const ID: &str = "../bill ing/ä";
+pub const ID: &str = "../bill ing/ä";
 
-fn commit(world: &World, offset: i64) {
+pub fn commit(world: &World, offset: i64) {
     let admin = SharedAdmin::builder(world.broker.bootstrap_servers()).build().unwrap();
     let partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
     let work =

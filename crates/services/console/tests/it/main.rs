@@ -7,6 +7,7 @@ mod formats;
 mod groups;
 mod limits;
 mod lossless;
+mod platform;
 mod records;
 mod security;
 mod support;

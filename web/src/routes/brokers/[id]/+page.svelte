@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { base } from '$app/paths'
   import { routeName } from '$lib/address'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
@@ -19,7 +20,7 @@
 
 <PageHead
   title="Broker {routeName('id')}"
-  parent={['Brokers', '/brokers']}
+  parent={['Brokers', `${base}/brokers`]}
   facts={broker && [
     broker.address,
     broker.rack && `rack ${broker.rack}`,
@@ -29,14 +30,14 @@
 
 <Load resource={cluster} what="the broker">
   {#if !broker}
-    <Empty title="There is no broker {routeName('id')}"><a class="button" href="/brokers">Show all brokers</a></Empty>
+    <Empty title="There is no broker {routeName('id')}"><a class="button" href="{base}/brokers">Show all brokers</a></Empty>
   {:else if !broker.up}
     <Empty title="Broker {id} is down">
       <p>
         Its {plural(broker.replicas, 'replica is', 'replicas are')} offline. Its settings and log directories can be read when it is
         back.
       </p>
-      <a class="button" href="/brokers">Show the partitions that are out of sync</a>
+      <a class="button" href="{base}/brokers">Show the partitions that are out of sync</a>
     </Empty>
   {:else}
     <div class="scroll directories"><LogDirectories brokers={[broker]} /></div>

@@ -1,9 +1,11 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
-  import { parameter, setParameters } from '$lib/address'
+  import { base } from '$app/paths'
+  import { groupAddress, parameter, setParameters } from '$lib/address'
   import { connect } from '$lib/api/connect'
   import { Action, Resource } from '$lib/api/resource.svelte'
   import { useFrame } from '$lib/frame/context'
+  import Graph from '$lib/platform/Graph.svelte'
   import { plural } from '$lib/text/numbers'
   import ActionButton from '$lib/ui/ActionButton.svelte'
   import Confirm from '$lib/ui/Confirm.svelte'
@@ -11,13 +13,13 @@
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Load from '$lib/ui/Load.svelte'
   import Menu from '$lib/ui/Menu.svelte'
-  import Name from '$lib/ui/Name.svelte'
   import PageHead from '$lib/ui/PageHead.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { showToast } from '$lib/ui/toasts.svelte'
   import ConnectorForm from '../ConnectorForm.svelte'
   import { describeConnector, REFRESH_MS, shortClass } from '../status'
   import Task from './Task.svelte'
+  import Throughput from './Throughput.svelte'
 
   let { name }: { name: string } = $props()
 
@@ -28,7 +30,7 @@
   const status = $derived(all.data?.find(connector => connector.name === name))
   const exists = $derived(!!status)
   const config = new Resource(signal => (exists ? api.config(signal) : undefined))
-  const topics = new Resource(signal => (exists ? api.topics(signal) : undefined), { everyMs: 2 * REFRESH_MS })
+  const job = $derived(frame.platform.job({ kind: 'connector', name }))
   const forbidden = $derived(frame.forbidden('ALTER'))
   const isHalted = $derived(status?.connector.state === 'PAUSED' || status?.connector.state === 'STOPPED')
   const hasFailed = $derived(!!status && describeConnector(status).tone === 'bad')
@@ -39,13 +41,13 @@
     action.run(async () => {
       await work()
       showToast(`${done} ${name}`)
-      await all.refresh()
+      await Promise.all([all.refresh(), frame.report.refresh()])
     })
 
   async function remove() {
     await api.delete()
     showToast(`Deleted ${name}`)
-    await goto('/connectors')
+    await goto(`${base}/connectors`)
   }
 
   async function closeForm() {
@@ -56,7 +58,7 @@
 
 <PageHead
   title={name}
-  parent={['Connectors', '/connectors']}
+  parent={['Connectors', `${base}/connectors`]}
   facts={status && [
     `${status.type} connector`,
     config.data && shortClass(config.data['connector.class'] ?? ''),
@@ -96,7 +98,8 @@
         <h2 class="lead {tone === 'muted' ? '' : tone}">{text}</h2>
         {#if status.lag !== null}
           <p class="muted">
-            {plural(status.lag, 'record')} left to write. Its group is <Name kind="group" name="connect-{name}" />.
+            {plural(status.lag, 'record')} left to write.
+            {#if job?.group}Its group is <a href={groupAddress(job.group)}><Text text={job.group} /></a>.{/if}
           </p>
         {/if}
       </div>
@@ -105,12 +108,9 @@
         {#if status.connector.trace || !status.tasks.length}<Task title="Connector" run={status.connector} />{/if}
         {#each status.tasks as task (task.id)}<Task title="Task {task.id}" run={task} />{/each}
       </ol>
-      {#if topics.data?.length}
-        <div class="heading"><h2>Topics</h2></div>
-        <p class="inline wrap section">
-          {#each topics.data as topic (topic)}<Name kind="topic" name={topic} />{/each}
-        </p>
-      {/if}
+      <div class="heading"><h2>Pipeline</h2></div>
+      <Graph focus={subject => subject.kind === 'connector' && subject.name === name} />
+      {#if job}<Throughput {job} />{/if}
       <div class="heading"><h2>Settings</h2></div>
       <Load resource={config} what="the settings">
         {#snippet children(settings)}
@@ -133,7 +133,7 @@
         </Confirm>
       {/if}
     {:else}
-      <Empty title="There is no connector {name}"><a class="button" href="/connectors">Show all connectors</a></Empty>
+      <Empty title="There is no connector {name}"><a class="button" href="{base}/connectors">Show all connectors</a></Empty>
     {/if}
   </Load>
 </div>

@@ -1,12 +1,13 @@
 <!-- @component The state of a task or of its connector, with all that it has reported. -->
 <script lang="ts">
-  import type { Run } from '$lib/api/connect'
+  import type { RunStatus } from '$lib/api/platform'
+  import RecordLink from '$lib/platform/RecordLink.svelte'
   import Amount from '$lib/ui/Amount.svelte'
   import Meter from '$lib/ui/Meter.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { describeProgress, describeRun } from '../status'
 
-  let { title, run }: { title: string; run: Run } = $props()
+  let { title, run }: { title: string; run: RunStatus } = $props()
   const { text, tone, cause } = $derived(describeRun(run))
 </script>
 
@@ -23,6 +24,12 @@
     {/each}
   </div>
   {#if cause}<p class="cause {tone}"><Text text={cause} multiline /></p>{/if}
+  {#if run.failed_record || run.skipped_record}
+    <div class="inline wrap">
+      <RecordLink record={run.failed_record} />
+      <RecordLink record={run.skipped_record} label="Show the last skipped record" />
+    </div>
+  {/if}
   {#if run.progress}
     <div class="inline progress">
       <Text text={describeProgress(run.progress)} />

@@ -1,11 +1,13 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
+  import { base } from '$app/paths'
   import { parameter, recordAddress, setParameters } from '$lib/address'
   import { Action, REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
   import type { SetOffsets } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
   import { describeKind, describePace } from '$lib/groups/pace'
+  import { describeSubject } from '$lib/platform/report'
   import { count, duration, plural, rate } from '$lib/text/numbers'
   import { moment } from '$lib/text/time'
   import ActionButton from '$lib/ui/ActionButton.svelte'
@@ -36,6 +38,8 @@
   const missing = $derived(group.error?.detail.kind === 'not_found')
   const forbidden = (operation: string) => frame.forbidden(operation, group.data?.denied ?? [])
 
+  const owner = $derived(frame.platform.owner('group', id))
+
   let deleting = $state(false)
   let undo = $state.raw<SetOffsets>()
   const undoing = new Action()
@@ -57,15 +61,16 @@
     await groupApi.delete()
     showToast(`Deleted ${id}`)
     frame.cluster.refresh()
-    await goto('/groups')
+    await goto(`${base}/groups`)
   }
 </script>
 
 <PageHead
   title={id}
-  parent={['Groups', '/groups']}
+  parent={['Groups', `${base}/groups`]}
   facts={summary && !missing
     ? [
+        owner && `owned by ${describeSubject(owner)}`,
         `${describeKind(summary)} group`,
         summary.state,
         plural(summary.members, 'member'),
@@ -106,7 +111,7 @@
 {#if missing}
   <Empty title="There is no group {id}">
     <p>It may have been deleted, or its offsets have expired.</p>
-    <a class="button" href="/groups">Show all groups</a>
+    <a class="button" href="{base}/groups">Show all groups</a>
   </Empty>
 {:else}
   <div class="scroll">

@@ -1,21 +1,26 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
-  import { groupAddress, withQuery } from '$lib/address'
+  import { base } from '$app/paths'
+  import { groupAddress, parameter, withQuery } from '$lib/address'
+  import type { Subject } from '$lib/api/platform'
   import { Action, REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { sql, type RunningQuery } from '$lib/api/sql'
   import { useFrame } from '$lib/frame/context'
+  import Graph from '$lib/platform/Graph.svelte'
+  import Problems from '$lib/platform/Problems.svelte'
+  import { matches } from '$lib/text/safe'
   import Amount from '$lib/ui/Amount.svelte'
   import Confirm from '$lib/ui/Confirm.svelte'
   import Empty from '$lib/ui/Empty.svelte'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Load from '$lib/ui/Load.svelte'
   import Menu, { type MenuItem } from '$lib/ui/Menu.svelte'
+  import Search from '$lib/ui/Search.svelte'
   import Table, { type Column } from '$lib/ui/Table.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { showToast } from '$lib/ui/toasts.svelte'
   import Head from '../Head.svelte'
   import { execute } from '../script.svelte'
-  import Flow from './Flow.svelte'
 
   const TONES = { RUNNING: 'ok', PAUSED: 'warn', ERROR: 'bad' }
 
@@ -24,12 +29,17 @@
   const action = new Action()
   let terminating = $state.raw<RunningQuery>()
 
+  const search = $derived(parameter('q'))
+  const isListed = ({ kind, name }: Subject) => kind === 'query' && matches(name, search)
+  const problems = $derived(frame.platform.problems.filter(problem => isListed(problem.subject)))
+
   const columns: Column<RunningQuery>[] = [
-    { title: 'Query', width: 240, sort: query => query.id },
-    { title: 'State', width: 100, sort: query => query.state },
+    { title: 'Query', sort: query => query.id },
+    { title: 'State', width: 76, sort: query => query.state },
     { title: 'Statement', wide: true },
     { title: 'Created by', width: 140, wide: true },
-    { title: 'Lag', width: 100, right: true, sort: query => query.lag },
+    { title: 'Skipped', width: 88, right: true, wide: true, sort: query => query.skippedRecords },
+    { title: 'Lag', width: 76, right: true, sort: query => query.lag },
     { title: 'Actions', width: 60, right: true, untitled: true },
   ]
 
@@ -37,13 +47,16 @@
     await execute(`${verb} \`${id.replaceAll('`', '``')}\`;`)
     showToast(done)
     terminating = undefined
-    await queries.refresh()
+    await Promise.all([queries.refresh(), frame.report.refresh()])
   }
 
   function menu(query: RunningQuery): MenuItem[] {
     const forbidden = frame.forbidden()
     return [
-      { label: 'Open in the editor', run: () => goto(withQuery('/queries', { sql: query.statement })) },
+      { label: 'Open in the editor', run: () => goto(withQuery(`${base}/queries`, { sql: query.statement })) },
+      ...(query.state === 'ERROR'
+        ? [{ label: 'Restart', forbidden, run: () => action.run(() => change('RESUME', query, 'Restarted the query')) }]
+        : []),
       query.state === 'PAUSED'
         ? { label: 'Resume', forbidden, run: () => action.run(() => change('RESUME', query, 'Resumed the query')) }
         : { label: 'Pause', forbidden, run: () => action.run(() => change('PAUSE', query, 'Paused the query')) },
@@ -55,30 +68,33 @@
 <Head queries={queries.data?.length} />
 
 {#if action.error}<ErrorNote what="The change failed" error={action.error} />{/if}
+<div class="toolbar"><Search label="Search queries" /></div>
 <div class="scroll">
   <Load resource={queries} what="the queries">
-    {#snippet children(rows)}
-      {#each rows.filter(query => query.error) as { id, error } (id)}
-        <p class="padded bad"><Text text="{id}: {error}" /></p>
-      {/each}
+    {#snippet children(all)}
+      {const rows = $derived(all.filter(query => matches(query.id, search)))}
+      {#if problems.length}<div class="toolbar"><div class="grow"><Problems {problems} /></div></div>{/if}
       {#if rows.length}
         <Table label="Running queries" {columns} {rows} key={query => query.id}>
           {#snippet row(query)}
             <td><a href={groupAddress(query.group)}><Text text={query.id} /></a></td>
-            <td class={TONES[query.state]}>{query.state.toLowerCase()}</td>
+            <td class={TONES[query.state]} title={query.error}>{query.state.toLowerCase()}</td>
             <td class="wide mono" title={query.statement}><Text text={query.statement.replace(/\s+/g, ' ')} /></td>
             <td class="wide muted"><Text text={query.createdBy} /></td>
+            <td class="wide right warn"><Amount value={query.skippedRecords} /></td>
             <td class="right"><Amount value={query.lag} /></td>
             <td class="right"><Menu label="Actions for {query.id}" class="button icon quiet" items={menu(query)} /></td>
           {/snippet}
         </Table>
-        <h2 class="heading">Flow between topics</h2>
-        <Flow queries={rows} />
+        <h2 class="heading">Pipeline</h2>
+        <Graph focus={isListed} />
+      {:else if all.length}
+        <Empty title="No query matches “{search}”" />
       {:else}
         <Empty title="No query is running">
           <p>
-            <code>CREATE STREAM … AS SELECT</code> and <code>CREATE TABLE … AS SELECT</code> in the <a href="/queries">editor</a> start
-            a query that keeps a topic up to date.
+            <code>CREATE STREAM … AS SELECT</code> and <code>CREATE TABLE … AS SELECT</code> in the
+            <a href="{base}/queries">editor</a> start a query that keeps a topic up to date.
           </p>
         </Empty>
       {/if}

@@ -1,5 +1,6 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
+  import { base } from '$app/paths'
   import { parameter, setParameters, subjectAddress } from '$lib/address'
   import { registry, SCHEMA_TYPES } from '$lib/api/registry'
   import { Resource } from '$lib/api/resource.svelte'
@@ -35,7 +36,7 @@
   const view = $derived(parameter('view'))
   const baseNumber = $derived(Number(parameter('base')) || numbers.find(other => other < number))
   const version = new Resource(signal => (number ? subject.version(number, signal) : undefined), { keep: true })
-  const base = new Resource(signal => (view === 'changes' && baseNumber ? subject.version(baseNumber, signal) : undefined))
+  const earlier = new Resource(signal => (view === 'changes' && baseNumber ? subject.version(baseNumber, signal) : undefined))
   const outline = new Resource(signal => version.data && api.outline(version.data.subject, version.data.id, signal), {
     keep: true,
   })
@@ -49,14 +50,14 @@
     showToast(wholeSubject ? `Deleted ${name}` : `Deleted version ${number}`)
     close()
     await frame.subjects.refresh()
-    await goto(wholeSubject || numbers.length === 1 ? '/schemas' : subjectAddress(name))
+    await goto(wholeSubject || numbers.length === 1 ? `${base}/schemas` : subjectAddress(name))
     await versions.refresh()
   }
 </script>
 
 <PageHead
   title={name}
-  parent={['Schemas', '/schemas']}
+  parent={['Schemas', `${base}/schemas`]}
   facts={version.data && [
     SCHEMA_TYPES[version.data.schemaType ?? 'AVRO'],
     plural(numbers.length, 'version'),
@@ -89,7 +90,7 @@
 </PageHead>
 
 {#if missing}
-  <Empty title="There is no subject {name}"><a class="button" href="/schemas">Show all schemas</a></Empty>
+  <Empty title="There is no subject {name}"><a class="button" href="{base}/schemas">Show all schemas</a></Empty>
 {:else}
   <div class="toolbar">
     <select
@@ -141,7 +142,7 @@
               {#snippet children({ fields })}<FieldTable label="Fields" {fields} />{/snippet}
             </Load>
           {:else if baseNumber}
-            <Load resource={base} what="the other version">
+            <Load resource={earlier} what="the other version">
               {#snippet children(before)}<div class="padded">
                   <Diff before={sourceOf(before)} after={sourceOf(current)} context={6} />
                 </div>{/snippet}

@@ -1,8 +1,10 @@
 <!-- @component Adding partitions, emptying and deleting, each with its consequence in numbers. -->
 <script lang="ts">
   import { goto } from '$app/navigation'
+  import { base } from '$app/paths'
   import type { Topic } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
+  import { describeSubject, groupLabel } from '$lib/platform/report'
   import { preferences } from '$lib/preferences.svelte'
   import { bytes, plural } from '$lib/text/numbers'
   import Confirm from '$lib/ui/Confirm.svelte'
@@ -19,6 +21,8 @@
   topic.details.refresh()
   const { stats } = $derived(details)
   const partitions = $derived(details.partitions.length)
+  const owner = $derived(frame.platform.owner('topic', topic.name))
+  const isInternal = $derived(details.internal || !!owner)
   let total = $derived(partitions + 1)
 
   async function finish(done: string) {
@@ -33,18 +37,24 @@
     showToast(`Deleted ${topic.name}`)
     preferences.pinnedTopics = preferences.pinnedTopics.filter(name => name !== topic.name)
     frame.cluster.refresh()
-    await goto('/topics')
+    await goto(`${base}/topics`)
   }
 </script>
 
 {#snippet consequence()}
-  {const readers = $derived(stats.readers.map(reader => reader.group))}
+  {const readers = $derived(stats.readers.map(reader => groupLabel(frame.platform, reader.group)))}
   <p>
     This deletes <b>{stats.records === null ? 'all records' : plural(stats.records, 'record')}</b>
     {stats.size_bytes === null ? '' : `(${bytes(stats.size_bytes)})`} in {plural(partitions, 'partition')}, and cannot be undone.
     {#if readers.length}<b>{plural(readers.length, 'group reads', 'groups read')} it:</b>
-      <Text text={readers.slice(0, 5).join(', ')} />{readers.length > 5 ? ', …' : '.'}{:else}No group reads it.{/if}
+      <Text text={readers.slice(0, 5).join(', ')} />{readers.length > 5 ? ', …' : '.'}{:else if !isInternal}No group reads it.{/if}
   </p>
+  {#if isInternal}
+    <p class="bad">
+      This is an internal topic{#if owner}, owned by <b><Text text={describeSubject(owner)} /></b>{/if}. The state that is stored
+      in it will be lost.
+    </p>
+  {/if}
 {/snippet}
 
 {#if action === 'partitions'}

@@ -2,12 +2,14 @@
 <script lang="ts">
   import { untrack, type Snippet } from 'svelte'
   import { goto } from '$app/navigation'
+  import { base } from '$app/paths'
   import { page } from '$app/state'
   import { parameter, setParameters, topicAddress } from '$lib/address'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
   import { useFrame } from '$lib/frame/context'
   import { useShortcuts } from '$lib/keys.svelte'
+  import { describeSubject } from '$lib/platform/report'
   import { preferences, toggled } from '$lib/preferences.svelte'
   import { bytes, duration, plural, rate } from '$lib/text/numbers'
   import ActionButton from '$lib/ui/ActionButton.svelte'
@@ -46,7 +48,9 @@
     const kept = compacted
       ? 'compacted'
       : retention_ms !== null && `kept ${retention_ms < 0 ? 'forever' : duration(retention_ms)}`
+    const owner = frame.platform.owner('topic', name)
     return [
+      owner && `owned by ${describeSubject(owner)}`,
       plural(details.data.partitions.length, 'partition'),
       records !== null && plural(records, compacted ? 'offset' : 'record'),
       size_bytes !== null && bytes(size_bytes),
@@ -56,7 +60,11 @@
   })
   const tab = (label: string, count?: number) => ({ label, count, address: topicAddress(name, label.toLowerCase()) })
   const deadLetters = { label: 'Dead letters', address: topicAddress(name, 'dead-letters') }
-  const hasDeadLetters = $derived(/dlt|dlq|dead/i.test(name) || page.url.pathname === deadLetters.address)
+  const hasDeadLetters = $derived(
+    /dlt|dlq|dead/i.test(name) ||
+      frame.platform.deadLetters.some(({ topic }) => topic === name) ||
+      page.url.pathname === deadLetters.address,
+  )
   const tabs = $derived([
     { label: 'Messages', address: topicAddress(name) },
     ...(hasDeadLetters ? [deadLetters] : []),
@@ -90,7 +98,7 @@
   ])
 </script>
 
-<PageHead title={name} parent={['Topics', '/topics']} {facts} tabs={missing ? undefined : tabs}>
+<PageHead title={name} parent={['Topics', `${base}/topics`]} {facts} tabs={missing ? undefined : tabs}>
   {#if !missing}
     <ActionButton
       primary={page.url.pathname !== deadLetters.address}
@@ -106,7 +114,11 @@
   <Empty title="There is no topic {name}">
     <p>It may have been deleted. This page opens it as soon as it exists.</p>
     <div class="inline">
-      <a class="button" href="/topics">Show all topics</a>{#if pinned}<button type="button" class="button" onclick={togglePin}>
+      <a class="button" href="{base}/topics">Show all topics</a>{#if pinned}<button
+          type="button"
+          class="button"
+          onclick={togglePin}
+        >
           Unpin
         </button>{/if}
     </div>

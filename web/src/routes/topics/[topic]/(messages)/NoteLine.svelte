@@ -1,7 +1,9 @@
 <!-- @component A thin row between records. -->
 <script lang="ts">
   import { groupAddress } from '$lib/address'
+  import { useFrame } from '$lib/frame/context'
   import { describePace } from '$lib/groups/pace'
+  import { groupLabel } from '$lib/platform/report'
   import { plural } from '$lib/text/numbers'
   import { day } from '$lib/text/time'
   import Text from '$lib/ui/Text.svelte'
@@ -9,6 +11,7 @@
   import { describeSchema } from './records'
 
   let { line }: { line: Line } = $props()
+  const frame = useFrame()
 </script>
 
 {#if line.type === 'day'}
@@ -20,6 +23,6 @@
 {:else if line.type === 'schema'}
   <Text text={describeSchema(line.row.value.schema!)} /> begins in partition {line.row.partition}
 {:else if line.type === 'group'}
-  <a class="link" tabindex="-1" href={groupAddress(line.group.id)}><Text text={line.group.id} /></a>
+  <a class="link" tabindex="-1" href={groupAddress(line.group.id)}><Text text={groupLabel(frame.platform, line.group.id)} /></a>
   has read partition {line.partition} up to here · {describePace(line.group).text}
 {/if}

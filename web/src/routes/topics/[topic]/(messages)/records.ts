@@ -20,6 +20,7 @@ export const FORMAT_NAMES: Record<Format, string> = {
   text: 'Text',
   integer: 'Integer',
   hex: 'Hex',
+  group_record: 'Group coordinator record',
 }
 
 export function describeSchema(schema: SchemaRef): string {

@@ -20,6 +20,7 @@
   import { showToast } from '$lib/ui/toasts.svelte'
   import { useTopic } from '../context'
   import Consequences from './Consequences.svelte'
+  import Letters from './Letters.svelte'
   import Options from './Options.svelte'
   import { follow, requestOfAddress, type Progress } from './redrive'
 
@@ -41,16 +42,16 @@
   ]
   const causeColumns: Column<DeadLetterCause>[] = [
     { title: 'Cause', sort: row => row.cause },
-    { title: 'Source', width: 180, sort: row => row.source },
+    { title: 'Source', width: 180, wide: true, sort: row => row.source },
     { title: 'Letters', width: 100, right: true, sort: row => row.letters },
-    { title: 'Oldest', width: 100, right: true, sort: row => -row.oldest },
-    { title: 'Newest', width: 100, right: true, sort: row => -row.newest },
+    { title: 'Oldest', width: 100, wide: true, right: true, sort: row => -row.oldest },
+    { title: 'Newest', width: 100, wide: true, right: true, sort: row => -row.newest },
     { title: 'First message', wide: true },
   ]
   const skippedColumns: Column<SkippedLetters>[] = [
     { title: 'Reason' },
     { title: 'Letters', width: 100, right: true },
-    { title: 'First letter', width: 160, right: true },
+    { title: 'First letter', width: 130, right: true },
   ]
 
   const [frame, topic] = [useFrame(), useTopic()]
@@ -86,6 +87,7 @@
       } catch (error) {
         if (!signal.aborted) throw error
       } finally {
+        frame.report.refresh()
         await preview.refresh()
       }
     })
@@ -104,7 +106,7 @@
 {/snippet}
 
 {#snippet age(time: number)}
-  <td class="right" title={fullTime(time)}>{time < 0 ? '–' : duration(Math.max(1000, Date.now() - time))}</td>
+  <td class="right wide" title={fullTime(time)}>{time < 0 ? '–' : duration(Math.max(1000, Date.now() - time))}</td>
 {/snippet}
 
 <div class="toolbar">
@@ -161,7 +163,7 @@
               {#if group.cause}<a href={changed({ cause: group.cause })}><Text text={group.cause} /></a>
               {:else}<span class="muted">not stated</span>{/if}
             </td>
-            <td>
+            <td class="wide">
               {#if group.source}<Name kind="topic" name={group.source} />{:else}<span class="muted">–</span>{/if}
             </td>
             <td class="right">{exact(group.letters)}</td>
@@ -202,6 +204,7 @@
           <dd class="mono"><Text text={report.edit_example[1]} /></dd>
         </dl>
       {/if}
+      <Letters filter={parameter('filter')} />
     {/snippet}
   </Load>
 </div>
@@ -231,3 +234,9 @@
     </Field>
   </Confirm>
 {/if}
+
+<style>
+  input.grow {
+    min-width: 150px;
+  }
+</style>

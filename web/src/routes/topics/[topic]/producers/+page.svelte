@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { base } from '$app/paths'
   import { recordAddress, withQuery } from '$lib/address'
   import type { Producer } from '$lib/api/types'
   import { moment } from '$lib/text/time'
@@ -26,7 +27,7 @@
           {#snippet row(producer)}
             <td>{producer.producer_id} <span class="note">epoch {producer.epoch}</span></td>
             <td>
-              {#if producer.transactional_id}<a href={withQuery('/transactions', { q: producer.transactional_id })}>
+              {#if producer.transactional_id}<a href={withQuery(`${base}/transactions`, { q: producer.transactional_id })}>
                   <Text text={producer.transactional_id} />
                 </a>{:else}<span class="muted">–</span>{/if}
             </td>

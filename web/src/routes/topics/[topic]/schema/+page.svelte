@@ -1,5 +1,6 @@
 <script lang="ts">
   import { goto } from '$app/navigation'
+  import { base } from '$app/paths'
   import { withQuery } from '$lib/address'
   import { SCHEMA_TYPES } from '$lib/api/registry'
   import { useFrame } from '$lib/frame/context'
@@ -35,7 +36,7 @@
             <ActionButton
               label="Register a schema"
               forbidden={topic.forbidden('WRITE')}
-              onclick={() => goto(withQuery('/schemas', { register: true, subject: `${topic.name}-value` }))}
+              onclick={() => goto(withQuery(`${base}/schemas`, { register: true, subject: `${topic.name}-value` }))}
             />
           </Empty>
         {/each}

@@ -1,0 +1,181 @@
+//! Counts the letters that wait in dead-letter topics, with the preview of a redrive.
+//!
+//! Offsets cannot give the count, because they include transaction markers and letters that were sent back. They only decide when
+//! a topic is read again.
+
+use std::collections::{BTreeMap, HashMap};
+use std::ops::ControlFlow;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use headwater_client::Uuid;
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_health::words::{duration, things};
+use headwater_host::platform::{DeadLetterTopic, Problem, ProblemKind, Subject, SubjectKind};
+use headwater_redrive::{Cause, LEDGER_TOPIC, Options};
+use tokio::runtime::Handle;
+
+use crate::console::{Console, lock, now_ms};
+use crate::error::Result;
+use crate::kafka::{
+    Kafka, Offsets, TopicMetadata, is_internal, name_of, offset_in, partitions_of, within_timeout,
+};
+
+/// One topic is read for about this long, and after it a collection starts no further topic.
+const READ_TIME: Duration = Duration::from_secs(1);
+/// How often a topic that already has waiting letters is read again because more have arrived.
+const RECOUNT_INTERVAL: Duration = Duration::from_secs(30);
+
+/// The sums of offsets on which a count depends.
+#[derive(Clone, Copy, PartialEq)]
+struct Position {
+    start: i64,
+    end: i64,
+    ledger_end: i64,
+}
+
+struct Count {
+    position: Position,
+    taken: Instant,
+    /// `None` if the topic could not be read.
+    preview: Option<headwater_redrive::Report>,
+}
+
+impl Count {
+    /// Records that name no source topic are not dead letters in a known format.
+    fn causes(&self) -> impl Iterator<Item = &Cause> {
+        self.preview.iter().flat_map(|it| &it.causes).filter(|cause| cause.source.is_some())
+    }
+
+    fn is_current(&self, position: Position) -> bool {
+        let is_recent = self.taken.elapsed() < RECOUNT_INTERVAL;
+        let has_only_grown = Position { end: position.end, ..self.position } == position;
+        match &self.preview {
+            Some(preview) => {
+                self.position == position || has_only_grown && is_recent && !preview.causes.is_empty()
+            }
+            None => is_recent,
+        }
+    }
+}
+
+/// By topic id.
+#[derive(Default)]
+pub(crate) struct LetterCounts(Mutex<HashMap<Uuid, Count>>);
+
+fn has_dead_letter_name(topic: &str) -> bool {
+    let name = topic.to_ascii_lowercase();
+    name.split(['.', '_', '-']).any(|word| {
+        word == "dead" || word.contains("deadletter") || word.ends_with("dlq") || word.ends_with("dlt")
+    })
+}
+
+/// The topics that have `writers`, or a usual name of a dead-letter topic.
+pub(super) async fn list(
+    console: &Arc<Console>,
+    kafka: &Kafka,
+    mut writers: BTreeMap<String, Vec<Subject>>,
+) -> Result<Vec<DeadLetterTopic>> {
+    let mut topics = kafka.metadata(None).await?.topics;
+    let ledger = Vec::from_iter(topics.extract_if(.., |topic| name_of(topic) == LEDGER_TOPIC));
+    topics.retain(|it| {
+        writers.contains_key(name_of(it)) || !is_internal(it) && has_dead_letter_name(name_of(it))
+    });
+    update_counts(console, kafka, &topics, &ledger).await;
+    let counts = lock(&console.letter_counts.0);
+    let describe = |topic: &TopicMetadata| {
+        let count = counts.get(&topic.topic_id);
+        let preview = count.and_then(|count| count.preview.as_ref());
+        let causes = || count.into_iter().flat_map(Count::causes);
+        DeadLetterTopic {
+            topic: name_of(topic).to_owned(),
+            waiting: preview.map(|_| causes().map(|cause| cause.letters).sum()),
+            is_lower_bound: preview.is_some_and(|it| !it.is_complete),
+            newest_ms: causes().map(|cause| cause.newest_ms).filter(|time| *time >= 0).max(),
+            sources: causes().filter_map(|cause| cause.source.clone()).collect(),
+            writers: writers.remove(name_of(topic)).unwrap_or_default(),
+        }
+    };
+    Ok(topics.iter().map(describe).collect())
+}
+
+/// Reads the outdated topics, those with the oldest counts first.
+async fn update_counts(
+    console: &Arc<Console>,
+    kafka: &Kafka,
+    topics: &[TopicMetadata],
+    ledger: &[TopicMetadata],
+) {
+    let (starts, ends, ledger_ends) = tokio::join!(
+        kafka.offsets(topics, OffsetSpec::Earliest, IsolationLevel::ReadCommitted),
+        kafka.offsets(topics, OffsetSpec::Latest, IsolationLevel::ReadCommitted),
+        kafka.offsets(ledger, OffsetSpec::Latest, IsolationLevel::ReadCommitted),
+    );
+    let sum = |offsets: &Offsets, topic: &TopicMetadata| {
+        partitions_of(topic).map(|it| offset_in(offsets, &it)).sum::<Option<i64>>()
+    };
+    let ledger_end = ledger.first().and_then(|topic| sum(&ledger_ends, topic)).unwrap_or(0);
+    let mut outdated = Vec::new();
+    {
+        let mut counts = lock(&console.letter_counts.0);
+        *counts = topics.iter().filter_map(|topic| counts.remove_entry(&topic.topic_id)).collect();
+        for topic in topics {
+            let Some((start, end)) = sum(&starts, topic).zip(sum(&ends, topic)) else { continue };
+            let position = Position { start, end, ledger_end };
+            let count = counts.get(&topic.topic_id);
+            if !count.is_some_and(|count| count.is_current(position)) {
+                outdated.push((count.map(|count| count.taken), topic, position));
+            }
+        }
+    }
+    outdated.sort_by_key(|(taken, ..)| *taken);
+    let started = Instant::now();
+    for (_, topic, position) in outdated {
+        let preview = match position.start == position.end {
+            true => Ok(headwater_redrive::Report { is_complete: true, ..Default::default() }),
+            false if started.elapsed() < READ_TIME => preview(console, name_of(topic).to_owned()).await,
+            false => continue,
+        };
+        let preview = preview.inspect_err(|error| {
+            tracing::warn!(topic = name_of(topic), error = error.message, "cannot count dead letters")
+        });
+        lock(&console.letter_counts.0)
+            .insert(topic.topic_id, Count { position, taken: Instant::now(), preview: preview.ok() });
+    }
+}
+
+async fn preview(console: &Console, topic: String) -> Result<headwater_redrive::Report> {
+    let clients = console.context.clients().config()?;
+    let read = move || {
+        let mut first_read = None;
+        let on_progress = |progress: headwater_redrive::Progress| {
+            let is_under_way = (1..progress.total_offsets).contains(&progress.read_offsets);
+            match is_under_way && first_read.get_or_insert_with(Instant::now).elapsed() >= READ_TIME {
+                true => ControlFlow::Break(()),
+                false => ControlFlow::Continue(()),
+            }
+        };
+        Handle::current().block_on(within_timeout(headwater_redrive::preview(
+            &clients,
+            &topic,
+            &Options::default(),
+            on_progress,
+        )))
+    };
+    tokio::task::spawn_blocking(read).await?
+}
+
+pub(super) fn problem(letters: &DeadLetterTopic) -> Option<Problem> {
+    let count = things(letters.waiting.filter(|count| *count > 0)?, "waiting dead letter");
+    let bound = if letters.is_lower_bound { "at least " } else { "" };
+    let detail = match letters.newest_ms.filter(|_| !letters.is_lower_bound) {
+        Some(time) => format!("The newest is {} old.", duration((now_ms() - time).max(0) as f64 / 1_000.0)),
+        None => "No redrive has sent them back.".to_owned(),
+    };
+    Some(Problem::new(
+        ProblemKind::DeadLetters,
+        &SubjectKind::Topic.named(&letters.topic),
+        &format!("has {bound}{count}"),
+        &detail,
+    ))
+}
