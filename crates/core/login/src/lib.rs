@@ -15,3 +15,5 @@ pub mod jwt;
 pub mod scram;
 
 pub use exchange::{Credentials, Exchange, ServerAuthError};
+/// The released name of [`ServerAuthError`].
+pub type Distrust = ServerAuthError;

@@ -38,7 +38,7 @@ pub struct Faults(Vec<Rule>);
 struct Rule {
     key: ApiKey,
     how_often: HowOften,
-    what: What,
+    what: FaultAction,
 }
 
 #[derive(Debug)]
@@ -51,7 +51,7 @@ enum HowOften {
 
 /// The fault to inject into a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum What {
+pub enum FaultAction {
     /// The request fails with this error and is not executed.
     Refused(ErrorCode),
     /// The request is executed, and the response is delayed.
@@ -87,7 +87,7 @@ impl Faults {
     }
 
     /// The fault for the next request of an API, if any. `random` returns a uniformly distributed number.
-    pub fn strike(&self, key: ApiKey, random: impl Fn() -> u64) -> Option<What> {
+    pub fn strike(&self, key: ApiKey, random: impl Fn() -> u64) -> Option<FaultAction> {
         let strikes = |rule: &&Rule| {
             rule.key == key
                 && match &rule.how_often {
@@ -113,7 +113,7 @@ fn rule(text: &str) -> Result<Rule, BadRule> {
         how_often_of(how_often).ok_or_else(|| bad("how often is 1% or, for the first two, 2x"))?;
     let what = what_of(what)
         .ok_or_else(|| bad("what happens is an error's name, a time such as 200ms or 2s, or drop"))?;
-    if matches!(what, What::Refused(_)) && !REFUSABLE.contains(&key) {
+    if matches!(what, FaultAction::Refused(_)) && !REFUSABLE.contains(&key) {
         return Err(bad("this API can be late or dropped, but cannot return an error of your choice"));
     }
     Ok(Rule { key, how_often, what })
@@ -134,9 +134,9 @@ fn how_often_of(text: &str) -> Option<HowOften> {
     (0.0..=100.0).contains(&percent).then(|| HowOften::Share((percent * 10_000.0).round() as u64))
 }
 
-fn what_of(text: &str) -> Option<What> {
+fn what_of(text: &str) -> Option<FaultAction> {
     if text.eq_ignore_ascii_case("drop") {
-        return Some(What::Dropped);
+        return Some(FaultAction::Dropped);
     }
     let time = |digits: &str| digits.parse::<u64>().ok();
     let milliseconds = match text.strip_suffix("ms") {
@@ -144,11 +144,11 @@ fn what_of(text: &str) -> Option<What> {
         None => text.strip_suffix('s').and_then(time).and_then(|seconds| seconds.checked_mul(1_000)),
     };
     if let Some(milliseconds) = milliseconds {
-        return Some(What::Late(Duration::from_millis(milliseconds)))
+        return Some(FaultAction::Late(Duration::from_millis(milliseconds)))
             .filter(|_| milliseconds <= MAX_DELAY.as_millis() as u64);
     }
     let error = ErrorCode::ALL.iter().find(|error| error.name().eq_ignore_ascii_case(text))?;
-    error.is_error().then_some(What::Refused(*error))
+    error.is_error().then_some(FaultAction::Refused(*error))
 }
 
 #[cfg(test)]
@@ -160,15 +160,15 @@ mod tests {
         let all = ["produce:100%:not_enough_replicas", "join-group:2x:200ms", "Fetch:0%:drop", "fetch:1x:2s"];
         let faults = Faults::parse(all).expect("valid");
         let strike = |key| faults.strike(key, || 999_999);
-        assert_eq!(strike(ApiKey::Produce), Some(What::Refused(ErrorCode::NotEnoughReplicas)));
-        let late = Some(What::Late(Duration::from_millis(200)));
+        assert_eq!(strike(ApiKey::Produce), Some(FaultAction::Refused(ErrorCode::NotEnoughReplicas)));
+        let late = Some(FaultAction::Late(Duration::from_millis(200)));
         assert_eq!(
             [strike(ApiKey::JoinGroup), strike(ApiKey::JoinGroup), strike(ApiKey::JoinGroup)],
             [late, late, None]
         );
         assert_eq!(
             strike(ApiKey::Fetch),
-            Some(What::Late(Duration::from_secs(2))),
+            Some(FaultAction::Late(Duration::from_secs(2))),
             "the second of its rules"
         );
         assert_eq!(strike(ApiKey::Heartbeat), None);

@@ -330,7 +330,7 @@ pub struct Request<'a, B = &'a Arc<Broker>> {
     pub answerer: ResponseEncoder,
 }
 
-/// The placeholder for the broker in handlers that also run on a controller listener.
+/// Replaces the broker in handlers that also run on a controller listener.
 #[derive(Clone, Copy, Debug)]
 pub struct NoBroker;
 

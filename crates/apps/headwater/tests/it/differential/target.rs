@@ -33,7 +33,7 @@ pub struct Target {
     stream: TcpStream,
     patience: Duration,
     correlation_id: i32,
-    /// Each topic id as text, with the placeholder that replaces it.
+    /// Each topic id as text, with the fixed value that replaces it.
     ids: Vec<(String, String)>,
     pub chapter: &'static str,
     pub entries: Vec<(String, Vec<String>)>,
