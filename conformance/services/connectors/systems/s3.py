@@ -136,6 +136,7 @@ def sinks(connect: Connect, minio: MinIO, orders: Orders) -> None:
     connect.create_topic(TOPIC, PARTITIONS, NO_RETENTION)
     for name, layout in LAYOUTS.items():
         connect.create(f"s3-{name}", sink_settings(minio, name) | layout | {
+            "s3.rewrite.missing.files": "true",
             "tasks.max": "2", "s3.buffer.memory": str(100_000 + connect.records * 10), "value.converter.schema.content": json.dumps(SCHEMA)})
     connect.under_faults(lambda numbers: connect.produce(TOPIC, map(orders.record, numbers)), lambda: max(committed(connect, name) for name in LAYOUTS),
                          [restart(connect.worker), restart(minio), restart(connect.worker), restart(minio)])

@@ -126,6 +126,8 @@ pub(crate) enum Completion {
     Visible,
     /// Neither the upload nor the object exists. The object may have been moved.
     Missing,
+    /// The upload does not exist, and the object has another size.
+    Replaced,
     /// The upload exists without its parts, and the object does not.
     PartsLost,
 }
@@ -242,7 +244,8 @@ impl Bucket {
             (Ok(object), _) if object.size == upload.size => Ok(Completion::Visible),
             (Err(Error::NotFound { .. }), _) if lacks_parts => Ok(Completion::PartsLost),
             (Err(error), _) if lacks_parts => Err(failed("complete", &upload.key)(error)),
-            (Ok(_) | Err(Error::NotFound { .. }), Error::NotFound { .. }) => Ok(Completion::Missing),
+            (Ok(_), Error::NotFound { .. }) => Ok(Completion::Replaced),
+            (Err(Error::NotFound { .. }), Error::NotFound { .. }) => Ok(Completion::Missing),
             (Err(error), Error::NotFound { .. }) | (_, error) => Err(failed("complete", &upload.key)(error)),
         }
     }

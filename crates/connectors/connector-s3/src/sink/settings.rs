@@ -157,6 +157,12 @@ fn objects_def() -> ConfigDef {
                 .doc("Whether commits use If-None-Match, which fences a task that has lost its partitions."),
         )
         .define(
+            Setting::boolean("s3.rewrite.missing.files")
+                .default(false)
+                .low()
+                .doc("Whether a missing file of the last commit is written again. Enable it if no other program moves or deletes new files."),
+        )
+        .define(
             Setting::boolean("s3.object.tagging")
                 .default(false)
                 .low()
@@ -199,6 +205,7 @@ pub(super) struct Settings {
     pub offset_width: usize,
     pub part_size: usize,
     pub has_conditional_writes: bool,
+    pub rewrites_missing_files: bool,
     /// The user's own tags; none without tagging.
     pub tags: Option<Vec<(String, String)>>,
 }
@@ -235,6 +242,7 @@ impl Settings {
             offset_width: size("filename.offset.zero.pad.width"),
             part_size: size("s3.part.size"),
             has_conditional_writes: config.boolean("enable.conditional.writes"),
+            rewrites_missing_files: config.boolean("s3.rewrite.missing.files"),
             tags: config.boolean("s3.object.tagging").then(|| tags(config)).transpose()?,
         })
     }

@@ -68,7 +68,7 @@ impl Task {
         // A task without buffers is not told of a rebalance. After a gap, another task may have had the partition.
         let has_gap = |next: i64| record.offset > next && state.writer.end_offset() <= Some(record.offset);
         if state.batch.records() == 0 && state.consumed.next_offset.is_none_or(has_gap) {
-            state.writer.recover(&self.bucket, record.offset).await?;
+            state.writer.recover(&self.bucket, &self.settings, record.offset).await?;
         }
         if state.batch.records() == 0 {
             state.consumed.topic_id = self.topic_ids.get(&*record.partition.topic).cloned();

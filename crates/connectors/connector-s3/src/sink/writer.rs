@@ -58,7 +58,7 @@ impl Writer {
     }
 
     /// Reads the last commit and completes its uploads, which its task may not have done. `next_offset` is the consumer's position.
-    pub async fn recover(&mut self, bucket: &Bucket, next_offset: i64) -> Result<()> {
+    pub async fn recover(&mut self, bucket: &Bucket, settings: &Settings, next_offset: i64) -> Result<()> {
         // Another task may have done the repair meanwhile.
         if self.repair.take_if(|repair| !repair.has_begun()).is_some() {
             self.last = None;
@@ -77,14 +77,14 @@ impl Writer {
                 self.log.key(start_offset)
             ))
         })?;
-        let Incomplete { missing, without_parts } = complete(bucket, &commit).await?;
+        let Incomplete { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         self.last = Some((&commit).into());
         // A consumer passes a commit only after its files were visible. Their owner may have moved them since.
         if next_offset < commit.end_offset {
             if let Some(file) = missing.first() {
                 return Err(self.missing_file(&commit, file));
             }
-            self.repair = (!without_parts.is_empty()).then(|| Repair::new(commit, without_parts));
+            self.repair = (!to_rewrite.is_empty()).then(|| Repair::new(commit, to_rewrite));
         }
         Ok(())
     }
@@ -189,11 +189,11 @@ impl Writer {
             timestamp_deltas,
         };
         self.append(bucket, &commit, settings.has_conditional_writes).await?;
-        let Incomplete { missing, without_parts } = complete(bucket, &commit).await?;
+        let Incomplete { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         if let Some(file) = missing.first() {
             return Err(self.missing_file(&commit, file));
         }
-        if let Some(file) = without_parts.first() {
+        if let Some(file) = to_rewrite.first() {
             return Err(lost_upload(file));
         }
         self.last = Some((&commit).into());
@@ -246,7 +246,7 @@ impl Writer {
     fn missing_file(&self, commit: &Commit, file: &str) -> ConnectError {
         ConnectError::fatal(format!(
             "The file {file} and its upload are missing. If you moved the file, set the connector's offset to {}. \
-             To write its records again, delete {} and the other files that it names",
+             To write its records again, set s3.rewrite.missing.files=true, or delete {} and the other files that it names",
             commit.end_offset,
             self.log.key(commit.start_offset)
         ))
@@ -259,25 +259,28 @@ fn lost_upload(key: &str) -> ConnectError {
 }
 
 /// The keys of the files that did not become visible.
+#[derive(Default)]
 struct Incomplete {
     missing: Vec<String>,
-    without_parts: Vec<String>,
+    to_rewrite: Vec<String>,
 }
 
-async fn complete(bucket: &Bucket, commit: &Commit) -> Result<Incomplete> {
+async fn complete(bucket: &Bucket, settings: &Settings, commit: &Commit) -> Result<Incomplete> {
     let uploads: Vec<&Upload> = commit.uploads().collect();
     let requests: Vec<_> = uploads.iter().map(|upload| bucket.complete(upload)).collect();
     let results: Vec<Completion> =
         stream::iter(requests).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
-    let keys = |wanted| {
-        uploads
-            .iter()
-            .zip(&results)
-            .filter(|(_, result)| **result == wanted)
-            .map(|(upload, _)| upload.key.clone())
-            .collect()
-    };
-    Ok(Incomplete { missing: keys(Completion::Missing), without_parts: keys(Completion::PartsLost) })
+    let mut incomplete = Incomplete::default();
+    for (upload, result) in uploads.iter().zip(results) {
+        let keys = match result {
+            Completion::Visible => continue,
+            Completion::PartsLost => &mut incomplete.to_rewrite,
+            Completion::Missing if settings.rewrites_missing_files => &mut incomplete.to_rewrite,
+            Completion::Missing | Completion::Replaced => &mut incomplete.missing,
+        };
+        keys.push(upload.key.clone());
+    }
+    Ok(incomplete)
 }
 
 async fn upload_set(

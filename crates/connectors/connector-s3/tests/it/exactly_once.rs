@@ -108,6 +108,21 @@ async fn a_truncated_partition_or_a_lost_upload_stops_the_task_and_a_moved_file_
     mock.write(&[], &items(5..6)).await.unwrap();
 }
 
+#[tokio::test]
+async fn a_missing_file_is_rewritten_on_request_and_a_replaced_file_is_not() {
+    let mock = Mock::start().await;
+    let rewrite: Settings<'_> = &[("s3.rewrite.missing.files", "true")];
+    mock.write(rewrite, &items(0..5)).await.unwrap();
+    let file = mock.files().remove(0);
+    let original = mock.state().objects.insert(file.clone(), b"other".to_vec()).unwrap();
+    assert_eq!(mock.write(rewrite, &items(0..7)).await.unwrap_err().kind(), ErrorKind::Fatal);
+    assert_eq!(mock.state().objects.remove(&file).unwrap(), b"other");
+
+    mock.write(rewrite, &items(0..7)).await.unwrap();
+    assert_eq!(mock.state().objects[&file], original);
+    assert_eq!(mock.stored_ids(), Vec::from_iter(0..7));
+}
+
 /// The file of the odd ids from 4 to 8 is committed, and its upload has no parts.
 async fn with_lost_parts(settings: Settings<'_>) -> Mock {
     let mock = Mock::start().await;
