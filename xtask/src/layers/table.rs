@@ -115,6 +115,7 @@ pub(super) const LAYERS: &[Row] = &[
             "p521",
             "pbkdf2",
             "rc2",
+            "rsa",
             "rustls",
             "rustls-webpki",
             "sha1",

@@ -1,7 +1,9 @@
 //! The signature algorithms that are accepted in certificates and in handshakes.
 //!
 //! They are those of `ring`, plus the combinations of ECDSA that `openssl` and `keytool` produce and `ring` lacks: SHA-224, SHA-512, and
-//! the curve P-521.
+//! the curve P-521. Certificates may also use RSA-PSS with any salt length.
+
+mod pss;
 
 use p256::ecdsa::signature::hazmat::PrehashVerifier as _;
 use rustls::SignatureScheme;
@@ -73,7 +75,7 @@ pub(crate) static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorit
 const REFUSED: [(&str, &str); 9] = [
     ("1.2.840.113549.1.1.4", "RSA with MD5"),
     ("1.2.840.113549.1.1.5", "RSA with SHA-1"),
-    ("1.2.840.113549.1.1.10", "RSASSA-PSS with a salt that is not as long as the hash"),
+    ("1.2.840.113549.1.1.10", "RSASSA-PSS with an unsupported hash or mask"),
     ("1.2.840.113549.1.1.14", "RSA with SHA-224"),
     ("1.2.840.10045.4.1", "ECDSA with SHA-1"),
     ("1.2.840.10040.4.3", "DSA with SHA-1"),
@@ -95,7 +97,9 @@ pub(crate) fn verify(certificate: &Certificate<'_>, public_key: &[u8]) -> Result
     let named = ALGORITHMS.all.iter().filter(|it| *it.signature_alg_id() == *certificate.algorithm);
     let mut named = named.peekable();
     if named.peek().is_none() {
-        return Err(SignatureError::UnsupportedAlgorithm(algorithm_name(certificate.algorithm)));
+        let unsupported = || SignatureError::UnsupportedAlgorithm(algorithm_name(certificate.algorithm));
+        let scheme = pss::Scheme::read(certificate.algorithm).ok_or_else(unsupported)?;
+        return if scheme.verifies(certificate, public_key) { Ok(()) } else { Err(SignatureError::Invalid) };
     }
     let key = SubjectPublicKeyInfoDer::from(public_key);
     let key = RawPublicKeyEntity::try_from(&key).map_err(|_| SignatureError::Invalid)?;

@@ -81,7 +81,7 @@ fn chains() -> BTreeMap<&'static str, Vec<CertificateDer<'static>>> {
 }
 
 /// Our verdicts where they differ from Java's. `docs/secure/security.md` lists them.
-const DIFFERENT_CHAINS: [(&str, &str); 18] = [
+const DIFFERENT_CHAINS: [(&str, &str); 17] = [
     // Too weak.
     ("signature P-256 -sha1", "- -"),
     ("signature P-384 -sha1", "- -"),
@@ -91,7 +91,6 @@ const DIFFERENT_CHAINS: [(&str, &str); 18] = [
     // `ring` lacks them.
     ("signature RSA-2048 -sha224", "- -"),
     ("signature RSA-2048 -sha3-256", "- -"),
-    ("signature RSA-2048 -sigopt rsa_padding_mode:pss", "- -"),
     ("signature ED448", "- -"),
     // Server Gated Cryptography is no substitute for serverAuth.
     ("leaf extendedKeyUsage=msSGC", "- -"),
@@ -177,6 +176,17 @@ fn a_chain_with_any_changed_byte_is_rejected() {
             changed[index] = bytes.into();
             assert!(rejection(trusted, &changed).is_some(), "certificate {index}, byte {at}");
         }
+    }
+}
+
+#[test]
+fn a_changed_certificate_with_a_long_pss_salt_is_rejected() {
+    let chain = &chains()["signature RSA-2048 -sigopt rsa_padding_mode:pss"];
+    assert_eq!(rejection(&chain[1], &chain[..1]), None);
+    for at in (0..chain[0].len()).step_by(5) {
+        let mut bytes = chain[0].to_vec();
+        bytes[at] ^= 1 << (at % 8);
+        assert!(rejection(&chain[1], &[bytes.into()]).is_some(), "byte {at}");
     }
 }
 
