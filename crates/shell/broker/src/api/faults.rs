@@ -27,7 +27,7 @@ use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 use headwater_protocol::{DecodeError, Message, Reader};
 
 use super::{Close, Reply, RequestHeader, ResponseEncoder, Scope, Server};
-use crate::faults::What;
+use crate::faults::FaultAction;
 use crate::request::Peer;
 
 /// Dispatches a request like [`super::dispatch`], unless a fault is injected. Controller listeners are exempt.
@@ -46,7 +46,7 @@ pub fn dispatch(
     }
     let answerer = header.answerer;
     let what = shared.limits.faults.strike(answerer.key, || shared.runtime.random_u64());
-    if let Some(What::Refused(error)) = what
+    if let Some(FaultAction::Refused(error)) = what
         && let Some(refuse) = refusal(answerer.key)
         && answerer.key.has_version(answerer.version)
     {
@@ -54,8 +54,8 @@ pub fn dispatch(
     }
     let reply = super::dispatch(server, peer, header, body)?;
     match what {
-        Some(What::Late(by)) => Ok(late(reply, by)),
-        Some(What::Dropped) => Err(Close("dropped, as headwater.faults asks for".to_owned())),
+        Some(FaultAction::Late(by)) => Ok(late(reply, by)),
+        Some(FaultAction::Dropped) => Err(Close("dropped, as headwater.faults asks for".to_owned())),
         _ => Ok(reply),
     }
 }
