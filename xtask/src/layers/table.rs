@@ -3,18 +3,23 @@
 use super::Row;
 
 pub(super) const LAYERS: &[Row] = &[
-    Row { folder: "crates/types/base", ours: &[], others: &[] },
+    Row { folder: "crates/types/java", ours: &[], others: &[] },
+    Row { folder: "crates/types/base", ours: &["java"], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
     Row {
         folder: "crates/types/records",
         ours: &["base"],
-        others: &["crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
+        others: &["twox-hash", "crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
     },
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
     Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &[] },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
     // The metadata log is truncated by the same rule as any partition.
-    Row { folder: "crates/core/raft", ours: &["base", "protocol", "records", "replica"], others: &[] },
+    Row {
+        folder: "crates/core/raft",
+        ours: &["base", "protocol", "records", "replica"],
+        others: &["serde_json"],
+    },
     Row { folder: "crates/core/metadata", ours: &["base", "protocol"], others: &["imbl"] },
     // Authentication primitives: hashes and constant-time comparison. A separate crate, so that users of our client compile no server
     // code.
@@ -26,7 +31,7 @@ pub(super) const LAYERS: &[Row] = &[
     // Regular expressions map certificate names to users.
     Row {
         folder: "crates/core/security",
-        ours: &["base", "login", "metadata"],
+        ours: &["java", "base", "login", "metadata"],
         others: &["hmac", "regex", "sha2", "subtle"],
     },
     // The controller enforces mutation quotas, and the broker all others.
@@ -34,7 +39,7 @@ pub(super) const LAYERS: &[Row] = &[
     // The controller stores only the keys that verify a SCRAM proof, not the salted password.
     Row {
         folder: "crates/core/controller",
-        ours: &["base", "protocol", "metadata", "security", "quota"],
+        ours: &["java", "base", "protocol", "metadata", "security", "quota"],
         others: &["imbl"],
     },
     Row { folder: "crates/core/coordinator", ours: &["base", "protocol", "metadata"], others: &[] },
@@ -42,7 +47,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/core/group",
         ours: &["base", "protocol", "metadata", "coordinator"],
-        others: &["imbl", "regex"],
+        others: &["twox-hash", "imbl", "regex"],
     },
     // Lists of transactions are filtered by a regular expression.
     Row {
@@ -62,7 +67,7 @@ pub(super) const LAYERS: &[Row] = &[
     // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular expressions.
     Row {
         folder: "crates/core/schema",
-        ours: &[],
+        ours: &["java"],
         others: &["base64", "md-5", "regex", "regex-syntax", "serde_json"],
     },
     // Files come as CSV or JSON, in UTF-8 or UTF-16.
@@ -76,13 +81,13 @@ pub(super) const LAYERS: &[Row] = &[
     // Decimals, regular expressions and the JSON parser come from libraries.
     Row {
         folder: "crates/core/connect-data",
-        ours: &[],
+        ours: &["java"],
         others: &["base64", "bigdecimal", "regex", "serde", "serde_json"],
     },
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
         folder: "crates/core/sql",
-        ours: &["schema", "topology"],
+        ours: &["java", "schema", "topology"],
         others: &["base64", "bigdecimal", "jiff", "md-5", "regex", "serde", "serde_json", "sqlparser"],
     },
     Row { folder: "crates/shell/macros", ours: &[], others: &["proc-macro2", "quote", "syn"] },
@@ -133,6 +138,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/shell/broker",
         ours: &[
+            "java",
             "base",
             "protocol",
             "records",
@@ -301,7 +307,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/change-events",
-        ours: &["connect-data", "connector-api"],
+        ours: &["java", "connect-data", "connector-api"],
         others: &["base64", "md-5", "regex", "ring", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {
@@ -453,6 +459,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/testing/sim",
         ours: &[
+            "java",
             "base",
             "protocol",
             "records",
@@ -472,8 +479,8 @@ pub(super) const LAYERS: &[Row] = &[
     // out terminal columns and depends only on Unicode tables.
     Row {
         folder: "crates/apps/tools",
-        ours: &["base", "protocol", "records", "log", "login", "group", "runtime", "client"],
-        others: &["comfy-table", "tracing"],
+        ours: &["java", "base", "protocol", "records", "log", "login", "group", "runtime", "client"],
+        others: &["jiff", "comfy-table", "tracing"],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.
     Row {

@@ -5,6 +5,8 @@
 use std::fmt::Write as _;
 
 use headwater_connect_data::{Config, SchemaBuilder, SchemaType, Value};
+use headwater_java::calendar::civil;
+pub use headwater_java::calendar::days_from_civil;
 
 use crate::values::named;
 
@@ -149,22 +151,9 @@ impl Instant {
     }
 }
 
-/// In the proleptic Gregorian calendar, whose cycle of 400 years has 146,097 days. Years are counted from March.
-pub fn days_from_civil(year: i64, month: i64, day: i64) -> i64 {
-    let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    let (cycle, year) = (year.div_euclid(400), year.rem_euclid(400));
-    cycle * 146_097 + year * 365 + year / 4 - year / 100 + (153 * month + 2) / 5 + day - 1 - 719_468
-}
-
 /// The inverse of [`days_from_civil`], written as Java's `LocalDate` does.
 fn iso_date(days: i64) -> String {
-    let (cycle, day) = ((days + 719_468).div_euclid(146_097), (days + 719_468).rem_euclid(146_097));
-    let year = (day - day / 1460 + day / 36_524 - day / 146_096) / 365;
-    let day = day - (year * 365 + year / 4 - year / 100);
-    let month = (5 * day + 2) / 153;
-    let day = day - (153 * month + 2) / 5 + 1;
-    let (year, month) =
-        if month < 10 { (cycle * 400 + year, month + 3) } else { (cycle * 400 + year + 1, month - 9) };
+    let (year, month, day) = civil(days);
     match year {
         0..=9999 => format!("{year:04}-{month:02}-{day:02}"),
         _ => format!("{year:+05}-{month:02}-{day:02}"),

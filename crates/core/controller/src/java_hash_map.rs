@@ -4,7 +4,7 @@
 /// `String.hashCode`.
 #[must_use]
 pub fn text_hash(text: &str) -> u32 {
-    text.encode_utf16().fold(0, |hash, unit| hash.wrapping_mul(31).wrapping_add(u32::from(unit)))
+    headwater_java::string_hash(text).cast_unsigned()
 }
 
 /// Sorts keys from insertion order into `HashMap` order: by bucket, then by insertion.

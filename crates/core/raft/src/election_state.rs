@@ -9,8 +9,8 @@ use std::fmt;
 use std::fmt::Write as _;
 
 use headwater_base::{LeaderEpoch, NodeId, Uuid};
+use serde_json::Value;
 
-use crate::json::{self, Json};
 use crate::voters::{KRaftVersion, ReplicaKey};
 
 /// The file name within the metadata log's directory.
@@ -74,8 +74,7 @@ impl ElectionState {
             }
             KRaftVersion::V1 => {
                 let directory = self.voted.map_or(Uuid::ZERO, |key| key.directory_id);
-                text.push_str(",\"votedDirectoryId\":");
-                json::push_string(&mut text, &directory.to_string());
+                let _ = write!(text, ",\"votedDirectoryId\":\"{directory}\"");
             }
         }
         let _ = write!(text, ",\"data_version\":{}}}", version.level());
@@ -87,7 +86,7 @@ impl ElectionState {
     /// # Errors
     /// Names the missing or invalid field. A replica with a corrupt file must not start, because its vote is unknown.
     pub fn from_file(text: &str) -> Result<ElectionState, QuorumStateError> {
-        let json = Json::parse(text).map_err(QuorumStateError)?;
+        let json: Value = serde_json::from_str(text).map_err(|error| QuorumStateError(error.to_string()))?;
         let data_version = integer(&json, "data_version", i64::from(i16::MAX))?;
         if !(0..=1).contains(&data_version) {
             return Err(QuorumStateError(format!("data_version {data_version} is none of 0 and 1")));
@@ -106,15 +105,13 @@ impl ElectionState {
     }
 }
 
-fn integer(json: &Json, field: &str, max: i64) -> Result<i64, QuorumStateError> {
-    match json.get(field) {
-        Some(Json::Int(value)) if *value <= max && *value >= -max => Ok(*value),
-        Some(other) => Err(QuorumStateError(format!("{field} is {other:?}"))),
-        None => Err(QuorumStateError(format!("{field} is missing"))),
-    }
+fn integer(json: &Value, field: &str, max: i64) -> Result<i64, QuorumStateError> {
+    let value = json.get(field).ok_or_else(|| QuorumStateError(format!("{field} is missing")))?;
+    let number = value.as_i64().filter(|number| (-max..=max).contains(number));
+    number.ok_or_else(|| QuorumStateError(format!("{field} is {value}")))
 }
 
-fn node(json: &Json, field: &str) -> Result<Option<NodeId>, QuorumStateError> {
+fn node(json: &Value, field: &str) -> Result<Option<NodeId>, QuorumStateError> {
     let id = integer(json, field, i64::from(i32::MAX))? as i32;
     match id {
         -1 => Ok(None),
@@ -123,12 +120,12 @@ fn node(json: &Json, field: &str) -> Result<Option<NodeId>, QuorumStateError> {
     }
 }
 
-fn directory(json: &Json) -> Result<Uuid, QuorumStateError> {
+fn directory(json: &Value) -> Result<Uuid, QuorumStateError> {
     match json.get("votedDirectoryId") {
-        Some(Json::Text(text)) => {
+        Some(Value::String(text)) => {
             text.parse().map_err(|e| QuorumStateError(format!("votedDirectoryId: {e}")))
         }
-        Some(other) => Err(QuorumStateError(format!("votedDirectoryId is {other:?}"))),
+        Some(other) => Err(QuorumStateError(format!("votedDirectoryId is {other}"))),
         None => Err(QuorumStateError("votedDirectoryId is missing".to_owned())),
     }
 }

@@ -21,7 +21,6 @@ pub mod control;
 pub mod election_state;
 pub mod format;
 mod history;
-mod json;
 mod log;
 mod machine;
 pub mod messages;

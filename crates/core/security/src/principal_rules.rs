@@ -6,6 +6,7 @@
 
 use std::fmt;
 
+use headwater_java::regex::{Ascii, translate};
 use regex::{Captures, Regex};
 
 /// The pattern with which Kafka matches one rule in the list.
@@ -137,27 +138,8 @@ impl Rule {
 }
 
 fn compiled(pattern: &str) -> Result<Regex, InvalidRule> {
-    Regex::new(&with_ascii_classes(pattern))
+    Regex::new(&translate(pattern, Ascii::ClassesAndBoundaries))
         .map_err(|error| InvalidRule(format!("a pattern cannot be used: {error}")))
-}
-
-/// Restricts `\d`, `\s`, `\w` and their relatives to ASCII, as in Java.
-fn with_ascii_classes(pattern: &str) -> String {
-    let (mut text, mut rest) = (String::new(), pattern.chars());
-    while let Some(next) = rest.next() {
-        let escaped = if next == '\\' { rest.next() } else { None };
-        match escaped {
-            Some('s') => text.push_str(r"[\t-\r ]"),
-            Some('S') => text.push_str(r"[^\t-\r ]"),
-            Some('d') => text.push_str("[0-9]"),
-            Some('D') => text.push_str("[^0-9]"),
-            Some('w') => text.push_str("[0-9A-Za-z_]"),
-            Some('W') => text.push_str("[^0-9A-Za-z_]"),
-            Some('b') => text.push_str(r"(?-u:\b)"),
-            escaped => text.extend([Some(next), escaped].into_iter().flatten()),
-        }
-    }
-    text
 }
 
 /// All matches of a pattern. As with `Matcher.find`, an empty match may directly follow another match.

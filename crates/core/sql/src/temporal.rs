@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+pub(crate) use headwater_java::calendar::civil;
+use headwater_java::calendar::days_from_civil;
+
 pub(crate) const DAY_MS: i64 = 86_400_000;
 
 /// The milliseconds of a unit from `MILLISECOND` to `DAY`, in the singular or plural and in any case.
@@ -28,27 +31,12 @@ pub(crate) fn calendar_unit(word: &str) -> Option<(i64, i64)> {
     })
 }
 
-/// The year, month and day.
-pub(crate) fn civil(days: i64) -> (i64, i64, i64) {
-    // Eras of 400 years that start in March put the leap day last.
-    let shifted = days + 719_468;
-    let (era, day_of_era) = (shifted.div_euclid(146_097), shifted.rem_euclid(146_097));
-    let year = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
-    let month = (5 * day_of_year + 2) / 153;
-    (era * 400 + year + i64::from(month >= 10), (month + 2) % 12 + 1, day_of_year - (153 * month + 2) / 5 + 1)
-}
-
 /// The days since 1970, if the date exists.
 pub(crate) fn days(year: i64, month: i64, day: i64) -> Option<i32> {
     if year.abs() > 1_000_000 || !(1..=12).contains(&month) || !(1..=31).contains(&day) {
         return None;
     }
-    let march_year = year - i64::from(month <= 2);
-    let (era, year_of_era) = (march_year.div_euclid(400), march_year.rem_euclid(400));
-    let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    let days =
-        era * 146_097 + 365 * year_of_era + year_of_era / 4 - year_of_era / 100 + day_of_year - 719_468;
+    let days = days_from_civil(year, month, day);
     (civil(days) == (year, month, day)).then_some(days as i32)
 }
 

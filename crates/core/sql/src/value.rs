@@ -240,14 +240,6 @@ pub struct JavaDouble(pub f64);
 
 impl fmt::Display for JavaDouble {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let number = self.0;
-        if number.is_infinite() {
-            f.write_str(if number < 0.0 { "-Infinity" } else { "Infinity" })
-        } else if number == 0.0 || number.is_nan() || (1e-3..1e7).contains(&number.abs()) {
-            write!(f, "{number:?}")
-        } else {
-            let text = format!("{number:E}");
-            f.write_str(&if text.contains('.') { text } else { text.replace('E', ".0E") })
-        }
+        headwater_java::FloatText(self.0).fmt(f)
     }
 }

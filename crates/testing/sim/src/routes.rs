@@ -163,9 +163,7 @@ impl Routes {
         let topics = &self.told.borrow().topics;
         let of_key = |topic: &str, key: &str| {
             let (topic, partitions) = *topics.get(topic)?;
-            // Java's `String.hashCode`.
-            let hash =
-                key.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(unit.into()));
+            let hash = headwater_java::string_hash(key);
             Some(Place { topic, partition: hash.unsigned_abs().checked_rem(partitions)? as i32 })
         };
         let place = match destination {

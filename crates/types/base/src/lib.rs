@@ -1,7 +1,7 @@
 //! The basic shared types: ids, offsets, epochs, error codes and configuration definitions.
 //!
 //! Everything here is a plain value without behaviour that depends on time, files or threads. Every other crate may
-//! use it; it knows none of them.
+//! use it; it depends only on `headwater-java`.
 //!
 //! Names are Kafka's. `last_…` is inclusive, `end_…` and `next_…` are exclusive.
 

@@ -1,6 +1,8 @@
 //! Dates as `java.text.SimpleDateFormat` writes them, in English.
 
-use super::zone::{LocalTime, Zone, civil, days_before};
+use headwater_java::calendar::{civil, days_from_civil};
+
+use super::zone::{LocalTime, Zone};
 use crate::console::Thrown;
 
 const MONTHS: [&str; 12] = [
@@ -125,9 +127,9 @@ impl Moment {
 
     /// The year that the week belongs to, and its number. Weeks begin on Sunday, and the first one has 1 January in it.
     fn week(&self) -> (i64, i64) {
-        let first = days_before(self.year, 1);
+        let first = days_from_civil(self.year, 1, 1);
         let begin = first - (first + 4).rem_euclid(7);
-        let next = days_before(self.year + 1, 1);
+        let next = days_from_civil(self.year + 1, 1, 1);
         if self.days >= next - (next + 4).rem_euclid(7) {
             return (self.year + 1, 1);
         }
@@ -150,8 +152,10 @@ impl Moment {
             'M' | 'L' if count >= 3 => name(MONTHS[index(self.month - 1)]),
             'M' | 'L' => number(self.month),
             'w' => number(self.week().1),
-            'W' => number((self.day - 1 + (days_before(self.year, self.month) + 4).rem_euclid(7)) / 7 + 1),
-            'D' => number(self.days - days_before(self.year, 1) + 1),
+            'W' => {
+                number((self.day - 1 + (days_from_civil(self.year, self.month, 1) + 4).rem_euclid(7)) / 7 + 1)
+            }
+            'D' => number(self.days - days_from_civil(self.year, 1, 1) + 1),
             'd' => number(self.day),
             'F' => number((self.day - 1) / 7 + 1),
             'E' => name(DAYS[index(self.weekday())]),

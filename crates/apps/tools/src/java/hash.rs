@@ -1,11 +1,7 @@
 //! The iteration order of `java.util.HashMap`, which determines the output order of some tools.
 
 use headwater_base::TopicPartition;
-
-/// `String.hashCode`.
-pub fn string_hash(text: &str) -> i32 {
-    text.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
-}
+pub use headwater_java::string_hash;
 
 /// `Long.hashCode`.
 pub fn long_hash(number: i64) -> i32 {

@@ -1,58 +1,20 @@
 //! Numbers as Java reads them.
 
+use headwater_java::{FloatText, parse_float};
+
 /// `Double.valueOf`, without hexadecimal numbers.
 pub fn parse_double(text: &str) -> Option<f64> {
-    let text = text.trim();
-    let unsigned = text.trim_start_matches(['+', '-']);
-    match unsigned {
-        "NaN" | "Infinity" => text.parse().ok(),
-        _ => {
-            let digits = unsigned.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(unsigned);
-            if !digits.starts_with(|it: char| it.is_ascii_digit() || it == '.') {
-                return None;
-            }
-            text[..text.len() - (unsigned.len() - digits.len())].parse().ok()
-        }
-    }
+    parse_float(text)
 }
 
 /// `Double.toString`.
 pub fn double_text(value: f64) -> String {
-    let size = value.abs();
-    java_text(
-        value.to_string(),
-        &format!("{value:?}"),
-        &format!("{value:E}"),
-        size != 0.0 && !(1e-3..1e7).contains(&size),
-    )
+    FloatText(value).to_string()
 }
 
 /// `Float.toString`.
 pub fn float_text(value: f32) -> String {
-    let size = value.abs();
-    java_text(
-        value.to_string(),
-        &format!("{value:?}"),
-        &format!("{value:E}"),
-        size != 0.0 && !(1e-3..1e7).contains(&size),
-    )
-}
-
-/// Converts Rust's formatting of a number to Java's.
-fn java_text(plain: String, pointed: &str, exponential: &str, is_exponential: bool) -> String {
-    match plain.as_str() {
-        "NaN" => return plain,
-        "inf" => return "Infinity".to_owned(),
-        "-inf" => return "-Infinity".to_owned(),
-        _ => {}
-    }
-    if !is_exponential {
-        return pointed.to_owned();
-    }
-    match exponential.split_once('E') {
-        Some((digits, exponent)) if !digits.contains('.') => format!("{digits}.0E{exponent}"),
-        _ => exponential.to_owned(),
-    }
+    FloatText(value).to_string()
 }
 
 #[cfg(test)]

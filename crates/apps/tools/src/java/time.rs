@@ -1,5 +1,7 @@
 //! Dates and durations as Kafka's tools read them.
 
+use headwater_java::calendar::days_from_civil;
+
 /// `Utils.getDateTime`: milliseconds since 1970; the error is the message of the `ParseException`.
 pub fn parse_date_time(text: &str) -> Result<i64, String> {
     let Some((_, time)) = text.split_once('T').filter(|(_, time)| !time.is_empty()) else {
@@ -33,13 +35,7 @@ fn parse(text: &str) -> Option<i64> {
     if !fits || year < 1 {
         return None;
     }
-    // Days since 1970 by the civil calendar.
-    let shifted = if month <= 2 { year - 1 } else { year };
-    let era = shifted.div_euclid(400);
-    let year_of_era = shifted.rem_euclid(400);
-    let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-    let days =
-        era * 146_097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year - 719_468;
+    let days = days_from_civil(year, month, day);
     let minutes = days * 1440 + hour * 60 + minute - offset_minutes;
     Some((minutes * 60 + second) * 1000 + milli)
 }

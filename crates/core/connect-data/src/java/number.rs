@@ -1,43 +1,14 @@
 //! Numbers as Java prints and parses them.
 
-use std::fmt;
 use std::str::FromStr;
 
 use bigdecimal::BigDecimal;
+pub use headwater_java::{FloatText, parse_float};
 
 use crate::schema::MAX_SCALE;
 
 /// Jackson's limit. Parsing takes quadratic time.
 const MAX_DECIMAL_LENGTH: usize = 1000;
-
-/// Prints an `f32` or `f64` as `Double.toString` does since Java 19: with the fewest digits that identify it.
-pub struct FloatText<T>(pub T);
-
-impl<T: Copy + Into<f64> + fmt::Debug + fmt::UpperExp> fmt::Display for FloatText<T> {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let wide: f64 = self.0.into();
-        if wide.is_infinite() {
-            return formatter.write_str(if wide > 0.0 { "Infinity" } else { "-Infinity" });
-        }
-        if wide.is_nan() || wide == 0.0 || (1e-3..1e7).contains(&wide.abs()) {
-            return write!(formatter, "{:?}", self.0);
-        }
-        let text = format!("{:E}", self.0);
-        formatter.write_str(&if text.contains('.') { text } else { text.replace('E', ".0E") })
-    }
-}
-
-/// `Double.parseDouble` and `Float.parseFloat`, without hexadecimal numbers.
-pub(crate) fn parse_float<T: FromStr>(text: &str) -> Option<T> {
-    let text = text.trim();
-    match text.trim_start_matches(['+', '-']) {
-        "NaN" | "Infinity" => text.parse().ok(),
-        digits if digits.starts_with(|first: char| first.is_ascii_digit() || first == '.') => {
-            text.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(text).parse().ok()
-        }
-        _ => None,
-    }
-}
 
 /// `new BigDecimal(text)`, within limits on length and exponent.
 pub fn parse_decimal(text: &str) -> Option<BigDecimal> {

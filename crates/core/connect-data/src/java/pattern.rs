@@ -1,6 +1,12 @@
 //! Regular expressions and their replacement strings.
 
+use headwater_java::regex::{Ascii, translate};
 use regex::Regex;
+
+/// Unlike in Java, `\w` matches all letters. Existing lists of tables and columns rely on that.
+fn translated(pattern: &str) -> String {
+    translate(pattern, Ascii::Nothing)
+}
 
 fn compile(pattern: &str) -> Result<Regex, String> {
     Regex::new(pattern).map_err(|error| {
@@ -11,8 +17,9 @@ fn compile(pattern: &str) -> Result<Regex, String> {
 
 /// A pattern that must match the whole text, as with Java's `Matcher.matches`. The error is one line.
 pub fn full_match_regex(pattern: &str) -> Result<Regex, String> {
+    let pattern = translated(pattern);
     // On its own first, because the added group would balance a pattern such as `a)(b`.
-    compile(pattern)?;
+    compile(&pattern)?;
     compile(&format!("^(?:{pattern})$"))
 }
 
@@ -26,7 +33,7 @@ pub(crate) struct Replacement {
 
 impl Replacement {
     pub fn new(pattern: &str, replacement: &str) -> Result<Self, String> {
-        let first = compile(pattern)?;
+        let first = compile(&translated(pattern))?;
         Ok(Self { whole: full_match_regex(pattern)?, template: template(&first, replacement)?, first })
     }
 

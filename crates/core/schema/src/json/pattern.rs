@@ -3,6 +3,7 @@
 //! They may use lookaround and backreferences, which `regex` does not have because it guarantees linear time. So a
 //! pattern is registered after a check of its structure only, and [`compile`] fails for some valid patterns.
 
+use headwater_java::regex::{Ascii, translate};
 use regex::{Regex, RegexBuilder};
 
 /// The most memory of a compiled pattern, and of its cache.
@@ -38,27 +39,7 @@ pub fn check(pattern: &str) -> Result<(), &'static str> {
 
 /// Compiles a pattern with ASCII meanings of `\d`, `\w`, `\s` and `\b`, as in Java and ECMAScript.
 pub fn compile(pattern: &str) -> Option<Regex> {
-    let mut translated = String::new();
-    let mut chars = pattern.chars();
-    while let Some(c) = chars.next() {
-        if c != '\\' {
-            translated.push(c);
-            continue;
-        }
-        match chars.next()? {
-            'd' => translated.push_str("[[:digit:]]"),
-            'D' => translated.push_str("[[:^digit:]]"),
-            'w' => translated.push_str("[[:word:]]"),
-            'W' => translated.push_str("[[:^word:]]"),
-            's' => translated.push_str("[[:space:]]"),
-            'S' => translated.push_str("[[:^space:]]"),
-            'b' => translated.push_str(r"(?-u:\b)"),
-            'B' => translated.push_str(r"(?-u:\B)"),
-            literal @ ('<' | '>') => translated.push(literal),
-            other => translated.extend(['\\', other]),
-        }
-    }
-    let mut builder = RegexBuilder::new(&translated);
+    let mut builder = RegexBuilder::new(&translate(pattern, Ascii::ClassesAndBoundaries));
     builder.size_limit(MAX_COMPILED_BYTES).dfa_size_limit(MAX_COMPILED_BYTES).nest_limit(32).build().ok()
 }
 

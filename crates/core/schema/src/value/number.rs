@@ -2,21 +2,14 @@
 
 use std::str::FromStr;
 
+use headwater_java::FloatText;
+
 use super::Value;
 
 /// A `double` as Jackson writes it: `Double.toString`, in quotes if it is not finite.
 pub fn java_double(number: f64) -> Value {
-    if number.is_nan() {
-        return "NaN".into();
-    } else if number.is_infinite() {
-        return if number > 0.0 { "Infinity" } else { "-Infinity" }.into();
-    }
-    let is_plain = number == 0.0 || (1e-3..1e7).contains(&number.abs());
-    let mut text = if is_plain { format!("{number}") } else { format!("{number:E}") };
-    if !text.contains('.') {
-        text.insert_str(text.find('E').unwrap_or(text.len()), ".0");
-    }
-    Value::Number(text)
+    let text = FloatText(number).to_string();
+    if number.is_finite() { Value::Number(text) } else { text.as_str().into() }
 }
 
 /// A `float` through its shortest digits, so that 0.1 does not become 0.10000000149011612.

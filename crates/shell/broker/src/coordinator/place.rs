@@ -1,23 +1,20 @@
 //! Which partition of an internal topic a key belongs to.
 
+use headwater_java::string_hash;
+
 /// The partition of `count` that a key belongs to (`Utils.abs(key.hashCode()) % count`).
 pub(super) fn place(key: &str, count: i32) -> i32 {
-    java_hash(key).checked_abs().unwrap_or(0) % count
+    string_hash(key).checked_abs().unwrap_or(0) % count
 }
 
 /// The partition that earlier builds used: they cleared the sign bit of the hash, like `Utils.toPositive`.
 pub(super) fn former_place(key: &str, count: i32) -> i32 {
-    (java_hash(key) & i32::MAX) % count
+    (string_hash(key) & i32::MAX) % count
 }
 
 /// The correct partition for the keys that earlier builds misplaced in `partition`, and vice versa: the two hashes add up to 2³¹.
 pub(super) fn partner(partition: i32, count: i32) -> i32 {
     ((i32::MAX - partition) % count + 1) % count
-}
-
-/// Java's `String.hashCode`.
-fn java_hash(text: &str) -> i32 {
-    text.encode_utf16().fold(0_i32, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
 }
 
 #[cfg(test)]
@@ -28,7 +25,7 @@ mod tests {
     fn a_key_moves_between_partners() {
         let keys = (0..1_000).map(|number| format!("{number}-orders"));
         for (key, count) in
-            keys.filter(|key| java_hash(key) < 0).zip([1, 2, 3, 7, 50, 64].into_iter().cycle())
+            keys.filter(|key| string_hash(key) < 0).zip([1, 2, 3, 7, 50, 64].into_iter().cycle())
         {
             let (now, before) = (place(&key, count), former_place(&key, count));
             assert_eq!((partner(before, count), partner(now, count)), (now, before), "{key} of {count}");
@@ -37,12 +34,12 @@ mod tests {
 
     #[test]
     fn keys_map_to_the_same_partitions_as_in_kafka() {
-        assert_eq!(java_hash(""), 0);
-        assert_eq!(java_hash("group"), 98_629_247);
-        assert_eq!(java_hash("orders"), -1_008_770_331);
-        assert_eq!(java_hash("polygenelubricants"), i32::MIN);
+        assert_eq!(string_hash(""), 0);
+        assert_eq!(string_hash("group"), 98_629_247);
+        assert_eq!(string_hash("orders"), -1_008_770_331);
+        assert_eq!(string_hash("polygenelubricants"), i32::MIN);
         // Two UTF-16 units for one character.
-        assert_eq!(java_hash("hello, \u{1f600}") & i32::MAX, 1_197_204_905);
+        assert_eq!(string_hash("hello, \u{1f600}") & i32::MAX, 1_197_204_905);
         let places = ["group", "orders", "my-group", "polygenelubricants"].map(|key| place(key, 50));
         assert_eq!(places, [47, 31, 12, 0]);
         assert_eq!((former_place("group", 50), former_place("orders", 50)), (47, 17));

@@ -8,7 +8,7 @@ pub fn hash_set_order(texts: &mut [&str]) {
 
 /// `String.hashCode`, with its halves mixed as `HashMap` mixes them.
 fn spread(text: &str) -> u32 {
-    let hash = text.encode_utf16().fold(0u32, |hash, unit| hash.wrapping_mul(31).wrapping_add(unit.into()));
+    let hash = headwater_java::string_hash(text).cast_unsigned();
     hash ^ (hash >> 16)
 }
 

@@ -114,19 +114,7 @@ fn parse_double(text: &str) -> Option<f64> {
 
 /// Java's notation of a double: decimal between 10⁻³ and 10⁷, else one digit, a fraction and an exponent.
 pub(super) fn double_text(value: f64) -> String {
-    let size = value.abs();
-    if value.is_nan() {
-        "NaN".to_owned()
-    } else if value.is_infinite() {
-        if value > 0.0 { "Infinity".to_owned() } else { "-Infinity".to_owned() }
-    } else if size == 0.0 || (1e-3..1e7).contains(&size) {
-        format!("{value:?}")
-    } else {
-        let text = format!("{value:e}");
-        let (digits, exponent) = text.split_once('e').unwrap_or((&text, "0"));
-        let fraction = if digits.contains('.') { "" } else { ".0" };
-        format!("{digits}{fraction}E{exponent}")
-    }
+    headwater_java::FloatText(value).to_string()
 }
 
 /// The text that would be parsed into the value (`ConfigDef.convertToString`); nothing for `Null`.

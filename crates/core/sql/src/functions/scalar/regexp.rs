@@ -1,5 +1,6 @@
 //! Regular expressions in Java's syntax, without look-around and back references: matching takes linear time.
 
+use headwater_java::regex::{Ascii, translate};
 use regex::{Captures, Regex, RegexBuilder};
 
 use super::strings::bounded_array;
@@ -25,48 +26,15 @@ pub(super) const ROWS: &[Function] = &[
         ("REGEXP_SPLIT_TO_ARRAY('a, b;c', '[,;]\\s*')", "[a, b, c]"), Prepared(|call| Ok(Compiled::new(call, 1, compile)?.bind(split)))),
 ];
 
-/// Java's classes are ASCII only, and it takes a backslash before any character that is not a letter or digit.
-fn translate(pattern: &str) -> String {
-    const POSIX: [&str; 13] = [
-        "Alpha", "Digit", "Alnum", "Upper", "Lower", "Punct", "Space", "XDigit", "Blank", "Cntrl", "Graph",
-        "Print", "ASCII",
-    ];
-    let (mut result, mut rest) = (String::new(), pattern);
-    while let Some((before, after)) = rest.split_once('\\') {
-        let mut letters = after.chars();
-        let Some(letter) = letters.next() else { break };
-        result += before;
-        rest = letters.as_str();
-        let negation = if letter.is_ascii_uppercase() { "^" } else { "" };
-        let class =
-            rest.strip_prefix('{').and_then(|it| it.split_once('}')).filter(|(name, _)| POSIX.contains(name));
-        result += &match (letter, class) {
-            ('d' | 'D', _) => format!("[{negation}0-9]"),
-            ('w' | 'W', _) => format!("[{negation}[:word:]]"),
-            ('s' | 'S', _) => format!("[{negation}[:space:]]"),
-            ('p' | 'P', Some((name, after))) => {
-                rest = after;
-                format!("[{negation}[:{}:]]", name.to_lowercase())
-            }
-            ('Q', _) => {
-                let (quoted, after) = rest.split_once("\\E").unwrap_or((rest, ""));
-                rest = after;
-                regex::escape(quoted)
-            }
-            _ if letter.is_ascii_alphanumeric() => format!("\\{letter}"),
-            _ => format!("\\x{{{:x}}}", u32::from(letter)),
-        };
-    }
-    result + rest
-}
-
 fn compile(pattern: &str) -> Result<Regex, String> {
-    RegexBuilder::new(&translate(pattern)).size_limit(MAX_PROGRAM_BYTES).build().map_err(|error| {
-        let error = error.to_string();
-        let reason =
-            error.lines().last().unwrap_or_default().trim_start_matches("error: ").trim_end_matches('.');
-        format!("The regular expression '{pattern}' is invalid: {reason}.")
-    })
+    RegexBuilder::new(&translate(pattern, Ascii::Classes)).size_limit(MAX_PROGRAM_BYTES).build().map_err(
+        |error| {
+            let error = error.to_string();
+            let reason =
+                error.lines().last().unwrap_or_default().trim_start_matches("error: ").trim_end_matches('.');
+            format!("The regular expression '{pattern}' is invalid: {reason}.")
+        },
+    )
 }
 
 fn group(regex: &Regex, args: &[Value]) -> Option<usize> {

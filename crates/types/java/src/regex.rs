@@ -1,0 +1,87 @@
+//! Translates the syntax of `java.util.regex.Pattern` into that of the `regex` crate.
+//!
+//! Look-around and backreferences are passed on, and `regex` refuses them: matching takes linear time.
+
+use std::fmt::Write as _;
+
+const POSIX_CLASSES: [&str; 13] = [
+    "Alpha", "Digit", "Alnum", "Upper", "Lower", "Punct", "Space", "XDigit", "Blank", "Cntrl", "Graph",
+    "Print", "ASCII",
+];
+
+/// The escapes that match only ASCII.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Ascii {
+    /// As with Java's flag `UNICODE_CHARACTER_CLASS`.
+    Nothing,
+    /// `\d`, `\s`, `\w` and the POSIX classes, as before Java 19.
+    Classes,
+    /// Also `\b` and `\B`, as since Java 19.
+    ClassesAndBoundaries,
+}
+
+/// The pattern for the `regex` crate, which also reports the syntax errors.
+#[must_use]
+pub fn translate(pattern: &str, ascii: Ascii) -> String {
+    let mut result = String::new();
+    let mut rest = pattern;
+    while let Some((before, after)) = rest.split_once('\\') {
+        let mut characters = after.chars();
+        let Some(escape) = characters.next() else { break };
+        result += before;
+        rest = characters.as_str();
+        if escape == 'Q' {
+            let (quoted, after) = rest.split_once("\\E").unwrap_or((rest, ""));
+            quoted.chars().for_each(|character| push_literal(&mut result, character));
+            rest = after;
+        } else if !escape.is_ascii_alphanumeric() {
+            push_literal(&mut result, escape);
+        } else if let Some((class, after)) = class_name(escape, rest).filter(|_| ascii != Ascii::Nothing) {
+            let negation = if escape.is_ascii_uppercase() { "^" } else { "" };
+            let _ = write!(result, "[{negation}[:{}:]]", class.to_lowercase());
+            rest = after;
+        } else if matches!(escape, 'b' | 'B') && ascii == Ascii::ClassesAndBoundaries {
+            let _ = write!(result, "(?-u:\\{escape})");
+        } else {
+            result.extend(['\\', escape]);
+        }
+    }
+    result + rest
+}
+
+/// The POSIX name of the class that `escape` starts, and the text after the class.
+fn class_name(escape: char, rest: &str) -> Option<(&str, &str)> {
+    match escape.to_ascii_lowercase() {
+        'd' => Some(("digit", rest)),
+        's' => Some(("space", rest)),
+        'w' => Some(("word", rest)),
+        'p' => rest.strip_prefix('{')?.split_once('}').filter(|(name, _)| POSIX_CLASSES.contains(name)),
+        _ => None,
+    }
+}
+
+fn push_literal(pattern: &mut String, character: char) {
+    // The `regex` crate takes `\<` and `\>` for word boundaries.
+    if character.is_ascii_punctuation() && !matches!(character, '<' | '>') {
+        pattern.extend(['\\', character]);
+    } else {
+        let _ = write!(pattern, "\\x{{{:x}}}", u32::from(character));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn escapes_are_translated() {
+        for (pattern, ascii, expected) in [
+            (r"\w\Q.*\E\<\\d", Ascii::Nothing, r"\w\.\*\x{3c}\\d"),
+            (r"\D\p{Alpha}\p{L}\b", Ascii::Classes, r"[^[:digit:]][[:alpha:]]\p{L}\b"),
+            (r"\b\Q(", Ascii::ClassesAndBoundaries, r"(?-u:\b)\("),
+            ("a\\", Ascii::Classes, "a\\"),
+        ] {
+            assert_eq!(translate(pattern, ascii), expected);
+        }
+    }
+}
