@@ -10,7 +10,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::{Offset, PlantedBug};
+use headwater_base::{Offset, planted};
 use headwater_metadata::{ConfigResource, MetadataVersion};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::abort_transaction_record::AbortTransactionRecord;
@@ -104,9 +104,7 @@ pub struct Activate(pub Bootstrap);
 impl Controller {
     /// The offset at which the open metadata transaction began, and the state before it.
     fn open_transaction(&self) -> Option<(Offset, &State)> {
-        if self.planted == PlantedBug::MetadataTransactionLeftOpen {
-            return None;
-        }
+        planted!(self.planted, MetadataTransactionLeftOpen, return None);
         self.before_transaction.as_ref().map(|(offset, state)| (*offset, &**state))
     }
 

@@ -15,7 +15,7 @@
 //! Beyond Kafka: any member of the ISR can remove itself, by listing itself with [`LEAVING_EPOCH`]. If it leads, another member is
 //! elected. The response is OPERATION_NOT_ATTEMPTED if no other member can lead.
 
-use headwater_base::{ErrorCode, NodeId, PartitionIndex, PlantedBug};
+use headwater_base::{ErrorCode, NodeId, PartitionIndex, planted};
 use headwater_metadata::{LeaderRecoveryState, Partition, TopicImage};
 use headwater_protocol::messages::alter_partition_request::{self as request, AlterPartitionRequest};
 use headwater_protocol::messages::alter_partition_response::{
@@ -177,24 +177,18 @@ impl Controller {
     }
 
     fn is_outdated(&self, wanted: &request::PartitionData, partition: &Partition) -> bool {
-        if self.planted == PlantedBug::IsrOfOldPartitionEpoch {
-            return false;
-        }
+        planted!(self.planted, IsrOfOldPartitionEpoch, return false);
         wanted.partition_epoch < partition.partition_epoch
     }
 
     fn may_be_in_sync(&self, member: &request::BrokerState) -> bool {
         let Some(broker) = self.state.image.cluster.broker(NodeId(member.broker_id)) else { return false };
-        if self.planted == PlantedBug::IsrOfOldIncarnation {
-            return broker.is_active();
-        }
+        planted!(self.planted, IsrOfOldIncarnation, return broker.is_active());
         broker.is_active() && [ANY_EPOCH, broker.epoch].contains(&member.broker_epoch)
     }
 
     fn joins_from_offline_directory(&self, partition: &Partition, replica: NodeId) -> bool {
-        if self.planted == PlantedBug::RejoinsWithoutFetch {
-            return false;
-        }
+        planted!(self.planted, RejoinsWithoutFetch, return false);
         !partition.isr.contains(&replica) && !self.has_directory_online(partition, replica)
     }
 }

@@ -7,7 +7,7 @@
 //! broker no longer has to another one. It is then not elected cleanly before it has caught up, unless it is the partition's
 //! only replica.
 
-use headwater_base::{ErrorCode, PartitionIndex, PlantedBug, Uuid};
+use headwater_base::{ErrorCode, PartitionIndex, Uuid, planted};
 use headwater_metadata::{BrokerRegistration, Partition, directory};
 use headwater_protocol::messages::assign_replicas_to_dirs_request::AssignReplicasToDirsRequest;
 use headwater_protocol::messages::assign_replicas_to_dirs_response::{
@@ -92,9 +92,7 @@ impl Controller {
     }
 
     fn has_lost_log(&self, broker: &BrokerRegistration, partition: &Partition, target: Uuid) -> bool {
-        if matches!(self.planted, PlantedBug::EmptyLastLeaderElected | PlantedBug::EmptyReplicaStaysInSync) {
-            return false;
-        }
+        planted!(self.planted, EmptyLastLeaderElected | EmptyReplicaStaysInSync, return false);
         let was_replaced = |old: Uuid| old != target && !broker.has_online_directory(old);
         partition.replicas.len() > 1
             && (target == directory::LOST || partition.directory(broker.id).is_some_and(was_replaced))

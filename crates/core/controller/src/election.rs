@@ -6,7 +6,7 @@
 //!   the ISR, although it is fenced, until this controller has had a heartbeat from a member that can lead.
 //! - No unclean election is held while a replica that could be elected cleanly is presumed dead and its session has not expired.
 
-use headwater_base::{NodeId, PartitionIndex, PlantedBug, Uuid};
+use headwater_base::{NodeId, PartitionIndex, Uuid, planted};
 use headwater_metadata::{Partition, TopicImage, directory};
 use headwater_protocol::metadata::MetadataRecord;
 
@@ -49,9 +49,7 @@ impl Controller {
     }
 
     fn election_of(&self, topic: &TopicImage) -> Election {
-        if self.planted == PlantedBug::ElectsOutOfSync {
-            return Election::Unclean;
-        }
+        planted!(self.planted, ElectsOutOfSync, return Election::Unclean);
         if self.unclean_election_enabled(&topic.name) { Election::Unclean } else { Election::Online }
     }
 

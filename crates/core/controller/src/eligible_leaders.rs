@@ -4,7 +4,7 @@
 //! committed records, and can lead when the ISR is empty (`partition_change.rs`). That holds only if the controller and all brokers use
 //! the same value. So it is set for the cluster, never for one broker, and changing it clears the ELR.
 
-use headwater_base::{PartitionIndex, PlantedBug};
+use headwater_base::{PartitionIndex, planted};
 use headwater_metadata::{ConfigResource, ResourceType, TopicImage};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::clear_elr_record::ClearElrRecord;
@@ -51,9 +51,7 @@ impl Controller {
 
     /// The `ClearElrRecord`s that must follow these configuration changes.
     pub(crate) fn eligibility_cleared(&self, changes: &[MetadataRecord]) -> Vec<MetadataRecord> {
-        if self.planted == PlantedBug::EligibleUnderOtherMinimum {
-            return Vec::new();
-        }
+        planted!(self.planted, EligibleUnderOtherMinimum, return Vec::new());
         if !self.has_eligible_leaders() {
             return Vec::new();
         }

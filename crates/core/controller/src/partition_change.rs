@@ -16,7 +16,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::{NodeId, PartitionIndex, PlantedBug, Uuid};
+use headwater_base::{NodeId, PartitionIndex, PlantedBug, Uuid, planted};
 use headwater_metadata::partition::NO_LEADER_CHANGE;
 use headwater_metadata::{LeaderRecoveryState, Partition};
 use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord;
@@ -163,16 +163,12 @@ impl<'a> PartitionChange<'a> {
         let left = before.filter(|replica| !self.target_isr.contains(replica));
         let eligible = left.filter(|replica| self.keeps_log(*replica)).collect();
         let eligible = java_hash_map::order_by_hash(eligible, 16, |replica| replica.0.unsigned_abs());
-        if planted == PlantedBug::EligibleWhileCommitting {
-            return eligible;
-        }
+        planted!(planted, EligibleWhileCommitting, return eligible);
         if self.target_isr.len() < min_isr { eligible } else { Vec::new() }
     }
 
     fn keeps_log(&self, replica: NodeId) -> bool {
-        if self.rules.planted == PlantedBug::EligibleWithoutLog {
-            return Some(replica) != self.crashed;
-        }
+        planted!(self.rules.planted, EligibleWithoutLog, return Some(replica) != self.crashed);
         Some(replica) != self.crashed && self.target_replicas.contains(&replica)
     }
 

@@ -10,7 +10,7 @@
 
 use std::collections::BTreeSet;
 
-use headwater_base::{ErrorCode, NodeId, PlantedBug, Uuid};
+use headwater_base::{ErrorCode, NodeId, Uuid, planted};
 use headwater_metadata::{BrokerRegistration, MetadataVersion, directory};
 use headwater_protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature};
 use headwater_protocol::messages::broker_registration_response::BrokerRegistrationResponse;
@@ -159,9 +159,11 @@ impl Controller {
     /// `is_intact`: the broker has all records that its old incarnation has acknowledged.
     fn end_incarnation(&self, broker: NodeId, is_intact: bool, records: &mut Vec<MetadataRecord>) {
         let in_sync = self.in_sync_on(broker);
-        if self.planted == PlantedBug::EligibleAfterCrash {
-            return self.clean_leader_and_isr_updates(&in_sync, AvailabilityChange::Goes(broker), records);
-        }
+        planted!(
+            self.planted,
+            EligibleAfterCrash,
+            return self.clean_leader_and_isr_updates(&in_sync, AvailabilityChange::Goes(broker), records)
+        );
         if is_intact {
             return self.clean_leader_and_isr_updates(
                 &in_sync,

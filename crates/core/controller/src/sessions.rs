@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::{NodeId, Offset, PlantedBug};
+use headwater_base::{NodeId, Offset, planted};
 use headwater_quota::TokenBucket;
 
 use crate::mutation_quota::MutationQuotas;
@@ -167,9 +167,7 @@ impl crate::Controller {
         self.mutations = MutationQuotas::default();
         for broker in self.state.image.cluster.brokers() {
             self.sessions.registered(broker.id);
-            if self.planted == PlantedBug::FailoverWithoutSessions {
-                continue;
-            }
+            planted!(self.planted, FailoverWithoutSessions, continue);
             if broker.fenced {
                 self.sessions.presumed_dead.insert(broker.id, now_ms);
             } else {

@@ -11,7 +11,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PlantedBug};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, planted};
 
 use crate::leader::Follower;
 use crate::{Leader, Registration};
@@ -65,9 +65,7 @@ pub(crate) struct Pending {
 impl Leader {
     /// Whether a replica is in the maximal ISR: the committed ISR plus a pending addition.
     pub(crate) fn is_maybe_in_sync(&self, node: NodeId) -> bool {
-        if self.planted == PlantedBug::JoiningNotCounted {
-            return self.registration.isr.contains(&node);
-        }
+        planted!(self.planted, JoiningNotCounted, return self.registration.isr.contains(&node));
         let joining = self.pending.as_ref().and_then(|pending| pending.joining);
         self.registration.isr.contains(&node) || joining == Some(node)
     }
@@ -90,9 +88,7 @@ impl Leader {
     /// The next ISR change, if one is due: adds a replica that has reached the high watermark and the start of this epoch, or removes
     /// those that have not caught up for `replica.lag.time.max.ms`. `None` while another change is pending.
     pub fn propose(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> Option<Proposal> {
-        if self.planted == PlantedBug::TwoProposals {
-            return self.next_change(brokers, now_ms);
-        }
+        planted!(self.planted, TwoProposals, return self.next_change(brokers, now_ms));
         if self.pending.is_some() {
             return None;
         }
@@ -101,20 +97,14 @@ impl Leader {
 
     /// The end offset that a replica needs to join the ISR.
     fn join_offset(&self) -> Offset {
-        if self.planted == PlantedBug::JoinsBeforeEpochStart {
-            return self.high_watermark;
-        }
-        if self.planted == PlantedBug::JoinsBelowWatermark {
-            return self.epoch_start;
-        }
+        planted!(self.planted, JoinsBeforeEpochStart, return self.high_watermark);
+        planted!(self.planted, JoinsBelowWatermark, return self.epoch_start);
         self.high_watermark.max(self.epoch_start)
     }
 
     /// Whether a member of the ISR has not caught up for `replica.lag.time.max.ms`.
     fn lags(&self, node: NodeId, now_ms: i64) -> bool {
-        if self.planted == PlantedBug::LaggardsStay {
-            return false;
-        }
+        planted!(self.planted, LaggardsStay, return false);
         let follower = self.followers.get(&node);
         node != self.local
             && follower.is_none_or(|it| !it.is_caught_up(self.end_offset, now_ms, self.max_lag_ms))
@@ -138,9 +128,7 @@ impl Leader {
         if isr == self.registration.isr {
             return None;
         }
-        if self.planted == PlantedBug::ShrinksAlone {
-            self.registration.isr.retain(|node| isr.contains(node));
-        }
+        planted!(self.planted, ShrinksAlone, self.registration.isr.retain(|node| isr.contains(node)));
         let number = self.next_proposal;
         self.next_proposal += 1;
         self.pending = Some(Pending { number, joining });
@@ -184,11 +172,8 @@ impl Leader {
             ) => Verdict::AwaitMetadata,
             Answer::Refused(_) => Verdict::Retry,
         };
-        if let (PlantedBug::UnansweredForgotten, Verdict::Retry)
-        | (PlantedBug::OutdatedForgotten, Verdict::AwaitMetadata) = (self.planted, verdict)
-        {
-            self.pending = None;
-        }
+        planted!(self.planted, UnansweredForgotten, verdict == Verdict::Retry, self.pending = None);
+        planted!(self.planted, OutdatedForgotten, verdict == Verdict::AwaitMetadata, self.pending = None);
         verdict
     }
 }

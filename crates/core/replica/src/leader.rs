@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug};
+use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug, planted};
 
 use crate::isr::Pending;
 
@@ -150,10 +150,10 @@ impl Leader {
         }
         (follower.end_offset, follower.log_start_offset) = (Some(end_offset), log_start_offset);
         follower.last_fetch = (now_ms, self.end_offset);
-        if self.planted == PlantedBug::JoinsWithoutBrokerEpoch {
+        planted!(self.planted, JoinsWithoutBrokerEpoch, {
             follower.broker_epoch = -1;
             return true;
-        }
+        });
         follower.broker_epoch = broker_epoch;
         true
     }
@@ -164,9 +164,7 @@ impl Leader {
             registration.leader_epoch, self.registration.leader_epoch,
             "another epoch is another leader"
         );
-        if self.planted == PlantedBug::OlderRegistrationTaken {
-            self.registration.partition_epoch = i32::MIN;
-        }
+        planted!(self.planted, OlderRegistrationTaken, self.registration.partition_epoch = i32::MIN);
         if registration.partition_epoch > self.registration.partition_epoch {
             self.set_registration(registration);
             self.pending = None;
@@ -183,9 +181,7 @@ impl Leader {
 
     /// Until its next fetch, a replica neither joins the ISR nor holds the high watermark back: its log directory may have failed.
     pub(crate) fn forget_progress(&mut self, node: NodeId) {
-        if self.planted == PlantedBug::RejoinsWithoutFetch {
-            return;
-        }
+        planted!(self.planted, RejoinsWithoutFetch, return);
         if let Some(follower) = self.followers.get_mut(&node) {
             (follower.end_offset, follower.caught_up_ms) = (None, NEVER_MS);
         }

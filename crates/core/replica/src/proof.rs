@@ -13,7 +13,7 @@
 //! Fetching again drops records, which an in-sync replica must not do. The follower is not in sync in that case: compaction keeps the
 //! last batch of the range that it cleans, so a gap at the follower's end means that a later record is committed.
 
-use headwater_base::{LeaderEpoch, Offset, PlantedBug};
+use headwater_base::{LeaderEpoch, Offset, PlantedBug, planted};
 
 use crate::LogEnd;
 
@@ -62,13 +62,15 @@ impl Tail {
         if end.offset <= high_watermark.max(evidence.log_start_offset) || end.epoch >= evidence.leader_epoch {
             return Proof::Proven;
         }
-        if planted == PlantedBug::UnprovenRecordsKept {
+        planted!(
+            planted,
+            UnprovenRecordsKept,
             return if is_compacted && end.offset < evidence.high_watermark {
                 Proof::Refetch
             } else {
                 Proof::Proven
-            };
-        }
+            }
+        );
         match evidence.first_batch {
             Some((_, epoch)) if epoch == end.epoch => Proof::Proven,
             Some((base, _)) if base > evidence.from || evidence.from < end.offset => Proof::Refetch,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::{NodeId, Offset, PlantedBug};
+use headwater_base::{NodeId, Offset, planted};
 
 use crate::{Leader, Strength};
 
@@ -32,9 +32,11 @@ impl Leader {
     /// Below `min.insync.replicas` it does not move, or a consumer could read what the next leader lacks. A replica that has caught up
     /// and may join the ISR also counts, or it could never reach the high watermark. `brokers` are the eligible ones, with their epochs.
     pub fn advance(&mut self, brokers: &BTreeMap<NodeId, i64>, now_ms: i64) -> bool {
-        if self.planted == PlantedBug::CommitsUnderMinIsr {
-            return self.advance_to(self.smallest_end(brokers, now_ms));
-        }
+        planted!(
+            self.planted,
+            CommitsUnderMinIsr,
+            return self.advance_to(self.smallest_end(brokers, now_ms))
+        );
         !self.is_under_min_isr() && self.advance_to(self.smallest_end(brokers, now_ms))
     }
 
@@ -46,15 +48,13 @@ impl Leader {
         };
         let ends = self.followers.iter().filter(|(node, _)| counts(**node));
         let ends = ends.map(|(_, follower)| follower.end_offset.unwrap_or(Offset::NONE));
-        if self.planted == PlantedBug::CommitsByCount {
-            return ends.max().into_iter().fold(self.held, Offset::min);
-        }
-        if self.planted == PlantedBug::CommitsUnheld {
-            return ends.min().unwrap_or(self.held);
-        }
-        if self.planted == PlantedBug::UnheardNotCounted {
-            return ends.filter(|end| *end != Offset::NONE).fold(self.held, Offset::min);
-        }
+        planted!(self.planted, CommitsByCount, return ends.max().into_iter().fold(self.held, Offset::min));
+        planted!(self.planted, CommitsUnheld, return ends.min().unwrap_or(self.held));
+        planted!(
+            self.planted,
+            UnheardNotCounted,
+            return ends.filter(|end| *end != Offset::NONE).fold(self.held, Offset::min)
+        );
         ends.fold(self.held, Offset::min)
     }
 

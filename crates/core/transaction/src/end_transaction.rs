@@ -28,7 +28,7 @@
 //! In both protocols, requests for a prepared transaction get CONCURRENT_TRANSACTIONS until its markers are written.
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{PlantedBug, ProducerId};
+use headwater_base::{ProducerId, planted};
 use headwater_coordinator::Ticket;
 
 use crate::event::EventKind;
@@ -95,9 +95,12 @@ impl Shard {
 impl Transaction {
     /// Validates EndTxn against the current state, by the rules of the client's protocol version.
     fn how_to_end(&self, context: &Context<'_>, request: &EndTransaction) -> Result<End, ErrorCode> {
-        if context.config.planted == PlantedBug::DecidesAnew && self.producer.id == request.producer.id {
-            return Ok(End::Now);
-        }
+        planted!(
+            context.config.planted,
+            DecidesAnew,
+            self.producer.id == request.producer.id,
+            return Ok(End::Now)
+        );
         if request.client_version >= EPOCH_PER_TRANSACTION {
             return self.end_v2(request);
         }

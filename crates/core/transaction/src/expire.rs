@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_base::PlantedBug;
+use headwater_base::planted;
 
 use crate::event::{Event, EventKind};
 use crate::operation::{Context, Decision, Effect, Refusal, Soft};
@@ -38,11 +38,11 @@ impl Shard {
         let Some(known) = open else {
             return Decision { soft: vec![Soft::Timer(key, None)], ..Decision::default() };
         };
-        if context.config.planted == PlantedBug::TimeoutWithoutFence
-            && let Ok(next) = known.ending(context, false, 0, None)
-        {
-            return self.write(context, next, EventKind::TimedOut);
-        }
+        planted!(context.config.planted, TimeoutWithoutFence, {
+            if let Ok(next) = known.ending(context, false, 0, None) {
+                return self.write(context, next, EventKind::TimedOut);
+            }
+        });
         match known.fenced(context, None) {
             Ok(next) => self.write(context, next, EventKind::TimedOut),
             Err(Refusal::NeedsProducerId | Refusal::Error(_)) => Decision {

@@ -11,7 +11,7 @@
 //! after a lost response gets the same epoch again.
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{PlantedBug, ProducerEpoch, ProducerId};
+use headwater_base::{ProducerEpoch, ProducerId, planted};
 use headwater_coordinator::Ticket;
 
 use crate::event::EventKind;
@@ -77,10 +77,12 @@ impl Shard {
             start_ms: -1,
             ..known.to(TransactionState::Empty, context.wall_ms)
         };
-        if context.config.planted == PlantedBug::EpochNotRaised && known.producer.epoch != ProducerEpoch::NONE
-        {
-            return Ok(Transaction { producer: known.producer, ..next });
-        }
+        planted!(
+            context.config.planted,
+            EpochNotRaised,
+            known.producer.epoch != ProducerEpoch::NONE,
+            return Ok(Transaction { producer: known.producer, ..next })
+        );
         Ok(next)
     }
 }

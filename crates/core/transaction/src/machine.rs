@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_base::{Offset, PlantedBug, ProducerId};
+use headwater_base::{Offset, ProducerId, planted};
 use headwater_coordinator::Machine;
 use headwater_protocol::{EncodeError, FrameError};
 
@@ -51,9 +51,7 @@ impl Machine for Shard {
     /// Restarts the timers of open transactions with their remaining time, and resends the markers of prepared ones.
     fn loaded(&mut self, context: &Context<'_>) {
         for Transaction { id, state, start_ms, timeout_ms, .. } in self.transactions.values() {
-            if context.config.planted == PlantedBug::PreparedForgotten && state.is_prepared() {
-                continue;
-            }
+            planted!(context.config.planted, PreparedForgotten, state.is_prepared(), continue);
             if *state == TransactionState::Ongoing {
                 // If the clock was set back, the transaction gets at most its full timeout.
                 let timeout_ms = i64::from(*timeout_ms).max(0);

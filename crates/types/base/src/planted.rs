@@ -1,5 +1,23 @@
 //! Bugs that the simulation injects into the product, to verify that its invariants detect them.
 
+/// Whether this build contains the bugs. Installs and packages do not.
+pub const ENABLED: bool = cfg!(feature = "planted-bugs");
+
+/// `planted!(selected, Bug, [condition,] action)` runs the action if that [`PlantedBug`] is selected and the condition is true.
+///
+/// Without the feature `planted-bugs`, the action is type-checked and generates no code.
+#[macro_export]
+macro_rules! planted {
+    ($selected:expr, $($bug:ident)|+, $action:expr) => {
+        $crate::planted!($selected, $($bug)|+, true, $action)
+    };
+    ($selected:expr, $($bug:ident)|+, $condition:expr, $action:expr) => {
+        if $crate::planted::ENABLED && matches!($selected, $($crate::PlantedBug::$bug)|+) && $condition {
+            $action;
+        }
+    };
+}
+
 /// An injected bug. The simulated runtime backend selects it (`Runtime::planted`), and pure state machines receive it in their
 /// configuration. On the real backend it is always [`PlantedBug::Nothing`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -19,7 +19,7 @@ mod truncate;
 
 use std::sync::Arc;
 
-use headwater_base::{LeaderEpoch, Offset, PlantedBug, Uuid};
+use headwater_base::{LeaderEpoch, Offset, Uuid, planted};
 
 use crate::aside::SetAside;
 use crate::config::LogConfig;
@@ -117,9 +117,7 @@ impl Log {
     /// watermark.
     #[must_use]
     pub fn last_stable_offset(&self, high_watermark: Offset) -> Offset {
-        if self.config.planted == PlantedBug::StablePastOpen {
-            return high_watermark;
-        }
+        planted!(self.config.planted, StablePastOpen, return high_watermark);
         let unstable = self.producers.first_unstable_offset(high_watermark);
         unstable.map_or(high_watermark, |offset| offset.max(self.log_start_offset).min(high_watermark))
     }

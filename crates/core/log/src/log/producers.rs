@@ -1,6 +1,6 @@
 //! Persistence of producer state: snapshots, and the replay of the batches after them.
 
-use headwater_base::{Offset, PlantedBug};
+use headwater_base::{Offset, planted};
 use headwater_records::{BatchHeader, BatchView};
 
 use super::Log;
@@ -166,9 +166,7 @@ impl Log {
                 entry.last_offset >= from.max(segment.base()) && entry.last_offset < end
             };
             wanted.extend(replayed.iter().filter(here));
-            if self.config.planted == PlantedBug::AbortedForgotten {
-                wanted.clear();
-            }
+            planted!(self.config.planted, AbortedForgotten, wanted.clear());
             if wanted != stored || power_lost && replayed.iter().any(|entry| here(&entry)) {
                 segment.set_aborted(wanted)?;
             }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_base::{Offset, PlantedBug};
+use headwater_base::{Offset, planted};
 
 use super::Log;
 use super::sync::SyncState;
@@ -136,9 +136,7 @@ impl Log {
             file.sync_data().map_err(LogError::io(&self.dir))?;
         }
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
-        if self.config.planted == PlantedBug::ProducersOutliveTruncation {
-            return self.forget_compacted(end);
-        }
+        planted!(self.config.planted, ProducersOutliveTruncation, return self.forget_compacted(end));
         self.producers = self.load_producers(end, now_ms)?;
         self.forget_compacted(end)
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use headwater_base::{ErrorCode, METADATA_TOPIC, NodeId, PlantedBug, Uuid};
+use headwater_base::{ErrorCode, METADATA_TOPIC, NodeId, Uuid, planted};
 use headwater_protocol::messages::vote_request::{PartitionData, TopicData, VoteRequest};
 use headwater_protocol::messages::vote_response::VoteResponse;
 
@@ -101,9 +101,7 @@ impl<L: RaftLog> Raft<L> {
 
     /// The directory id for a Vote request. The receiver rejects a mismatch, so that a new disk cannot vote for the old one.
     fn directory_to_ask(&self, voter: ReplicaKey) -> Uuid {
-        if self.has(PlantedBug::NewDiskVotes) {
-            return Uuid::ZERO;
-        }
+        planted!(self.config.planted, NewDiskVotes, return Uuid::ZERO);
         voter.directory_id
     }
 

@@ -3,7 +3,7 @@
 //! A voter's fetch offset acknowledges that it has all earlier records on disk. A fetch at the log end waits until there are records,
 //! the high watermark advances, or it times out. The leader sends records before they are committed or synced locally.
 
-use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, NodeId, Offset, PlantedBug, Uuid};
+use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, NodeId, Offset, Uuid, planted};
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest};
 use headwater_protocol::messages::fetch_response::{
@@ -105,9 +105,7 @@ impl<L: RaftLog> Raft<L> {
 
     /// Whether a replica that fetches at this position has the leader's records before it.
     fn counts_for_commit(&self, position: &FetchPosition) -> bool {
-        if self.has(PlantedBug::DivergedVoterCounts) {
-            return true;
-        }
+        planted!(self.config.planted, DivergedVoterCounts, return true);
         *position == FetchPosition::Valid
     }
 

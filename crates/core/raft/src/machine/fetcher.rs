@@ -9,7 +9,7 @@
 //! | an error, or no response | back off, then alternate between another server and the leader |
 
 use headwater_base::config::host_port::HostPort;
-use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, Offset, PlantedBug, Uuid};
+use headwater_base::{ErrorCode, LeaderEpoch, METADATA_TOPIC, Offset, Uuid, planted};
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic, ReplicaState};
 use headwater_protocol::messages::fetch_response::FetchResponse;
@@ -109,9 +109,7 @@ impl<L: RaftLog> Raft<L> {
     }
 
     fn waits_for_disk(&self) -> bool {
-        if self.has(PlantedBug::VoterFetchesBeforeSync) {
-            return false;
-        }
+        planted!(self.config.planted, VoterFetchesBeforeSync, return false);
         self.syncing.is_some()
     }
 
@@ -283,9 +281,7 @@ impl<L: RaftLog> Raft<L> {
 
     /// The end offset of the prefix that this log shares with the leader's.
     fn common_end(&self, diverging: LogEnd) -> Offset {
-        if self.has(PlantedBug::VoterTruncatesToWatermark) {
-            return self.high_watermark;
-        }
+        planted!(self.config.planted, VoterTruncatesToWatermark, return self.high_watermark);
         truncation_offset(self.log.end_of_epoch(diverging.epoch), diverging)
     }
 
@@ -300,9 +296,7 @@ impl<L: RaftLog> Raft<L> {
         self.log.truncate_to(offset, self.now.wall_ms)?;
         let end = self.log.end().offset;
         self.durable_end_offset = self.durable_end_offset.min(end);
-        if self.has(PlantedBug::VotersSurviveTruncation) {
-            return Ok(());
-        }
+        planted!(self.config.planted, VotersSurviveTruncation, return Ok(()));
         self.history.truncate_to(end);
         Ok(())
     }

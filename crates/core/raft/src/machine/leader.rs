@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use headwater_base::{NodeId, Offset, PlantedBug};
+use headwater_base::{NodeId, Offset, planted};
 
 use super::fetch::ParkedFetch;
 use super::replicas::Replicas;
@@ -183,27 +183,23 @@ impl<L: RaftLog> Raft<L> {
             false => leader.replicas.of(voter.key).map_or(Offset::ZERO, |replica| replica.log_end_offset),
         };
         let Some(majority) = self.voters().reached_by_majority(on_disk) else { return };
-        if self.has(PlantedBug::CommitsEarlierEpoch) {
+        planted!(self.config.planted, CommitsEarlierEpoch, {
             self.high_watermark = self.high_watermark.max(majority);
             return;
-        }
+        });
         if majority > leader.epoch_start {
             self.high_watermark = self.high_watermark.max(majority);
         }
     }
 
     fn own_end_on_disk(&self) -> Offset {
-        if self.has(PlantedBug::LeaderCountsUnsynced) {
-            return self.log.end().offset;
-        }
+        planted!(self.config.planted, LeaderCountsUnsynced, return self.log.end().offset);
         self.durable_end_offset
     }
 
     /// The time at which the leader resigns unless a majority fetches. The others may have a new leader by then.
     pub(super) fn check_quorum_at_ms(&self, leader: &Leader) -> i64 {
-        if self.has(PlantedBug::NoCheckQuorum) {
-            return NEVER;
-        }
+        planted!(self.config.planted, NoCheckQuorum, return NEVER);
         let heard_at_ms = |voter: &VoterNode| match voter.key.names(self.config.local.key) {
             true => NEVER,
             false => leader.replicas.of(voter.key).map_or(leader.since_ms, |replica| replica.heard_at_ms),

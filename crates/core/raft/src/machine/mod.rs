@@ -41,7 +41,7 @@ mod voter_change;
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_base::config::host_port::HostPort;
-use headwater_base::{ErrorCode, NodeId, Offset, PlantedBug};
+use headwater_base::{ErrorCode, NodeId, Offset, planted};
 
 use crate::election_state::ElectionState;
 use crate::history::{Membership, VoterHistory};
@@ -128,10 +128,10 @@ impl<L: RaftLog> Raft<L> {
             self.proceed();
         } else {
             self.persisted = self.election;
-            if self.has(PlantedBug::VoteNotPersisted) {
+            planted!(self.config.planted, VoteNotPersisted, {
                 let without_vote = ElectionState { voted: None, ..self.election };
                 return self.actions.insert(first_action, Action::PersistElectionState(without_vote));
-            }
+            });
             self.actions.insert(first_action, Action::PersistElectionState(self.election));
         }
     }
@@ -219,10 +219,6 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    fn has(&self, bug: PlantedBug) -> bool {
-        self.config.planted == bug
-    }
-
     fn local_id(&self) -> NodeId {
         self.config.local.key.node_id
     }
@@ -257,9 +253,7 @@ impl<L: RaftLog> Raft<L> {
     /// The voter set and `kraft.version` for a snapshot that ends at `end_offset`.
     #[must_use]
     pub fn membership_at(&self, end_offset: Offset) -> &Membership {
-        if self.has(PlantedBug::SnapshotWithLatestVoters) {
-            return self.membership();
-        }
+        planted!(self.config.planted, SnapshotWithLatestVoters, return self.membership());
         self.history.at(end_offset)
     }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 
-use headwater_base::{Offset, PlantedBug};
+use headwater_base::{Offset, planted};
 
 use super::fetcher::Fetcher;
 use super::{Config, Now, Raft, State};
@@ -126,10 +126,15 @@ impl<L: RaftLog> Raft<L> {
     /// A restarted leader does not resume its epoch: a power loss may have dropped records, and an offset and epoch must identify a
     /// single record.
     fn resume(&mut self) {
-        if self.has(PlantedBug::LeaderContinuesEpoch) && self.election.leader_id == Some(self.local_id()) {
-            self.persisted = ElectionState::INITIAL;
-            return self.become_leader([self.local_id()].into());
-        }
+        planted!(
+            self.config.planted,
+            LeaderContinuesEpoch,
+            self.election.leader_id == Some(self.local_id()),
+            {
+                self.persisted = ElectionState::INITIAL;
+                return self.become_leader([self.local_id()].into());
+            }
+        );
         match self.election.leader_id {
             Some(leader) if leader != self.local_id() => return self.follow(leader, Vec::new()),
             Some(_) => self.enter_next_epoch(),

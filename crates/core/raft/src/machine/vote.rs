@@ -9,7 +9,7 @@
 //! By the log: yes if the candidate's log ends in a later epoch, or in the same one and is not shorter. An observer responds like a
 //! voter, because a record that it has not fetched yet may make it one.
 
-use headwater_base::{ErrorCode, LeaderEpoch, NodeId, PlantedBug};
+use headwater_base::{ErrorCode, LeaderEpoch, NodeId, planted};
 use headwater_protocol::messages::vote_request::{PartitionData, VoteRequest};
 use headwater_protocol::messages::vote_response::{self, VoteResponse};
 
@@ -69,16 +69,17 @@ impl<L: RaftLog> Raft<L> {
     /// Whether the candidate's log is at least as recent as this one.
     fn is_up_to_date(&self, asked: &PartitionData) -> bool {
         let end = self.log.end();
-        if self.has(PlantedBug::VoteByOffsetAlone) {
-            return asked.last_offset >= end.offset.0;
-        }
+        planted!(self.config.planted, VoteByOffsetAlone, return asked.last_offset >= end.offset.0);
         (asked.last_offset_epoch, asked.last_offset) >= (end.epoch.0, end.offset.0)
     }
 
     fn give_vote(&mut self, candidate: ReplicaKey, is_up_to_date: bool) -> bool {
-        if self.has(PlantedBug::VotesTwice) && self.election.leader_id.is_none() && is_up_to_date {
-            self.election.voted = None;
-        }
+        planted!(
+            self.config.planted,
+            VotesTwice,
+            self.election.leader_id.is_none() && is_up_to_date,
+            self.election.voted = None
+        );
         match self.election.voted {
             _ if self.election.leader_id.is_some() => false,
             Some(voted) => voted.names(candidate),

@@ -3,7 +3,7 @@
 //! Sets that differ in one voter cannot have two majorities without a common member. So a change begins only when the one before is
 //! committed, and when the leader has committed a record of its own epoch, which rules out a change that an earlier leader began.
 
-use headwater_base::{ErrorCode, Offset, PlantedBug};
+use headwater_base::{ErrorCode, Offset, planted};
 use headwater_protocol::messages::add_raft_voter_response::AddRaftVoterResponse;
 use headwater_protocol::messages::remove_raft_voter_response::RemoveRaftVoterResponse;
 
@@ -83,9 +83,12 @@ impl<L: RaftLog> Raft<L> {
     /// Whether a change may begin now.
     pub(super) fn check_no_change_pending(&self) -> Result<(), VoterChangeError> {
         let is_pending = self.leader().is_some_and(|leader| leader.change.is_some());
-        if self.has(PlantedBug::TwoVoterChanges) && !is_pending && self.is_established_leader() {
-            return Ok(());
-        }
+        planted!(
+            self.config.planted,
+            TwoVoterChanges,
+            !is_pending && self.is_established_leader(),
+            return Ok(())
+        );
         let waits_for = if is_pending {
             "leader to handle previous voter change request"
         } else if !self.is_established_leader() {

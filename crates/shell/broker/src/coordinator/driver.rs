@@ -11,7 +11,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{Offset, PlantedBug};
+use headwater_base::{Offset, planted};
 use headwater_coordinator::{Machine, Reply, TransactionalWrite, append_error};
 use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression};
 use headwater_runtime::sync::{Closed, Either, Either3, mpsc, oneshot, select2, select3};
@@ -300,10 +300,10 @@ impl<S: CoordinatorService> Driver<S> {
             let base_offset = self.appended(key, append).await?;
             let producer = transaction.map(|transaction| transaction.producer_id);
             for (offset, record) in (base_offset.0..).map(Offset).zip(records) {
-                if self.runtime.planted() == PlantedBug::OffsetsAtOnce {
+                planted!(self.runtime.planted(), OffsetsAtOnce, {
                     self.machine.apply(offset, None, record);
                     continue;
-                }
+                });
                 self.machine.apply(offset, producer, record);
             }
         }
@@ -317,18 +317,14 @@ impl<S: CoordinatorService> Driver<S> {
             .filter_map(|reply| Some(Release::Reply(self.waiting.remove(&reply.ticket)?, reply)));
         let released: Vec<_> = replies.chain(effects.into_iter().map(Release::Effect)).collect();
         for waits in released {
-            if self.runtime.planted() == PlantedBug::MarkersBeforeDecision
-                && matches!(waits, Release::Effect(_))
-            {
+            planted!(self.runtime.planted(), MarkersBeforeDecision, matches!(waits, Release::Effect(_)), {
                 self.release(waits);
                 continue;
-            }
-            if self.runtime.planted() == PlantedBug::AnswersBeforeDecision
-                && matches!(waits, Release::Reply(..))
-            {
+            });
+            planted!(self.runtime.planted(), AnswersBeforeDecision, matches!(waits, Release::Reply(..)), {
                 self.release(waits);
                 continue;
-            }
+            });
             if let Some(released) = self.pending.hold(key, waits) {
                 self.release(released);
             }

@@ -1,6 +1,6 @@
 //! The stop of a node: followers catch up, no more connections, controlled shutdown, logs closed, quorum closed, directories marked as clean.
 
-use headwater_base::PlantedBug;
+use headwater_base::planted;
 
 use super::{Node, NodeError};
 use crate::controller_calls::heartbeat;
@@ -42,9 +42,7 @@ impl Node {
 
     /// Lets followers catch up, while they can still connect and this node still follows others.
     async fn drain(&self) {
-        if self.broker.runtime.planted() == PlantedBug::StopsUndrained {
-            return;
-        }
+        planted!(self.broker.runtime.planted(), StopsUndrained, return);
         self.broker.storage.drain().await;
     }
 }

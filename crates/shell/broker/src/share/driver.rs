@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, PlantedBug};
+use headwater_base::{ErrorCode, planted};
 use headwater_runtime::sync::{Either, Either3, select2, select3};
 use headwater_runtime::{LineLimit, LocalBoxFuture, Tick};
 use headwater_share::state::{ReadStateSummary, WriteState};
@@ -156,9 +156,7 @@ impl<'a> Driver<'a> {
 
     fn write_state(&self, write: StateWrite) -> LocalBoxFuture<'a, Result<(), ErrorCode>> {
         let LeaderSharePartition { key, leader_epoch, context, .. } = self.partition;
-        if context.server.runtime.planted() == PlantedBug::ShareStateNotWritten {
-            return Box::pin(async { Ok(()) });
-        }
+        planted!(context.server.runtime.planted(), ShareStateNotWritten, return Box::pin(async { Ok(()) }));
         let stored = self.stored;
         let written = Stored { start_offset: write.start_offset, ..stored.get() };
         let write = WriteState {
@@ -190,9 +188,7 @@ impl<'a> Driver<'a> {
         Box::pin(async move {
             let Some(topic) = topic else { return Ok(()) };
             let written = dead_letters::write(partition, &topic, &letters).await;
-            if partition.context.server.runtime.planted() == PlantedBug::ShareArchivesWithoutLetter {
-                return Ok(());
-            }
+            planted!(partition.context.server.runtime.planted(), ShareArchivesWithoutLetter, return Ok(()));
             written.map_err(|why| format!("{}: {why}", topic.name))
         })
     }

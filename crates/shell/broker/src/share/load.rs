@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_base::{ErrorCode, LeaderEpoch, Offset, PlantedBug};
+use headwater_base::{ErrorCode, LeaderEpoch, Offset, planted};
 use headwater_runtime::LineLimit;
 use headwater_share::state::{InitializeState, ReadState, ReadStateSummary, StoredState, WriteState};
 use headwater_share::{SharePartition, StateWrite, client_error};
@@ -42,16 +42,14 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
     }
     let settings = partition.settings();
     let planted = partition.context.server.runtime.planted();
-    if planted == PlantedBug::ShareHolesSkipped {
-        start_offset = batches.last().map_or(start_offset, |last| last.first_offset);
-    }
+    planted!(
+        planted,
+        ShareHolesSkipped,
+        start_offset = batches.last().map_or(start_offset, |last| last.first_offset)
+    );
     let mut config = settings.partition;
-    if planted == PlantedBug::ShareKeysForgotten && !is_new {
-        config.order_by_key = false;
-    }
-    if planted == PlantedBug::ShareDeliveryTimesForgotten && !is_new {
-        config.deliver_at = false;
-    }
+    planted!(planted, ShareKeysForgotten, !is_new, config.order_by_key = false);
+    planted!(planted, ShareDeliveryTimesForgotten, !is_new, config.deliver_at = false);
     let machine = SharePartition::load(partition.now(), config, start_offset, &batches);
     let mut active = Active::new(machine, settings, state_epoch);
     active.has_unstored_count = has_unstored_count;

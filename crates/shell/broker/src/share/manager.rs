@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use headwater_base::{ErrorCode, PlantedBug, TopicIdPartition};
+use headwater_base::{ErrorCode, TopicIdPartition, planted};
 use headwater_runtime::IoPool;
 use headwater_runtime::sync::lock;
 use headwater_share::{SessionKey, ShareSessions};
@@ -91,9 +91,11 @@ impl SharePartitionManager {
             .flat_map(|all| all.values().cloned())
             .collect();
         for partition in partitions {
-            if self.context.server.runtime.planted() == PlantedBug::ShareReleasesAllMembers {
-                partition.members().iter().for_each(|member| partition.leave(member));
-            }
+            planted!(
+                self.context.server.runtime.planted(),
+                ShareReleasesAllMembers,
+                partition.members().iter().for_each(|member| partition.leave(member))
+            );
             partition.leave(&session.member);
         }
     }

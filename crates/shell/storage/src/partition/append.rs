@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use headwater_base::config::SubjectNameStrategy;
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{Offset, PlantedBug};
+use headwater_base::{Offset, planted};
 use headwater_log::{Append, AppendContext, AppendError, Origin, ProducerError};
 use headwater_records::validate::{self, RecordError, Refusal};
 use headwater_records::{Scratch, TimestampType};
@@ -436,9 +436,12 @@ impl Partition {
         if bytes > 0 {
             state.waiters.appended(&mut wakes);
         }
-        if settings.planted == PlantedBug::FlushForCommit && flush && acks == Acks::All {
-            return (Some(state.waiters.wait_for_flush(end)), wakes);
-        }
+        planted!(
+            settings.planted,
+            FlushForCommit,
+            flush && acks == Acks::All,
+            return (Some(state.waiters.wait_for_flush(end)), wakes)
+        );
         let ticket = match acks {
             Acks::All if flush => Some(state.waiters.wait_for_flush_and_commit(end, waiter)),
             Acks::Leader if flush => Some(state.waiters.wait_for_flush(end)),

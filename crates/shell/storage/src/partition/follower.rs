@@ -8,7 +8,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{LeaderEpoch, Offset, PlantedBug};
+use headwater_base::{LeaderEpoch, Offset, planted};
 use headwater_log::{AppendError, AsideKind, Log, LogError};
 use headwater_records::{BatchError, batches};
 use headwater_runtime::sync::{lock, oneshot};
@@ -88,16 +88,20 @@ impl Partition {
         let last_epoch = state.log.latest_epoch().unwrap_or(LeaderEpoch::NONE);
         let position =
             FollowerPosition { log_start_offset: state.log.log_start_offset(), log_end_offset, last_epoch };
-        if settings.planted == PlantedBug::FetchesBeforeSync {
-            return self.refetch(&state, epoch).unwrap_or(Following::From(position));
-        }
+        planted!(
+            settings.planted,
+            FetchesBeforeSync,
+            return self.refetch(&state, epoch).unwrap_or(Following::From(position))
+        );
         if settings.acks_on_disk() && state.log.durable_offset() < log_end_offset {
             state.sync = self.directory().committer.appended(self, state.sync, 0, Urgency::Urgent);
             return Following::Syncing(state.waiters.wait_for_flush(log_end_offset));
         }
-        if settings.planted == PlantedBug::EpochUnsaid {
-            return Following::From(FollowerPosition { last_epoch: LeaderEpoch::NONE, ..position });
-        }
+        planted!(
+            settings.planted,
+            EpochUnsaid,
+            return Following::From(FollowerPosition { last_epoch: LeaderEpoch::NONE, ..position })
+        );
         self.refetch(&state, epoch).unwrap_or(Following::From(position))
     }
 
@@ -147,9 +151,11 @@ impl Partition {
             };
             let outcome = pieces.into_iter().try_for_each(appended);
             state.leader = Some(leader);
-            if self.settings.load().planted == PlantedBug::FollowerCommitsAlone {
-                state.leader = Some(LeaderOffsets { high_watermark: state.log.log_end_offset(), ..leader });
-            }
+            planted!(
+                self.settings.load().planted,
+                FollowerCommitsAlone,
+                state.leader = Some(LeaderOffsets { high_watermark: state.log.log_end_offset(), ..leader })
+            );
             (outcome, self.start_sync(&mut state, bytes, now_ms))
         };
         wakes.wake();

@@ -6,7 +6,7 @@
 //! | the log is damaged | leaves, and rejoins at once as a follower | stays, and repairs the range |
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{LeaderEpoch, Offset, PlantedBug};
+use headwater_base::{LeaderEpoch, Offset, planted};
 
 use super::{Partition, Role, State};
 
@@ -73,9 +73,7 @@ impl Handover {
 impl Partition {
     /// Whether the replica has to stay out of the ISR for lack of disk space.
     pub(super) fn is_out_of_space(&self) -> bool {
-        if self.settings.load().planted == PlantedBug::FullDiskStaysInIsr {
-            return false;
-        }
+        planted!(self.settings.load().planted, FullDiskStaysInIsr, return false);
         self.directory.load().is_full()
     }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug};
+use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug, planted};
 use headwater_metadata::Partition as Registration;
 use headwater_replica::{Answer, Leader, Progress, Proposal, Strength, Verdict};
 use headwater_runtime::sync::oneshot;
@@ -42,9 +42,7 @@ impl LeaderState {
         self.held = self.held.max(held);
         self.rules.appended(log_end, self.held);
         self.rules.advance(&self.eligible, self.now_ms);
-        if self.planted == PlantedBug::CommitsAlone {
-            return self.held;
-        }
+        planted!(self.planted, CommitsAlone, return self.held);
         self.rules.high_watermark()
     }
 

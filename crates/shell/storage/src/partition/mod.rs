@@ -34,7 +34,7 @@ use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use arc_swap::ArcSwap;
-use headwater_base::{LeaderEpoch, Offset, PlantedBug, TopicIdPartition, TopicPartition};
+use headwater_base::{LeaderEpoch, Offset, TopicIdPartition, TopicPartition, planted};
 use headwater_log::Log;
 use headwater_runtime::sync::lock;
 
@@ -140,13 +140,15 @@ impl Partition {
         settings: PartitionSettings,
         high_watermark: Offset,
     ) -> Arc<Self> {
-        if settings.planted == PlantedBug::TruncatesToWatermark {
-            log.truncate_to(high_watermark, 0).expect("it is planted on disks without faults");
-        }
-        if settings.planted == PlantedBug::RestartCommitsAll {
+        planted!(
+            settings.planted,
+            TruncatesToWatermark,
+            log.truncate_to(high_watermark, 0).expect("it is planted on disks without faults")
+        );
+        planted!(settings.planted, RestartCommitsAll, {
             let log_end_offset = log.log_end_offset();
             return Self::with_committed(name, id, directory, log, settings, Some(log_end_offset));
-        }
+        });
         Self::with_committed(name, id, directory, log, settings, Some(high_watermark))
     }
 

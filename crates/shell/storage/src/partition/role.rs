@@ -11,7 +11,7 @@
 use std::sync::atomic::Ordering;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug};
+use headwater_base::{LeaderEpoch, NodeId, Offset, planted};
 use headwater_metadata::Partition as Registration;
 use headwater_runtime::sync::lock;
 
@@ -73,9 +73,11 @@ impl Partition {
             _ if leads => {
                 state.log.assign_epoch(epoch);
                 state.handover.elected(self.now_ms());
-                if settings.planted == PlantedBug::ElectionCommitsAll {
-                    state.high_watermark = state.log.log_end_offset();
-                }
+                planted!(
+                    settings.planted,
+                    ElectionCommitsAll,
+                    state.high_watermark = state.log.log_end_offset()
+                );
                 let latest = state.log.epochs().latest();
                 let epoch_start = latest.map_or(Offset::ZERO, |latest| latest.start_offset);
                 (state.leader, state.leading) = (None, None);
@@ -92,9 +94,11 @@ impl Partition {
                 });
                 let is_alone = registration.replicas.iter().all(|replica| *replica == node);
                 (state.leader, state.leading) = ((!is_alone).then_some(known), None);
-                if settings.planted == PlantedBug::DeposedAcknowledges {
-                    state.waiters.advanced(Offset(i64::MAX)).wake();
-                }
+                planted!(
+                    settings.planted,
+                    DeposedAcknowledges,
+                    state.waiters.advanced(Offset(i64::MAX)).wake()
+                );
                 state.assume(Role::Follower { epoch, leader: registration.leader })
             }
         }

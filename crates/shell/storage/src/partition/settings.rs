@@ -1,7 +1,7 @@
 //! A partition's settings, derived from its topic's configuration.
 
 use headwater_base::config::{AcksAll, CompressionType, TimestampType, TopicConfigValues};
-use headwater_base::{NodeId, PartitionIndex, PlantedBug, TopicPartition};
+use headwater_base::{NodeId, PartitionIndex, PlantedBug, TopicPartition, planted};
 use headwater_log::LogConfig;
 use headwater_records::validate::{Rules, decompressed_limit};
 use headwater_records::{Codec, Compression};
@@ -117,9 +117,7 @@ impl PartitionSettings {
     }
 
     fn has_manifest(&self) -> bool {
-        if self.planted == PlantedBug::NoManifest {
-            return false;
-        }
+        planted!(self.planted, NoManifest, return false);
         true
     }
 }

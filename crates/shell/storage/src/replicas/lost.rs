@@ -17,7 +17,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use headwater_base::{Offset, PlantedBug, TopicIdPartition, TopicPartition, Uuid};
+use headwater_base::{Offset, TopicIdPartition, TopicPartition, Uuid, planted};
 use headwater_metadata::Image;
 use headwater_metadata::directory::is_reserved;
 use headwater_runtime::sync::lock;
@@ -73,9 +73,7 @@ impl Storage {
 
     /// Compares the directories with the broker's registration, once, before any log is opened.
     pub(super) fn detect_rollbacks(&self, image: &Image) {
-        if self.runtime.planted() == PlantedBug::RollbackIgnored {
-            return;
-        }
+        planted!(self.runtime.planted(), RollbackIgnored, return);
         let config = self.config();
         if lock(&self.losses).rolled_back.is_some() || !config.roles.broker {
             return;
@@ -128,9 +126,7 @@ impl Storage {
 
     /// The registered epoch of this broker, if the marks of all directories cover it.
     fn marked_epoch(&self, image: &Image) -> Option<i64> {
-        if self.runtime.planted() == PlantedBug::EmptyLastLeaderElected {
-            return None;
-        }
+        planted!(self.runtime.planted(), EmptyLastLeaderElected, return None);
         let registration = image.cluster.broker(self.config().node_id)?;
         let mut marks = self.data.all().map(|directory| IncarnationMark::read(&*directory.disk));
         marks
@@ -140,12 +136,7 @@ impl Storage {
 
     /// Whether replicas that are opened now may be those of the previous process.
     pub(super) fn checks_for_losses(&self) -> bool {
-        if matches!(
-            self.runtime.planted(),
-            PlantedBug::EmptyLastLeaderElected | PlantedBug::EmptyReplicaStaysInSync
-        ) {
-            return false;
-        }
+        planted!(self.runtime.planted(), EmptyLastLeaderElected | EmptyReplicaStaysInSync, return false);
         !lock(&self.losses).is_complete
     }
 

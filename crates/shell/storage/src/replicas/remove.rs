@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{PlantedBug, TopicPartition};
+use headwater_base::{TopicPartition, planted};
 use headwater_metadata::{Image, LocalPartition};
 use headwater_runtime::Runtime;
 
@@ -29,9 +29,7 @@ impl Replicas {
         }
         for gone in removed.iter().filter(|gone| !is_deleted(gone)) {
             if let Some(partition) = self.storage.partitions.take(gone.topic_id, gone.index) {
-                if self.storage.runtime.planted() == PlantedBug::ReassignedStays {
-                    continue;
-                }
+                planted!(self.storage.runtime.planted(), ReassignedStays, continue);
                 partition.close(ErrorCode::NotLeaderOrFollower).wake();
                 tracing::info!(partition = %partition.name, "the replica was reassigned to another broker; deleting its log");
                 partitions.push(partition);
