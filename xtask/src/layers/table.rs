@@ -442,7 +442,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/services/query",
-        ours: &["schema", "sql", "client", "host", "serdes", "streams"],
+        ours: &["base", "schema", "sql", "client", "host", "serdes", "streams"],
         others: &[
             "axum",
             "base64",

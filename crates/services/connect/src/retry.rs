@@ -1,7 +1,9 @@
 //! The pauses between attempts during an outage.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_connect_data::{ConnectError, Result};
 use tokio::time::Instant;
 
@@ -14,7 +16,7 @@ const MIN_DELAY: Duration = Duration::from_millis(10);
 #[derive(Default)]
 pub(crate) struct Backoff {
     outage_start: Option<Instant>,
-    last_delay: Option<Duration>,
+    delays: Option<Delays>,
     /// In this outage, a step after the start has failed, so a successful start does not end it.
     pub has_failed_after_start: bool,
 }
@@ -32,8 +34,11 @@ impl Backoff {
             return Err(error);
         }
         self.note_outage(connector, &error, status, now)?;
-        let delay = self.last_delay.map_or(FIRST_DELAY, |last| last.saturating_mul(2));
-        Ok(*self.last_delay.insert(delay.min(millis(connector, "errors.retry.delay.max.ms")).max(MIN_DELAY)))
+        let delays = self.delays.get_or_insert_with(|| {
+            Delays::new(FIRST_DELAY, millis(connector, "errors.retry.delay.max.ms"))
+                .with_jitter(RandomState::new().hash_one(()))
+        });
+        Ok(delays.next_delay().max(MIN_DELAY))
     }
 
     /// Shows the cause in the status. Returns the error with which to fail after `errors.retry.timeout`.

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{CancellationToken, TaskResult};
 use headwater_sql::{PersistentQuery, TableStore};
@@ -146,7 +147,7 @@ async fn supervise(
     stop: CancellationToken,
 ) {
     stop.run_until_cancelled(session_timeout::shorten(&server, &application)).await;
-    let mut pause = *BACKOFF.start();
+    let mut delays = Delays::new(*BACKOFF.start(), *BACKOFF.end()).with_jitter(crate::engine::random());
     loop {
         let began = Instant::now();
         let Err(error) = run(&server, &application, &query, &stop).await else { return };
@@ -164,11 +165,10 @@ async fn supervise(
         if error.is_permanent {
             return;
         }
-        pause = if began.elapsed() > *BACKOFF.end() { *BACKOFF.start() } else { pause };
+        let pause = delays.after_run(began.elapsed());
         if stop.run_until_cancelled(tokio::time::sleep(pause)).await.is_none() {
             return;
         }
-        pause = (pause * 2).min(*BACKOFF.end());
     }
 }
 

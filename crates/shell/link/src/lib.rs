@@ -17,7 +17,6 @@
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
-pub mod backoff;
 mod destination;
 mod error;
 pub mod frames;
@@ -31,9 +30,9 @@ mod tests;
 mod transport;
 mod versions;
 
-pub use backoff::Backoff;
 pub use destination::Destination;
 pub use error::{LinkError, LinkErrorKind, Result};
+pub use headwater_base::backoff::{self, Backoff};
 pub use link::{Answer, CONNECTED, Link, LinkConfig, NOT_CONNECTED};
 pub use outbox::SharedBytes;
 pub use security::{CredentialSource, Encryption, PendingCredentials, Security};

@@ -9,6 +9,7 @@
 #![warn(missing_docs)]
 
 pub mod acl;
+pub mod backoff;
 pub mod config;
 pub mod error_code;
 pub mod ids;

@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
+use headwater_base::backoff::Delays;
 use headwater_connect_data::{Properties, SettingType, predicates, transforms};
 use headwater_connector_api::{FileAccess, Plugin, Problem};
 use headwater_host::{CancellationToken, Context, HttpError, Peers};
@@ -221,7 +222,8 @@ impl JavaWorker {
         initial: &[NewConnector],
         stop: &CancellationToken,
     ) {
-        let (mut assignment, mut delay) = (worker.assignment.subscribe(), MIN_RESTART_DELAY);
+        let mut assignment = worker.assignment.subscribe();
+        let mut delays = Delays::new(MIN_RESTART_DELAY, MAX_RESTART_DELAY);
         loop {
             let leads = async {
                 assignment.wait_for(|it| it.is_leader || !worker.config.is_distributed()).await.is_ok()
@@ -231,15 +233,12 @@ impl JavaWorker {
             }
             let started = Instant::now();
             let Err(cause) = self.run_once(worker, initial, stop).await else { continue };
-            if started.elapsed() > MAX_RESTART_DELAY {
-                delay = MIN_RESTART_DELAY;
-            }
+            let delay = delays.after_run(started.elapsed());
             tracing::error!(cause, delay_s = delay.as_secs(), "the Java worker has failed; restarting it");
             self.endpoint.send_modify(|state| {
                 *state = Err(format!("{cause} It is being restarted; the log has its output."))
             });
             stop.run_until_cancelled(sleep(delay)).await;
-            delay = (delay * 2).min(MAX_RESTART_DELAY);
         }
     }
 

@@ -11,6 +11,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use headwater_base::backoff::Delays;
 use rustix::io::retry_on_intr;
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
@@ -115,14 +116,14 @@ struct Worker {
 
 impl Worker {
     fn run(&self, command: impl Fn() -> Command, on_change: impl Fn(Option<u32>)) {
-        let mut backoff = Duration::ZERO;
+        let mut delays = Delays::new(MIN_BACKOFF, MAX_BACKOFF);
         loop {
             let start = Instant::now();
             let outcome = self.run_once(command(), &on_change);
             if self.shared.state().is_stopping {
                 return;
             }
-            backoff = next_backoff(backoff, start.elapsed());
+            let backoff = delays.after_run(start.elapsed());
             let cause = outcome.map_or_else(|error| error.to_string(), |status| status.to_string());
             tracing::warn!(
                 cause,
@@ -161,23 +162,5 @@ impl Worker {
         let child = command.stdin(OwnedFd::from(socket)).stdout(Stdio::null()).process_group(0).spawn()?;
         state.child = Some(Pid::from_child(&child));
         Ok(child)
-    }
-}
-
-fn next_backoff(previous: Duration, ran_for: Duration) -> Duration {
-    if ran_for >= MAX_BACKOFF { MIN_BACKOFF } else { (previous * 2).clamp(MIN_BACKOFF, MAX_BACKOFF) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_backoff_doubles_up_to_its_limit_and_resets_after_a_long_run() {
-        let pauses =
-            std::iter::successors(Some(Duration::ZERO), |last| Some(next_backoff(*last, Duration::ZERO)));
-        let pauses: Vec<_> = pauses.skip(1).take(11).map(|pause| pause.as_millis()).collect();
-        assert_eq!(pauses, [100, 200, 400, 800, 1_600, 3_200, 6_400, 12_800, 25_600, 30_000, 30_000]);
-        assert_eq!(next_backoff(MAX_BACKOFF, MAX_BACKOFF), MIN_BACKOFF);
     }
 }

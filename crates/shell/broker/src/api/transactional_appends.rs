@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{NodeId, PartitionIndex, TopicPartition};
 use headwater_storage::partition::{Partition, TransactionalBatch, Verification};
@@ -83,13 +84,12 @@ impl Question {
         }
         let deadline = broker.runtime.now() + Duration::from_millis(values.retry_max_ms);
         let longest = Duration::from_millis(values.retry_backoff_ms);
-        let mut pause = FIRST_PAUSE.min(longest);
+        let mut delays = Delays::new(FIRST_PAUSE, longest);
         loop {
             let answer = self.attempt(broker).await;
             // The previous transaction's markers are being written. Retrying here is faster than a retry by the producer.
             if answer == ErrorCode::ConcurrentTransactions && self.adds && broker.runtime.now() < deadline {
-                broker.runtime.sleep(pause).await;
-                pause = (pause * 2).min(longest);
+                broker.runtime.sleep(delays.next_delay()).await;
                 continue;
             }
             return match answer {

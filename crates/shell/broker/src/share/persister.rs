@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition};
 use headwater_coordinator::Operation;
 use headwater_protocol::Request;
@@ -136,7 +137,8 @@ impl ShareContext {
             return Ok(O::WITHOUT_STATE);
         }
         let runtime = &self.server.runtime;
-        let (deadline, mut backoff) = (runtime.now() + RETRY_FOR, BACKOFF.0);
+        let deadline = runtime.now() + RETRY_FOR;
+        let mut delays = Delays::new(BACKOFF.0, BACKOFF.1);
         loop {
             match self.attempt(&operation).await {
                 Err(error) if is_transient(error) => {
@@ -144,11 +146,11 @@ impl ShareContext {
                 }
                 outcome => return outcome,
             }
+            let backoff = delays.next_delay();
             if runtime.now() + backoff >= deadline {
                 return Err(ErrorCode::CoordinatorNotAvailable);
             }
             runtime.sleep(backoff).await;
-            backoff = (backoff * 2).min(BACKOFF.1);
         }
     }
 
