@@ -132,7 +132,11 @@ impl Running {
 
 /// A node's run file, which is deleted on drop.
 #[derive(Debug)]
-pub struct RunFile(PathBuf);
+pub struct RunFile {
+    path: PathBuf,
+    /// The lock shows that the node is running to commands in another PID namespace, which cannot see its process.
+    locked: std::sync::Mutex<Option<fs::File>>,
+}
 
 impl RunFile {
     /// Writes the run file into this user's run file directory.
@@ -142,15 +146,21 @@ impl RunFile {
 
     /// Replaces the file's contents atomically.
     pub fn rewrite(&self, node: &Running) -> io::Result<()> {
-        let temporary = self.0.with_extension("tmp");
+        let mut locked = self.locked.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let temporary = self.path.with_extension("tmp");
         fs::write(&temporary, node.text())?;
-        fs::rename(&temporary, &self.0)
+        let file = fs::File::open(&temporary)?;
+        // On a file system without locks, only the process id protects the file.
+        let _ = file.try_lock_shared();
+        fs::rename(&temporary, &self.path)?;
+        *locked = Some(file);
+        Ok(())
     }
 }
 
 impl Drop for RunFile {
     fn drop(&mut self) {
-        let _ = fs::remove_file(&self.0);
+        let _ = fs::remove_file(&self.path);
     }
 }
 
@@ -174,7 +184,7 @@ fn own_user() -> io::Result<u32> {
 pub fn write(folder: &Path, node: &Running) -> io::Result<RunFile> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     check_owner(folder)?;
-    let file = RunFile(folder.join(format!("{}.pid", node.pid)));
+    let file = RunFile { path: folder.join(format!("{}.pid", node.pid)), locked: None.into() };
     file.rewrite(node)?;
     Ok(file)
 }
@@ -217,11 +227,17 @@ fn read_all(folder: &Path) -> io::Result<Vec<Running>> {
         }
         match read(&path) {
             Some(running) => found.push(running),
-            None => drop(RunFile(path)),
+            None => remove_unless_locked(&path),
         }
     }
     found.sort_by_key(|running| running.pid);
     Ok(found)
+}
+
+fn remove_unless_locked(path: &Path) {
+    if fs::File::open(path).is_ok_and(|file| !matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock))) {
+        let _ = fs::remove_file(path);
+    }
 }
 
 /// The node with this process id, if it has written its run file.
@@ -275,6 +291,16 @@ mod tests {
         drop(file);
         assert_eq!(running(&folder).expect("read"), []);
         fs::remove_dir(&folder).expect("empty");
+    }
+
+    #[test]
+    fn the_file_of_a_node_in_another_pid_namespace_is_kept() {
+        let directory = headwater_testkit::TempDir::new();
+        let invisible = Running { pid: u32::MAX, ..Running::this_process() };
+        let file = write(directory.path(), &invisible).expect("written");
+        file.rewrite(&invisible).expect("rewritten");
+        assert_eq!(running(directory.path()).expect("read"), []);
+        assert!(file.path.exists());
     }
 
     #[test]
