@@ -128,6 +128,11 @@ impl Leader {
         if isr == self.registration.isr {
             return None;
         }
+        debug_assert_eq!(
+            isr.contains(&self.local),
+            self.registration.isr.contains(&self.local),
+            "a leader does not add or remove itself"
+        );
         planted!(self.planted, ShrinksAlone, self.registration.isr.retain(|node| isr.contains(node)));
         let number = self.next_proposal;
         self.next_proposal += 1;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::{NodeId, Offset, planted};
+use headwater_base::{NodeId, Offset, PlantedBug, planted};
 
 use crate::{Leader, Strength};
 
@@ -61,6 +61,10 @@ impl Leader {
     fn advance_to(&mut self, reached: Offset) -> bool {
         let moves = reached > self.high_watermark;
         if moves {
+            debug_assert!(
+                reached <= self.held || self.planted != PlantedBug::Nothing,
+                "the leader commits only what it holds"
+            );
             self.high_watermark = reached;
         }
         moves

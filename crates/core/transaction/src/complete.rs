@@ -29,6 +29,7 @@ impl Shard {
 impl Transaction {
     /// The completed state that follows the prepared one.
     pub(crate) fn completed(&self, context: &Context<'_>) -> Transaction {
+        debug_assert!(self.state.is_prepared(), "a transaction cannot complete from {:?}", self.state);
         let state = match self.state {
             TransactionState::PrepareCommit => TransactionState::CompleteCommit,
             _ => TransactionState::CompleteAbort,

@@ -138,6 +138,11 @@ impl Transaction {
 
     /// A copy in a new state, with the fields that every transition updates.
     pub(crate) fn to(&self, state: TransactionState, wall_ms: i64) -> Self {
+        debug_assert!(
+            !self.state.is_prepared()
+                || !matches!(state, TransactionState::Empty | TransactionState::Ongoing),
+            "a decided transaction completes before the next one begins"
+        );
         Self { state, previous_producer_id: self.producer.id, updated_ms: wall_ms, ..self.clone() }
     }
 }

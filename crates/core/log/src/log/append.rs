@@ -290,6 +290,11 @@ impl Log {
         update: Update,
         now_ms: i64,
     ) -> Result<Appended, AppendError> {
+        debug_assert!(first.base_offset >= self.log_end_offset, "an append does not reuse offsets");
+        debug_assert!(
+            headers.is_sorted_by(|a, b| a.next_offset() <= b.base_offset),
+            "batches do not overlap"
+        );
         let max_timestamp = headers.iter().map(|header| header.max_timestamp).max().unwrap_or(-1);
         self.create_folder()?;
         self.write_topic_id()?;

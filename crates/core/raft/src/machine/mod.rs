@@ -41,7 +41,7 @@ mod voter_change;
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_base::config::host_port::HostPort;
-use headwater_base::{ErrorCode, NodeId, Offset, planted};
+use headwater_base::{ErrorCode, NodeId, Offset, PlantedBug, planted};
 
 use crate::election_state::ElectionState;
 use crate::history::{Membership, VoterHistory};
@@ -124,6 +124,7 @@ impl<L: RaftLog> Raft<L> {
             Event::SnapshotInstalled(header) => self.on_snapshot_installed(header),
             Event::Shutdown => self.on_shutdown(),
         }
+        self.assert_invariants();
         if self.election == self.persisted {
             self.proceed();
         } else {
@@ -134,6 +135,24 @@ impl<L: RaftLog> Raft<L> {
             });
             self.actions.insert(first_action, Action::PersistElectionState(self.election));
         }
+    }
+
+    /// Compares the state after an event with the election state before it. A planted bug is left to the simulation's own checks.
+    fn assert_invariants(&self) {
+        if self.config.planted != PlantedBug::Nothing {
+            return;
+        }
+        let Self { persisted: before, election: after, .. } = self;
+        debug_assert!(after.epoch >= before.epoch, "the epoch decreased from {before:?} to {after:?}");
+        debug_assert!(
+            after.epoch > before.epoch
+                || before.voted.is_none_or(|it| after.voted.is_some_and(|vote| vote.node_id == it.node_id)),
+            "the vote changed from {before:?} to {after:?}"
+        );
+        debug_assert!(
+            self.leader().is_none() || after.leader_id == Some(self.local_id()),
+            "leader in {after:?}"
+        );
     }
 
     /// The next action for the driver to execute.

@@ -259,6 +259,16 @@ impl Ranges {
     }
 
     fn insert(&mut self, first: i64, range: OffsetRange) {
+        debug_assert!(
+            self.start <= first && first < range.end && range.end <= self.end,
+            "{first}..{} is out of bounds",
+            range.end
+        );
+        debug_assert!(
+            self.overlapping(first..range.end).next().is_none(),
+            "{first}..{} overlaps a range",
+            range.end
+        );
         if let Some(key_hash) = range.key_hash {
             self.keys.insert((key_hash, first));
         }
@@ -287,6 +297,11 @@ impl Ranges {
             _ => false,
         };
         self.count(&range.phase, first - range.end);
+        debug_assert!(
+            self.counts.locked.min(self.counts.dead_letters_due).min(self.counts.finished) >= 0,
+            "{:?}",
+            self.counts
+        );
         range
     }
 
