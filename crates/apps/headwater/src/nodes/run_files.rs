@@ -295,11 +295,11 @@ mod tests {
 
     #[test]
     fn the_file_of_a_node_in_another_pid_namespace_is_kept() {
-        let directory = headwater_testkit::TempDir::new();
+        let directory = headwater_testkit::TempDir::new("run-files");
         let invisible = Running { pid: u32::MAX, ..Running::this_process() };
-        let file = write(directory.path(), &invisible).expect("written");
+        let file = write(&directory, &invisible).expect("written");
         file.rewrite(&invisible).expect("rewritten");
-        assert_eq!(running(directory.path()).expect("read"), []);
+        assert_eq!(running(&directory).expect("read"), []);
         assert!(file.path.exists());
     }
 
