@@ -314,6 +314,15 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "scale",
+        what: "100 brokers with 3,000 partitions, and ten minutes of saturated CPUs and slow syncs",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["brokers-100", "overload-600"],
+            run: "TIMES=1 conformance/scenarios/scale/run ${part/-/ }",
+        },
+    },
+    Area {
         name: "crowd",
         what: "10,000 groups, and one of 1,000 members",
         build: &[RELEASE],
