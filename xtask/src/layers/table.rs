@@ -3,18 +3,23 @@
 use super::Row;
 
 pub(super) const LAYERS: &[Row] = &[
-    Row { folder: "crates/types/base", ours: &[], others: &[] },
+    Row { folder: "crates/types/java", ours: &[], others: &[] },
+    Row { folder: "crates/types/base", ours: &["java"], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
     Row {
         folder: "crates/types/records",
         ours: &["base"],
-        others: &["crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
+        others: &["twox-hash", "crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
     },
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
     Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &[] },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
     // The metadata log is truncated by the same rule as any partition.
-    Row { folder: "crates/core/raft", ours: &["base", "protocol", "records", "replica"], others: &[] },
+    Row {
+        folder: "crates/core/raft",
+        ours: &["base", "protocol", "records", "replica"],
+        others: &["serde_json"],
+    },
     Row { folder: "crates/core/metadata", ours: &["base", "protocol"], others: &["imbl"] },
     // Authentication primitives: hashes and constant-time comparison. A separate crate, so that users of our client compile no server
     // code.
@@ -27,7 +32,7 @@ pub(super) const LAYERS: &[Row] = &[
     // Regular expressions map certificate names to users.
     Row {
         folder: "crates/core/security",
-        ours: &["base", "audit", "login", "metadata"],
+        ours: &["java", "base", "audit", "login", "metadata"],
         others: &["hmac", "regex", "sha2", "subtle"],
     },
     // The controller enforces mutation quotas, and the broker all others.
@@ -35,7 +40,7 @@ pub(super) const LAYERS: &[Row] = &[
     // The controller stores only the keys that verify a SCRAM proof, not the salted password.
     Row {
         folder: "crates/core/controller",
-        ours: &["base", "protocol", "metadata", "security", "quota"],
+        ours: &["java", "base", "protocol", "metadata", "security", "quota"],
         others: &["imbl"],
     },
     Row { folder: "crates/core/coordinator", ours: &["base", "protocol", "metadata"], others: &[] },
@@ -43,7 +48,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/core/group",
         ours: &["base", "protocol", "metadata", "coordinator"],
-        others: &["imbl", "regex"],
+        others: &["twox-hash", "imbl", "regex"],
     },
     // Lists of transactions are filtered by a regular expression.
     Row {
@@ -63,7 +68,7 @@ pub(super) const LAYERS: &[Row] = &[
     // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular expressions.
     Row {
         folder: "crates/core/schema",
-        ours: &[],
+        ours: &["java"],
         others: &["base64", "md-5", "regex", "regex-syntax", "serde_json"],
     },
     // Files come as CSV or JSON, in UTF-8 or UTF-16.
@@ -77,13 +82,13 @@ pub(super) const LAYERS: &[Row] = &[
     // Decimals, regular expressions and the JSON parser come from libraries.
     Row {
         folder: "crates/core/connect-data",
-        ours: &[],
+        ours: &["java"],
         others: &["base64", "bigdecimal", "regex", "serde", "serde_json"],
     },
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
         folder: "crates/core/sql",
-        ours: &["schema", "topology"],
+        ours: &["java", "schema", "topology"],
         others: &["base64", "bigdecimal", "jiff", "md-5", "regex", "serde", "serde_json", "sqlparser"],
     },
     Row { folder: "crates/shell/macros", ours: &[], others: &["proc-macro2", "quote", "syn"] },
@@ -116,6 +121,7 @@ pub(super) const LAYERS: &[Row] = &[
             "p521",
             "pbkdf2",
             "rc2",
+            "rsa",
             "rustls",
             "rustls-webpki",
             "sha1",
@@ -133,6 +139,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/shell/broker",
         ours: &[
+            "java",
             "base",
             "protocol",
             "records",
@@ -162,6 +169,7 @@ pub(super) const LAYERS: &[Row] = &[
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     Row { folder: "crates/shell/health", ours: &["base", "client"], others: &["futures-util"] },
+    Row { folder: "crates/services/platform", ours: &[], others: &["serde", "serde_json"] },
     Row { folder: "crates/services/listener", ours: &["client"], others: &["tokio", "tracing"] },
     Row {
         folder: "crates/services/failure-store",
@@ -172,7 +180,7 @@ pub(super) const LAYERS: &[Row] = &[
     // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process. `ring` makes session tokens.
     Row {
         folder: "crates/services/host",
-        ours: &["macros", "base", "audit", "login", "runtime", "tls", "oauth", "client"],
+        ours: &["macros", "base", "audit", "login", "runtime", "tls", "oauth", "client", "platform"],
         others: &[
             "axum",
             "base64",
@@ -246,6 +254,7 @@ pub(super) const LAYERS: &[Row] = &[
             "security",
             "client",
             "health",
+            "protocol",
             "host",
             "serdes",
             "redrive",
@@ -257,10 +266,12 @@ pub(super) const LAYERS: &[Row] = &[
             "csv",
             "flate2",
             "futures-core",
+            "percent-encoding",
             "rmpv",
             "rust-embed",
             "serde",
             "serde_json",
+            "sha2",
             "tokio",
             "tracing",
         ],
@@ -303,7 +314,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/change-events",
-        ours: &["connect-data", "connector-api"],
+        ours: &["java", "connect-data", "connector-api"],
         others: &["base64", "md-5", "regex", "ring", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {
@@ -438,7 +449,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/services/query",
-        ours: &["schema", "sql", "client", "host", "serdes", "streams"],
+        ours: &["base", "schema", "sql", "client", "host", "serdes", "streams"],
         others: &[
             "axum",
             "base64",
@@ -455,6 +466,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/testing/sim",
         ours: &[
+            "java",
             "base",
             "protocol",
             "records",
@@ -474,8 +486,8 @@ pub(super) const LAYERS: &[Row] = &[
     // out terminal columns and depends only on Unicode tables.
     Row {
         folder: "crates/apps/tools",
-        ours: &["base", "protocol", "records", "log", "login", "group", "runtime", "client"],
-        others: &["comfy-table", "tracing"],
+        ours: &["java", "base", "protocol", "records", "log", "login", "group", "runtime", "client"],
+        others: &["jiff", "comfy-table", "tracing"],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.
     Row {
@@ -501,6 +513,7 @@ pub(super) const LAYERS: &[Row] = &[
             "broker",
             "client",
             "health",
+            "platform",
             "redrive",
             "connect",
             "operations",
@@ -523,6 +536,7 @@ pub(super) const LAYERS: &[Row] = &[
             "clap",
             "clap_complete",
             "clap_mangen",
+            "serde",
             "serde_json",
             "tracing",
             "tracing-subscriber",

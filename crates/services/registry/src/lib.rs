@@ -17,6 +17,7 @@ mod election;
 mod failure;
 mod instance;
 mod machine;
+mod report;
 mod rest;
 mod settings;
 mod store;
@@ -36,6 +37,8 @@ pub static REGISTRY: Service = Service {
     root_paths: &["/subjects", "/config", "/mode", "/contexts"],
     ..Service::new("registry", "/registry", |context| {
         context.exempt_from_audit(rest::is_lookup);
-        rest::router(Arc::new(instance::Instance::new(context)))
+        let instance = Arc::new(instance::Instance::new(context));
+        instance.context.add_report("registry", &instance, report::collect);
+        rest::router(instance)
     })
 };
