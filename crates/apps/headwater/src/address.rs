@@ -2,6 +2,8 @@
 
 use std::net::IpAddr;
 
+pub use headwater_runtime::host_name;
+
 use crate::failure::Failure;
 
 /// Splits `HOST:PORT`, with an IPv6 address in brackets. An empty host means every interface, and a port alone means loopback.
@@ -30,12 +32,6 @@ pub fn is_loopback(host: &str) -> bool {
 /// True for the wildcard addresses, which mean every interface.
 pub fn is_any(host: &str) -> bool {
     host.is_empty() || host.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified())
-}
-
-/// The name of this machine.
-pub fn host_name() -> String {
-    std::fs::read_to_string("/proc/sys/kernel/hostname")
-        .map_or("localhost".to_owned(), |name| name.trim().to_owned())
 }
 
 #[cfg(test)]

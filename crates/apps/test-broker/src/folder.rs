@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 const PREFIX: &str = "headwater-test-broker-";
@@ -41,7 +41,7 @@ fn remove_leftovers(temporary: &Path) -> io::Result<()> {
         let name = entry.file_name().to_string_lossy().into_owned();
         let process = name.strip_prefix(PREFIX).and_then(|rest| rest.split('-').next());
         if let Some(process) = process.and_then(|id| id.parse::<u32>().ok())
-            && !PathBuf::from(format!("/proc/{process}")).exists()
+            && !headwater_runtime::process_exists(process)
         {
             // Another test may be removing the same directory.
             let _ = fs::remove_dir_all(entry.path());

@@ -57,6 +57,7 @@ mod tls;
 pub use axum;
 pub use headwater_base::AclOperation;
 pub use headwater_base::config::definition;
+pub use headwater_runtime::host_name;
 pub use headwater_runtime::metrics::text as metrics_text;
 pub use tokio_util::sync::CancellationToken;
 

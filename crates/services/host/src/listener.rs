@@ -67,9 +67,7 @@ impl Listeners {
         let host = match &config.advertised {
             Some(advertised) if advertised.port != 0 => return advertised.clone(),
             Some(advertised) => advertised.host.clone(),
-            None if self.main.ip().is_unspecified() => {
-                rustix::system::uname().nodename().to_string_lossy().into_owned()
-            }
+            None if self.main.ip().is_unspecified() => headwater_runtime::host_name(),
             None => config.listener.host.clone(),
         };
         HostPort { host, port: self.main.port() }

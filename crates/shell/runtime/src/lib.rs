@@ -1,6 +1,6 @@
 //! Headwater's runtime: time, tasks, sockets, files, threads, randomness and signals. It has two backends:
 //!
-//! - the **real** backend ([`RealGround`]): one current-thread executor per data core and one for control, epoll, positional file I/O
+//! - the **real** backend ([`RealGround`]): one current-thread executor per data core and one for control, epoll or kqueue, positional file I/O
 //!   and named I/O threads;
 //! - the **simulated** backend ([`sim::Sim`]): any number of nodes on one thread in virtual time, from one seed, with in-memory sockets
 //!   and disks that inject delays, failures and data loss, and a running hash of all events.
@@ -18,6 +18,7 @@ mod io_pool;
 mod line_limit;
 pub mod metrics;
 mod net;
+pub mod os;
 mod panic_policy;
 mod random;
 mod real;
@@ -36,8 +37,8 @@ pub use panic_policy::{Panicked, exempt, install_panic_policy};
 pub use random::Random;
 pub use real::disk::{RealDisk, RealFile, read_file};
 pub use real::executor::{RealConfig, RealGround};
-pub use real::process::{end_with_parent, leave_terminal, read_variable, terminate};
-pub use real::signal::raise_open_file_limit;
+pub use real::process::{end_with_parent, leave_terminal, process_exists, read_variable, terminate, user_id};
+pub use real::signal::{host_name, raise_open_file_limit};
 pub use real::terminal::terminal_columns;
 pub use runtime::{DirLock, DiskSpace, LocalBoxFuture, Runtime, Signal};
 pub use task::{Cancelled, TaskHandle};

@@ -2,6 +2,7 @@
 
 use crate::io_pool::{IoPool, PoolInner};
 use crate::net::{ListenOptions, Listener, ListenerInner, Stream, StreamInner};
+use crate::os;
 use crate::real;
 use crate::sim::clock::SimSleep;
 use crate::sim::io_pool::SimIoPool;
@@ -174,7 +175,7 @@ impl Runtime {
     /// The CPU time used by the calling thread. Simulated: arbitrary, so that code that depends on it takes varying paths.
     pub fn core_time(&self) -> Duration {
         match &self.ground {
-            Backend::Real(_) => real::usage::thread_time(),
+            Backend::Real(_) => real::executor::thread_time(),
             Backend::Sim(node) => node.core_time(),
         }
     }
@@ -273,7 +274,7 @@ impl Runtime {
     /// The kernel's boot id, if available. While it is unchanged, no written data has been lost, synced or not.
     pub fn boot_id(&self) -> Option<String> {
         match &self.ground {
-            Backend::Real(_) => real::signal::boot_id(),
+            Backend::Real(_) => os::native::boot_id(),
             Backend::Sim(node) => Some(node.boot_id()),
         }
     }
@@ -372,7 +373,7 @@ impl Runtime {
     /// microseconds per MiB. Simulated: as [`sim::SimConfig::cold_read_one_in`] says.
     pub fn is_cached(&self, file: &dyn DiskFile, offset: u64, len: u64) -> bool {
         match file.as_any().downcast_ref::<real::disk::RealFile>() {
-            Some(file) => real::page_cache::is_cached(file, offset, len),
+            Some(file) => os::calls().is_cached(file, offset, len),
             None => !self.is_cold_by_chance(),
         }
     }
@@ -389,7 +390,7 @@ impl Runtime {
         offset: u64,
     ) -> io::Result<Option<usize>> {
         match file.as_any().downcast_ref::<real::disk::RealFile>() {
-            Some(file) => real::page_cache::read_nowait(file, buffer, offset),
+            Some(file) => os::calls().read_nowait(file, buffer, offset),
             None if self.is_cold_by_chance() => Ok(None),
             None => file.read_at(buffer, offset).map(Some),
         }
@@ -444,7 +445,7 @@ impl Runtime {
     /// The process's resource usage; `None` in the simulation. Reads `/proc`, so avoid frequent calls.
     pub fn process_usage(&self) -> Option<ProcessUsage> {
         match &self.ground {
-            Backend::Real(shared) => Some(real::usage::process(shared.data_cores())),
+            Backend::Real(shared) => Some(os::native::process_usage(shared.data_cores())),
             Backend::Sim(_) => None,
         }
     }

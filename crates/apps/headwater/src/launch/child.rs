@@ -33,8 +33,7 @@ pub fn spawn(bound: Bound, node: &Running, run_file: Option<&Arc<RunFile>>) -> R
 }
 
 fn command() -> Command {
-    // Use the node's running executable, even if an upgrade has replaced it on disk.
-    let mut command = Command::new("/proc/self/exe");
+    let mut command = Command::new(headwater_runtime::os::executable());
     command.arg0("headwater").args(["services", "--of-node"]).args(logging::arguments());
     command
 }

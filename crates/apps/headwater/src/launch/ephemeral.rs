@@ -33,6 +33,7 @@ impl Ephemeral {
     /// Deletes the directory on drop, or after this process has exited.
     pub fn at(path: PathBuf) -> Result<Self, Failure> {
         let path = std::path::absolute(&path).map_err(|error| Failure::about(path.display(), error))?;
+        headwater_runtime::os::allow_volatile_syncs();
         let keeper = keeper(&path);
         let keeper = keeper.map_err(
             |error| tracing::warn!(%error, "if this node is killed, its directory will not be deleted"),
@@ -79,7 +80,7 @@ fn remove_directory(path: &Path) {
 }
 
 fn keeper(path: &Path) -> io::Result<Child> {
-    let mut command = Command::new("/proc/self/exe");
+    let mut command = Command::new(headwater_runtime::os::executable());
     command.arg0("headwater").arg("remove-at-end").arg(path);
     // The cleanup process must not hold the caller's output open, keep a file system busy, or get the terminal's signals.
     command

@@ -9,6 +9,7 @@ pub mod hidden_overrides;
 pub mod port_file;
 
 use std::io::{self, Write as _};
+use std::os::fd::AsFd as _;
 use std::path::PathBuf;
 use std::pin::pin;
 use std::process::ExitCode;
@@ -204,7 +205,7 @@ fn whole_path(folder: String) -> String {
 
 /// The path of standard error, if it is a regular file.
 fn log_file() -> Option<String> {
-    let path = std::fs::read_link("/proc/self/fd/2").ok()?;
+    let path = headwater_runtime::os::descriptor_path(std::io::stderr().as_fd())?;
     path.metadata().ok().filter(std::fs::Metadata::is_file)?;
     path.to_str().map(str::to_owned)
 }

@@ -8,6 +8,8 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
 use headwater_base::properties;
+use headwater_runtime::os::process_start_time;
+use headwater_runtime::user_id;
 
 /// The run file directory of nodes that run as system services. Only root can create directories in `/run`.
 const SYSTEM_FOLDER: &str = "/run/headwater";
@@ -50,12 +52,12 @@ impl Running {
     /// An entry for this process, with only the process id and the start time set.
     pub fn this_process() -> Self {
         let pid = std::process::id();
-        Self { pid, started: started(pid).unwrap_or_default(), ..Self::default() }
+        Self { pid, started: process_start_time(pid).unwrap_or_default(), ..Self::default() }
     }
 
     /// Whether the process has not ended.
     pub fn is_alive(&self) -> bool {
-        started(self.pid).is_some_and(|started| started == self.started)
+        process_start_time(self.pid).is_some_and(|started| started == self.started)
     }
 
     /// Whether clients are served.
@@ -163,11 +165,7 @@ pub fn folder() -> io::Result<PathBuf> {
     if let Some(folder) = set("XDG_RUNTIME_DIR") {
         return Ok(folder.join("headwater"));
     }
-    Ok(std::env::temp_dir().join(format!("headwater-{}", own_user()?)))
-}
-
-fn own_user() -> io::Result<u32> {
-    Ok(fs::metadata("/proc/self")?.uid())
+    Ok(std::env::temp_dir().join(format!("headwater-{}", user_id())))
 }
 
 /// Writes the node's run file into a directory.
@@ -181,7 +179,7 @@ pub fn write(folder: &Path, node: &Running) -> io::Result<RunFile> {
 
 /// Rejects another user's directory, whose files cannot be trusted.
 fn check_owner(folder: &Path) -> io::Result<()> {
-    if fs::metadata(folder)?.uid() == own_user()? {
+    if fs::metadata(folder)?.uid() == user_id() {
         return Ok(());
     }
     let message = format!("{} belongs to another user", folder.display());
@@ -234,19 +232,6 @@ fn read(path: &Path) -> Option<Running> {
     let entries = properties::parse(&fs::read_to_string(path).ok()?).ok()?;
     let pid = entries.get("pid")?.parse().ok()?;
     Some(Running::of(pid, &entries)).filter(Running::is_alive)
-}
-
-/// The start time of a process; `None` once it has exited.
-fn started(pid: u32) -> Option<String> {
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The command name, in parentheses, can contain any character. The start time is field 22, the 20th after the name.
-    let (_, rest) = text.rsplit_once(')')?;
-    let mut fields = rest.split_whitespace();
-    // A zombie has exited, although it has not been reaped yet.
-    if fields.next()? == "Z" {
-        return None;
-    }
-    fields.nth(18).map(str::to_owned)
 }
 
 #[cfg(test)]

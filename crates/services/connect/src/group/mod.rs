@@ -53,9 +53,8 @@ pub(crate) struct Membership<'a> {
 impl<'a> Membership<'a> {
     /// It joins when it is run.
     pub(crate) fn new(worker: &'a Worker) -> Result<Self> {
-        let machine = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         let own = Member {
-            identity: format!("{}/{}", machine.trim(), worker.id),
+            identity: format!("{}/{}", headwater_host::host_name(), worker.id),
             url: worker.url.clone(),
             tasks: BTreeSet::new(),
         };

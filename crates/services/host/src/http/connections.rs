@@ -23,6 +23,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::request::{Connection, Handler};
 use super::routes::Routes;
+use super::write_timeout::WriteTimeout;
 use crate::settings::Settings;
 use crate::tls::ServerTls;
 
@@ -131,11 +132,9 @@ impl Server {
         is_excess: bool,
     ) -> io::Result<()> {
         stream.set_nodelay(true)?;
-        // Ends the connection of a client that stops reading.
-        let unread_ms = u32::try_from(self.idle_timeout.as_millis()).unwrap_or(u32::MAX);
-        rustix::net::sockopt::set_tcp_user_timeout(&*stream, unread_ms)?;
         let is_loopback = stream.local_addr()?.ip().to_canonical().is_loopback();
         let connection = Connection { is_loopback, is_excess };
+        let stream = &mut WriteTimeout::new(stream, self.idle_timeout)?;
         let Some(tls) = &self.tls else {
             let mut first = [0; HTTP2_PREFACE.len()];
             let peek = timeout(self.head_timeout(connection), stream.peek(&mut first));

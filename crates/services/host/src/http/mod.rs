@@ -7,3 +7,4 @@ pub(crate) mod guards;
 pub(crate) mod request;
 mod revocation;
 pub(crate) mod routes;
+mod write_timeout;

@@ -8,6 +8,7 @@ use std::net::TcpListener;
 use std::os::fd::AsFd as _;
 use std::os::unix::net::UnixStream;
 
+use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::net::{
     RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer, SendAncillaryMessage,
     SendFlags, recvmsg, sendmsg,
@@ -20,10 +21,14 @@ use crate::listener::Listeners;
 /// Room for the shared port and the usual ports.
 const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(16));
 
+pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
+
 #[derive(Serialize, Deserialize)]
 pub(super) struct Message {
     /// The node's process id.
     pub(super) parent: u32,
+    /// The node's version. On macOS, a child that starts after an upgrade runs the new executable.
+    pub(super) version: String,
     pub(super) options: Options,
 }
 
@@ -35,19 +40,21 @@ pub(super) fn send(mut socket: UnixStream, message: &Message, listeners: &Listen
     if !control.push(SendAncillaryMessage::ScmRights(&descriptors)) {
         return Err(io::Error::other("too many listeners"));
     }
-    sendmsg(&socket, &[IoSlice::new(&[0])], &mut control, SendFlags::NOSIGNAL)?;
+    sendmsg(&socket, &[IoSlice::new(&[0])], &mut control, SendFlags::empty())?;
     socket.write_all(&serde_json::to_vec(message)?)
 }
 
 pub(super) fn receive(socket: &UnixStream) -> io::Result<(Message, Listeners)> {
     let mut space = [MaybeUninit::uninit(); CONTROL_BYTES];
     let mut control = RecvAncillaryBuffer::new(&mut space);
-    recvmsg(socket, &mut [IoSliceMut::new(&mut [0])], &mut control, RecvFlags::CMSG_CLOEXEC)?;
+    recvmsg(socket, &mut [IoSliceMut::new(&mut [0])], &mut control, RecvFlags::empty())?;
     let mut sockets = Vec::new();
     for message in control.drain() {
         if let RecvAncillaryMessage::ScmRights(descriptors) = message {
             sockets.extend(descriptors.map(TcpListener::from));
         }
     }
+    // This process has not started a child yet, so none has inherited the sockets.
+    sockets.iter().try_for_each(|socket| fcntl_setfd(socket, FdFlags::CLOEXEC))?;
     Ok((serde_json::from_reader(BufReader::new(socket))?, Listeners::of(sockets)?))
 }

@@ -9,7 +9,7 @@ use std::os::fd::AsFd as _;
 use std::os::unix::net::UnixStream;
 
 use headwater_runtime::sync::{Either, select2};
-use rustix::process::{Signal, getppid, set_parent_process_death_signal};
+use rustix::process::getppid;
 
 pub use supervisor::Supervisor;
 
@@ -57,18 +57,19 @@ pub fn run_until_signal(
 pub fn run_child(table: &[&'static Service]) -> Result<(), StartError> {
     let receive = || {
         // An orderly stop needs the node, so without the node there is nothing to wait for.
-        set_parent_process_death_signal(Some(Signal::KILL))?;
+        headwater_runtime::os::become_dependent_child()?;
         let (message, listeners) =
             handoff::receive(&UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?))?;
         // The node may have ended before the signal was set.
         if getppid().map(|pid| pid.as_raw_pid().unsigned_abs()) != Some(message.parent) {
             return Err(io::Error::other("the node has ended"));
         }
+        if message.version != handoff::VERSION {
+            return Err(io::Error::other("the executable was replaced by another version; restart the node"));
+        }
         Ok((message.options, listeners))
     };
     let (options, listeners) = receive().map_err(|error| StartError::about("the services' node", error))?;
-    // If memory runs out, the kernel should end this process and not the broker. It is only a hint.
-    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     run_until_signal(&Config::read(table, &options)?, listeners, |_| {})
 }
 

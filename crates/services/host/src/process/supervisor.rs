@@ -1,6 +1,6 @@
 //! The node's side: starts the child process, restarts it with back-off, and stops it.
 //!
-//! It is one thread that blocks while the child runs. The kernel kills the child when this thread ends, however that happens.
+//! It is one thread that blocks while the child runs. The child is killed when the node ends, however that happens.
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -74,7 +74,11 @@ impl Supervisor {
         on_change: impl Fn(Option<u32>) + Send + 'static,
     ) -> Result<Self, StartError> {
         let shared = Arc::<Shared>::default();
-        let message = Message { parent: std::process::id(), options: config.options.clone() };
+        let message = Message {
+            parent: std::process::id(),
+            version: handoff::VERSION.to_owned(),
+            options: config.options.clone(),
+        };
         let worker = Worker { shared: Arc::clone(&shared), message, listeners };
         let thread = std::thread::Builder::new().name("supervisor".to_owned());
         let thread = thread.spawn(move || worker.run(command, on_change));

@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
-use super::executor::monotonic_nanos;
+use crate::os::native::monotonic_nanos;
 use crate::sync::lock;
 
 thread_local! {

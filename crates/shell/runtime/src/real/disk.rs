@@ -1,10 +1,9 @@
 //! Real files: positional calls, no seek, every error with operation and path.
 
-use super::page_cache;
 use crate::DiskSpace;
 use crate::error::context;
+use crate::os::{self, Length};
 use headwater_disk::{DirEntry, Disk, DiskFile, OpenMode, Space};
-use rustix::fs::FallocateFlags;
 use rustix::io::Errno;
 use std::any::Any;
 use std::fs::{File, OpenOptions};
@@ -207,7 +206,7 @@ impl Disk for RealDisk {
 
 fn sync_folder(path: &Path) -> io::Result<()> {
     File::open(path)
-        .and_then(|folder| folder.sync_all())
+        .and_then(|folder| os::native::sync(&folder, File::sync_all))
         .map_err(|error| context("sync directory", path.display(), error))
 }
 
@@ -234,12 +233,11 @@ impl RealFile {
     /// Evicts the file's clean pages from the page cache, for tests and benchmarks of cold reads. Returns false if they remain, as on
     /// an in-memory file system.
     pub fn drop_from_cache(&self) -> bool {
-        rustix::fs::fadvise(&self.file, 0, None, rustix::fs::Advice::DontNeed).is_ok()
-            && !page_cache::is_cached(self, 0, 1)
+        os::native::evict(self.descriptor()) && !os::calls().is_cached(self, 0, 1)
     }
 
     /// Reads, and waits for the disk if it must.
-    pub(super) fn read_blocking(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+    pub(crate) fn read_blocking(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buf.len() {
             match self.file.read_at(&mut buf[filled..], position + filled as u64) {
@@ -252,7 +250,7 @@ impl RealFile {
         Ok(filled)
     }
 
-    pub(super) fn failed<'a>(&'a self, operation: &'static str) -> impl FnOnce(io::Error) -> io::Error + 'a {
+    pub(crate) fn failed<'a>(&'a self, operation: &'static str) -> impl FnOnce(io::Error) -> io::Error + 'a {
         move |error| context(operation, self.path.display(), error)
     }
 
@@ -275,12 +273,12 @@ impl RealFile {
     }
 
     /// Reserves blocks up to `len`. False if the file system cannot.
-    fn take_blocks(&self, len: u64, flags: FallocateFlags) -> io::Result<bool> {
+    fn take_blocks(&self, len: u64, length: Length) -> io::Result<bool> {
         if len == 0 {
             return Ok(true);
         }
         loop {
-            match rustix::fs::fallocate(&self.file, flags, 0, len) {
+            match os::calls().reserve_blocks(self.descriptor(), len, length) {
                 Ok(()) => return Ok(true),
                 Err(Errno::INTR) => {}
                 Err(Errno::OPNOTSUPP | Errno::NOSYS) => return Ok(false),
@@ -291,7 +289,7 @@ impl RealFile {
 
     fn take_blocks_and_length(&self, len: u64) -> io::Result<()> {
         // If the file system cannot reserve blocks, still set the length.
-        if !self.take_blocks(len, FallocateFlags::empty())? && self.file.metadata()?.len() < len {
+        if !self.take_blocks(len, Length::Extend)? && self.file.metadata()?.len() < len {
             self.file.set_len(len)?;
         }
         Ok(())
@@ -305,13 +303,13 @@ impl DiskFile for RealFile {
 
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         if self.uncached {
-            return page_cache::read_uncached(self, buf, position);
+            return os::native::read_uncached(self, buf, position);
         }
         self.read_blocking(buf, position)
     }
 
     fn read_cached_at(&self, buf: &mut [u8], position: u64) -> io::Result<Option<usize>> {
-        page_cache::read_nowait(self, buf, position)
+        os::calls().read_nowait(self, buf, position)
     }
 
     fn write_at(&self, data: &[u8], position: u64) -> io::Result<()> {
@@ -328,7 +326,7 @@ impl DiskFile for RealFile {
 
     fn sync_data(&self) -> io::Result<()> {
         // Never retried: after a failed sync, the kernel marks the pages as clean.
-        self.file.sync_data().map_err(self.failed("sync"))
+        os::native::sync(&self.file, File::sync_data).map_err(self.failed("sync"))
     }
 
     fn allocate(&self, len: u64) -> io::Result<()> {
@@ -336,7 +334,7 @@ impl DiskFile for RealFile {
     }
 
     fn reserve(&self, len: u64) -> io::Result<()> {
-        self.take_blocks(len, FallocateFlags::KEEP_SIZE).map(drop).map_err(self.failed("reserve"))
+        self.take_blocks(len, Length::Keep).map(drop).map_err(self.failed("reserve"))
     }
 
     fn modified_ms(&self) -> io::Result<Option<i64>> {

@@ -2,6 +2,7 @@
 
 use super::alarms::{self, RealSleep};
 use super::mailbox::{Mailbox, SpawnFn};
+use crate::os::native::monotonic_nanos;
 use crate::random::{STEP, mix};
 use crate::runtime::Backend;
 use crate::{Runtime, Tick};
@@ -13,7 +14,7 @@ use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread::JoinHandle;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
 
 thread_local! {
@@ -70,11 +71,10 @@ impl Shared {
     }
 }
 
-/// The runtime's only clock, for both readings and timers. It is the clock of [`std::time::Instant`] as an integer: requests read the
-/// time so often that `Instant` arithmetic has a measurable cost.
-pub(super) fn monotonic_nanos() -> u64 {
-    let now = clock_gettime(ClockId::Monotonic);
-    now.tv_sec.unsigned_abs() * 1_000_000_000 + now.tv_nsec.unsigned_abs()
+/// The processor time of the calling thread.
+pub(crate) fn thread_time() -> Duration {
+    let used = clock_gettime(ClockId::ThreadCPUTime);
+    Duration::new(used.tv_sec.unsigned_abs(), u32::try_from(used.tv_nsec).unwrap_or(0))
 }
 
 pub(crate) fn wall_clock_ms() -> i64 {
@@ -84,14 +84,13 @@ pub(crate) fn wall_clock_ms() -> i64 {
     }
 }
 
+#[allow(unsafe_code)]
 pub(crate) fn random_bytes(bytes: &mut [u8]) {
-    let mut filled = 0;
-    while filled < bytes.len() {
-        match rustix::rand::getrandom(&mut bytes[filled..], rustix::rand::GetRandomFlags::empty()) {
-            Ok(count) => filled += count,
-            Err(rustix::io::Errno::INTR) => {}
-            Err(error) => panic!("the system gives no randomness: {error}"),
-        }
+    const MAX_ENTROPY_BYTES: usize = 256;
+    for chunk in bytes.chunks_mut(MAX_ENTROPY_BYTES) {
+        // SAFETY: the call writes `chunk.len()` bytes.
+        let status = unsafe { libc::getentropy(chunk.as_mut_ptr().cast(), chunk.len()) };
+        assert!(status == 0, "the system gives no randomness: {}", io::Error::last_os_error());
     }
 }
 

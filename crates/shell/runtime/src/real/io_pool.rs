@@ -35,7 +35,8 @@ impl RealIoPool {
         for number in 0..threads.max(1) {
             let queue = queue.clone();
             std::thread::Builder::new().name(format!("{name}-{number}")).spawn(move || {
-                give_way();
+                // Do not preempt a network thread when a disk operation completes: writes that arrive meanwhile join the next sync.
+                crate::os::calls().use_batch_scheduling();
                 work(&queue);
             })?;
         }
@@ -58,18 +59,6 @@ impl Drop for Owner {
     fn drop(&mut self) {
         lock(&self.queue.state).closed = true;
         self.queue.arrived.notify_all();
-    }
-}
-
-/// Sets `SCHED_BATCH`, so that this thread does not preempt a network thread when a disk operation completes. Writes that arrive in the
-/// meantime join its next sync. It has no effect while cores are idle, and a failure loses only this optimization.
-#[allow(unsafe_code)]
-fn give_way() {
-    let no_priority = libc::sched_param { sched_priority: 0 };
-    // SAFETY: the call reads one `sched_param`, which outlives it; 0 is the calling thread. A raw system call is used because musl's
-    // wrapper always fails.
-    unsafe {
-        libc::syscall(libc::SYS_sched_setscheduler, 0, libc::SCHED_BATCH, &raw const no_priority);
     }
 }
 

@@ -6,8 +6,6 @@ pub(crate) mod executor;
 pub(crate) mod io_pool;
 pub(crate) mod mailbox;
 pub(crate) mod net;
-pub(crate) mod page_cache;
 pub(crate) mod process;
 pub(crate) mod signal;
 pub(crate) mod terminal;
-pub(crate) mod usage;

@@ -1,12 +1,13 @@
-//! TCP through epoll.
+//! TCP through epoll or kqueue.
 
 use super::disk::RealFile;
 use crate::error::context;
-use crate::{DiskFile, ListenOptions, Runtime};
+use crate::{DiskFile, ListenOptions, Runtime, os};
 use rustix::io::{Errno, retry_on_intr};
-use rustix::net::{RecvFlags, SendAncillaryBuffer, SendFlags, recv, send, sendmsg, sockopt};
+use rustix::net::{RecvFlags, SendAncillaryBuffer, recv, send, sendmsg, sockopt};
 use std::io::{self, IoSlice};
 use std::net::{SocketAddr, ToSocketAddrs};
+use std::os::fd::AsFd as _;
 use std::task::{Context, Poll};
 use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
@@ -41,9 +42,10 @@ pub(crate) fn listen(address: SocketAddr, options: ListenOptions) -> io::Result<
 fn bind(address: SocketAddr, options: ListenOptions) -> io::Result<RealListener> {
     let socket = socket2::Socket::new(
         socket2::Domain::for_address(address),
-        socket2::Type::STREAM.nonblocking().cloexec(),
+        socket2::Type::STREAM,
         Some(socket2::Protocol::TCP),
     )?;
+    socket.set_nonblocking(true)?;
     socket.set_reuse_address(true)?;
     if address.is_ipv6() {
         socket.set_only_v6(options.only_ipv6)?;
@@ -113,12 +115,15 @@ fn is_connection_error(error: &io::Error) -> bool {
         Errno::PROTO,
         Errno::NOPROTOOPT,
         Errno::HOSTDOWN,
-        Errno::NONET,
         Errno::HOSTUNREACH,
         Errno::OPNOTSUPP,
         Errno::NETUNREACH,
     ];
-    Errno::from_io_error(error).is_some_and(|it| of_connection.contains(&it) || of_network.contains(&it))
+    Errno::from_io_error(error).is_some_and(|it| {
+        of_connection.contains(&it)
+            || of_network.contains(&it)
+            || os::native::OTHER_ACCEPT_ERRORS.contains(&it)
+    })
 }
 
 pub(crate) async fn connect(address: SocketAddr) -> io::Result<RealStream> {
@@ -196,7 +201,7 @@ impl RealStream {
     }
 
     pub(crate) fn try_write_vectored(&self, parts: &[IoSlice<'_>], more: bool) -> io::Result<usize> {
-        let flags = if more { SendFlags::NOSIGNAL | SendFlags::MORE } else { SendFlags::NOSIGNAL };
+        let flags = os::calls().send_flags(more);
         // The system takes at most IOV_MAX parts; a prefix is all that is promised.
         let parts = &parts[..parts.len().min(1024)];
         let wanted = parts.iter().map(|part| part.len()).sum();
@@ -215,10 +220,7 @@ impl RealStream {
         let real = file.as_any().downcast_ref::<RealFile>().filter(|file| file.may_send());
         let Some(real) = real else { return self.try_send_copied(file, offset, len) };
         let count = len.min(SEND_FILE_CHUNK) as usize;
-        let send = || {
-            let mut position = offset;
-            rustix::fs::sendfile(&self.socket, real.descriptor(), Some(&mut position), count)
-        };
+        let send = || os::calls().send_file(self.socket.as_fd(), real.descriptor(), offset, count);
         // A short transfer may be the end of the file, so it says nothing about the socket.
         match self.socket.try_io(Interest::WRITABLE, || Ok(retry_on_intr(send)?)) {
             // Confirm the end of the file with an ordinary read.

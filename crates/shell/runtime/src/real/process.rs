@@ -2,10 +2,9 @@
 
 use std::io;
 
-use rustix::event::{PollFd, PollFlags, poll};
 use rustix::io::Errno;
 use rustix::process::{
-    Pid, PidfdFlags, Signal, getpid, getppid, kill_process, pidfd_open, setsid as new_session,
+    Pid, Signal, geteuid, getpid, getppid, kill_process, setsid as new_session, test_kill_process,
 };
 
 /// Reads an environment variable, for configuration that is loaded before a runtime exists. `None` if unset or not UTF-8.
@@ -23,6 +22,21 @@ pub fn leave_terminal() -> io::Result<()> {
     Ok(())
 }
 
+/// The effective user id of this process.
+#[must_use]
+pub fn user_id() -> u32 {
+    geteuid().as_raw()
+}
+
+/// Whether a process of any user has this id.
+#[must_use]
+pub fn process_exists(pid: u32) -> bool {
+    i32::try_from(pid)
+        .ok()
+        .and_then(Pid::from_raw)
+        .is_some_and(|pid| test_kill_process(pid) != Err(Errno::SRCH))
+}
+
 /// Asks a process to end (SIGTERM).
 ///
 /// # Errors
@@ -34,21 +48,23 @@ pub fn terminate(pid: u32) -> io::Result<()> {
 
 /// From now on this process gets SIGTERM when the one that started it ends, in whatever way.
 ///
-/// `PR_SET_PDEATHSIG` is unsuitable: it fires when the parent *thread* exits, and test runners often spawn from short-lived threads.
-///
 /// # Errors
 /// When the system has no thread left, or the parent is gone already.
 pub fn end_with_parent() -> io::Result<()> {
+    signal_at_parent_exit(Signal::TERM)
+}
+
+pub(crate) fn signal_at_parent_exit(signal: Signal) -> io::Result<()> {
     let parent = getppid().ok_or(io::ErrorKind::NotFound)?;
-    let watched = pidfd_open(parent, PidfdFlags::empty())?;
+    let wait_for_exit = crate::os::calls().watch_parent(parent)?;
     // If the parent has exited, its pid may have been reused.
     if getppid() != Some(parent) {
         return Err(io::ErrorKind::NotFound.into());
     }
     std::thread::Builder::new().name("parent".to_owned()).spawn(move || {
-        while let Err(Errno::INTR) = poll(&mut [PollFd::new(&watched, PollFlags::IN)], None) {}
+        wait_for_exit();
         // A signal to oneself always arrives.
-        let _ = kill_process(getpid(), Signal::TERM);
+        let _ = kill_process(getpid(), signal);
     })?;
     Ok(())
 }

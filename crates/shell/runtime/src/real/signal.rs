@@ -26,24 +26,21 @@ pub(crate) async fn shutdown_signal() -> io::Result<Signal> {
 
 /// Whether to handle SIGHUP: not if it was ignored at startup, as under `nohup`. Installing a handler changes the disposition, so it is
 /// read once, beforehand.
+#[allow(unsafe_code)]
 fn obeys_hangup() -> bool {
     static OBEYS: OnceLock<bool> = OnceLock::new();
-    const SIGHUP_BIT: u64 = 1;
-    *OBEYS.get_or_init(|| {
-        let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-        let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-        let ignored = ignored.and_then(|set| u64::from_str_radix(set.trim(), 16).ok()).unwrap_or_default();
-        ignored & SIGHUP_BIT == 0
+    // SAFETY: zero is a valid `sigaction`. Without a new action, the call only writes the current one.
+    *OBEYS.get_or_init(|| unsafe {
+        let mut current: libc::sigaction = std::mem::zeroed();
+        libc::sigaction(libc::SIGHUP, std::ptr::null(), &raw mut current) != 0
+            || current.sa_sigaction != libc::SIG_IGN
     })
 }
 
-pub(crate) fn host_name() -> String {
+/// The name of this machine.
+#[must_use]
+pub fn host_name() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()
-}
-
-pub(crate) fn boot_id() -> Option<String> {
-    let text = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
-    Some(text.trim().to_owned()).filter(|id| !id.is_empty())
 }
 
 /// Raises the limit of open files to what the process may have; returns the new limit (`u64::MAX` for none).
@@ -53,8 +50,9 @@ pub(crate) fn boot_id() -> Option<String> {
 pub fn raise_open_file_limit() -> io::Result<u64> {
     use rustix::process::{Resource, getrlimit, setrlimit};
     let mut limit = getrlimit(Resource::Nofile);
-    if limit.current != limit.maximum {
-        limit.current = limit.maximum;
+    let highest = limit.maximum.into_iter().chain(crate::os::native::open_file_ceiling()).min();
+    if limit.current != highest {
+        limit.current = highest;
         setrlimit(Resource::Nofile, limit)?;
     }
     Ok(limit.current.unwrap_or(u64::MAX))

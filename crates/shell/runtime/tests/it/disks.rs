@@ -1,6 +1,7 @@
 //! Files behave the same on both runtime backends.
 
 use crate::backends::{TempDir, on_both, on_real, on_sim};
+#[cfg(target_os = "linux")]
 use crate::played::play;
 use headwater_runtime::{Disk, OpenMode, Runtime};
 use std::io::{self, IoSlice};
@@ -251,6 +252,7 @@ fn an_uncached_read_leaves_the_page_cache_as_it_is() {
     });
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
     // Linux 5.9 and 5.10 return 0 if the read would block; other systems lack non-blocking reads or fail them.

@@ -5,6 +5,7 @@
 mod backends;
 mod disks;
 mod panic_policy;
+#[cfg(target_os = "linux")]
 mod played;
 mod pools;
 mod simulation;

@@ -1,6 +1,7 @@
 //! Tests of sockets on both runtime backends.
 
 use crate::backends::{TempDir, on_both, on_real};
+#[cfg(target_os = "linux")]
 use crate::played::play;
 use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Disk, ListenOptions, Listener, OpenMode, Runtime, Stream};
@@ -223,6 +224,7 @@ fn a_file_larger_than_the_socket_buffer_is_sent_whole() {
     });
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_file_is_copied_if_sendfile_fails() {
     for errno in [libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP, 0] {

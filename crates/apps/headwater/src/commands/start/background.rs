@@ -86,8 +86,7 @@ impl Detached {
         fs::create_dir_all(directory).map_err(|error| Failure::about(directory.display(), error))?;
         let (log, log_begin) =
             open_log(directory).map_err(|error| Failure::about(directory.join(LOG_FILE).display(), error))?;
-        // Use the running executable, even if an upgrade has replaced it on disk.
-        let mut command = Command::new("/proc/self/exe");
+        let mut command = Command::new(headwater_runtime::os::executable());
         let (words, overrides) = split_overrides(words);
         command.arg0(banner::program()).args(words).arg("--detached-in").arg(directory);
         command.stdout(Stdio::null()).stderr(log);

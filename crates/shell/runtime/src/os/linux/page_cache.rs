@@ -9,7 +9,7 @@ use headwater_disk::DiskFile as _;
 use rustix::fs::{Advice, OFlags, fadvise, fcntl_setfl};
 use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
-use super::disk::RealFile;
+use crate::real::disk::RealFile;
 
 /// The distance between probes. The kernel reads ahead at least 128 KiB, so an undetected gap costs one short wait.
 const PROBE_STEP: u64 = 256 << 10;
@@ -20,7 +20,7 @@ const DIRECT_ALIGNMENT: usize = 4096;
 /// Cleared when the system does not know (or forbids) `cachestat`.
 static CACHESTAT_WORKS: AtomicBool = AtomicBool::new(true);
 
-pub(crate) fn is_cached(file: &RealFile, offset: u64, len: u64) -> bool {
+pub(super) fn is_cached(file: &RealFile, offset: u64, len: u64) -> bool {
     if len == 0 {
         return true;
     }
@@ -100,7 +100,7 @@ fn cached_pages(file: BorrowedFd<'_>, offset: u64, len: u64) -> io::Result<u64> 
     if result == 0 { Ok(statistics[0]) } else { Err(io::Error::last_os_error()) }
 }
 
-pub(crate) fn read_nowait(file: &RealFile, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
+pub(super) fn read_nowait(file: &RealFile, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
     let mut filled = 0;
     while filled < buffer.len() {
         match read_once(file, &mut buffer[filled..], offset + filled as u64) {
@@ -118,7 +118,7 @@ pub(crate) fn read_nowait(file: &RealFile, buffer: &mut [u8], offset: u64) -> io
 }
 
 /// Reads with `O_DIRECT`. Where the file system does not support that, the pages that the read loaded are dropped again.
-pub(super) fn read_uncached(file: &RealFile, buffer: &mut [u8], position: u64) -> io::Result<usize> {
+pub(crate) fn read_uncached(file: &RealFile, buffer: &mut [u8], position: u64) -> io::Result<usize> {
     match read_direct(file.descriptor(), buffer, position) {
         Err(Errno::INVAL | Errno::OPNOTSUPP) => {}
         outcome => return outcome.map_err(|error| file.failed("read")(error.into())),
