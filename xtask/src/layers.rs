@@ -20,7 +20,7 @@ struct Row {
 }
 
 /// The directories of `crates`, from the lowest layer up.
-const FLOORS: &[&str] = &["types", "core", "shell", "services", "connectors", "apps", "testing"];
+const LAYER_DIRECTORIES: &[&str] = &["types", "core", "shell", "services", "connectors", "apps", "testing"];
 
 /// Services reach a broker only through the client, so that they also work in front of Apache Kafka.
 const NOT_FOR_SERVICES: &[&str] = &["broker", "storage"];
@@ -33,9 +33,9 @@ pub fn runs_in_services(path: &str) -> bool {
 pub fn run(_: &[String]) -> Outcome {
     let root = workspace_root();
     let mut manifests = BTreeMap::new();
-    for floor in FLOORS {
-        for folder in folders(&root.join("crates").join(floor))? {
-            manifests.insert(format!("crates/{floor}/{folder}"), String::new());
+    for layer in LAYER_DIRECTORIES {
+        for folder in folders(&root.join("crates").join(layer))? {
+            manifests.insert(format!("crates/{layer}/{folder}"), String::new());
         }
     }
     manifests.insert("xtask".to_owned(), String::new());
@@ -117,17 +117,18 @@ fn check_order() -> Vec<String> {
 
 /// No row may allow a dependency on a higher layer, of a service on the broker, or of the broker's crates on `schema`.
 fn check_layers(rows: &[Row]) -> Vec<String> {
-    let floor = |row: &Row| FLOORS.iter().position(|floor| row.folder.split('/').nth(1) == Some(floor));
+    let layer =
+        |row: &Row| LAYER_DIRECTORIES.iter().position(|layer| row.folder.split('/').nth(1) == Some(layer));
     let find = |name: &str| rows.iter().find(|row| row.folder.rsplit('/').next() == Some(name));
     let mut findings = Vec::new();
     for row in rows {
         let is_service = runs_in_services(row.folder);
         let is_broker = NOT_FOR_SERVICES.iter().any(|name| row.folder.ends_with(name));
         for used in row.ours {
-            let is_above = floor(row).is_some() && find(used).and_then(floor) > floor(row);
+            let is_above = layer(row).is_some() && find(used).and_then(layer) > layer(row);
             if is_above || (is_service && NOT_FOR_SERVICES.contains(used)) || (is_broker && *used == "schema")
             {
-                findings.push(format!("{}: its floor may not use {used}", row.folder));
+                findings.push(format!("{}: its layer may not use {used}", row.folder));
             }
         }
     }
@@ -193,9 +194,9 @@ mod tests {
             row("crates/services/host", &["client", "broker"]),
         ];
         let expected = [
-            "crates/shell/broker: its floor may not use host",
-            "crates/shell/broker: its floor may not use schema",
-            "crates/services/host: its floor may not use broker",
+            "crates/shell/broker: its layer may not use host",
+            "crates/shell/broker: its layer may not use schema",
+            "crates/services/host: its layer may not use broker",
         ];
         assert_eq!(check_layers(&rows), expected);
     }

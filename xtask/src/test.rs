@@ -21,8 +21,8 @@ use crate::{Outcome, workspace_root};
 
 const USAGE: &str = "All tests. Installs what it needs into a cache folder by itself.
 
-  ./test [--quick] [RING…]        every ring, or those that are named and the builds that they need
-  ./test [--quick] --changed      the rings that can be affected by what differs from the upstream branch, or from the last commit
+  ./test [--quick] [RING…]        every suite, or those that are named and the builds that they need
+  ./test [--quick] --changed      the suites that can be affected by what differs from the upstream branch, or from the last commit
   ./test --full AREA [--minutes N]  many more seeds, kills and cases of one area, for at most 30 minutes; the same command goes on
                                     where it ended, and its results are kept by commit
 
@@ -37,7 +37,7 @@ enum TestCommand {
     /// `--help`.
     Help,
     /// The named suites, or all if none is named.
-    Rings { quick: bool, names: Vec<String> },
+    Suites { quick: bool, names: Vec<String> },
     /// The suites that the checkout's changes can affect.
     Changed { quick: bool },
     /// `--full`: many more cases of one area.
@@ -83,8 +83,8 @@ pub fn run(arguments: &[String]) -> Outcome {
     let places = Directories::find()?;
     match parse(arguments)? {
         TestCommand::Help => Ok(format!("\n{USAGE}\n\n{}\n{}", rings::listed(), full::listed())),
-        TestCommand::Rings { quick, names } if names.is_empty() => run::run(&places, quick, Selection::All),
-        TestCommand::Rings { quick, names } => run::run(&places, quick, Selection::Named(&names)),
+        TestCommand::Suites { quick, names } if names.is_empty() => run::run(&places, quick, Selection::All),
+        TestCommand::Suites { quick, names } => run::run(&places, quick, Selection::Named(&names)),
         TestCommand::Changed { quick } => {
             let files = changed::files(&places.root)?;
             let workspace = changed::Workspace::read(&places.root)?;
@@ -120,12 +120,12 @@ fn parse(arguments: &[String]) -> Result<TestCommand, String> {
     }
     match area {
         _ if changed && (area.is_some() || !names.is_empty()) => {
-            Err("--changed takes no ring and no area".to_owned())
+            Err("--changed takes no suite and no area".to_owned())
         }
         None if changed => Ok(TestCommand::Changed { quick }),
-        Some(_) if quick || !names.is_empty() => Err("--full takes one area and no rings".to_owned()),
+        Some(_) if quick || !names.is_empty() => Err("--full takes one area and no suites".to_owned()),
         Some(area) => Ok(TestCommand::Full { area, limit }),
-        None => Ok(TestCommand::Rings { quick, names }),
+        None => Ok(TestCommand::Suites { quick, names }),
     }
 }
 
@@ -139,14 +139,14 @@ mod tests {
 
     #[test]
     fn options() {
-        let rings = |quick, names: &[&str]| {
-            Ok(TestCommand::Rings { quick, names: names.iter().map(|&name| name.to_owned()).collect() })
+        let suites = |quick, names: &[&str]| {
+            Ok(TestCommand::Suites { quick, names: names.iter().map(|&name| name.to_owned()).collect() })
         };
         let full = |minutes: u64| {
             Ok(TestCommand::Full { area: "kills".to_owned(), limit: Duration::from_secs(minutes * 60) })
         };
-        assert_eq!(parsed(""), rings(false, &[]));
-        assert_eq!(parsed("--quick unit kills"), rings(true, &["unit", "kills"]));
+        assert_eq!(parsed(""), suites(false, &[]));
+        assert_eq!(parsed("--quick unit kills"), suites(true, &["unit", "kills"]));
         assert_eq!(parsed("--full kills"), full(30));
         assert_eq!(parsed("--full kills --minutes 5"), full(5));
         assert_eq!(parsed("--changed --quick"), Ok(TestCommand::Changed { quick: true }));

@@ -58,7 +58,7 @@ FIGURES = [(r"(?m)^  warning (.* has \d+ % free|the threads for connections are 
            (r"[█░#.]{5,}", "BAR"), (r"\d[\d.,]*", "N"), (r"\b[KMGT]?i?B\b", "B"), (r" +", " ")]
 # What bash says of jobs, in a terminal or without one.
 JOBS = re.compile(r"^(\[\d+\][-+ ].*|\[\d+\] \d+|.*: line \d+: +\d+ (Killed|Terminated).*)\n", re.MULTILINE)
-# Builds and tests are rings of their own.
+# Builds and tests are suites of their own.
 CARGO = f"""#!/bin/bash
 case "$*" in
   "run --release -- "*) shift 3; exec "{BINARY}" "$@" ;;

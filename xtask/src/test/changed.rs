@@ -114,18 +114,18 @@ impl Workspace {
 
     /// The suites that these changes can affect, with their prerequisites.
     pub fn select(&self, changes: &Changes) -> Vec<String> {
-        with_prerequisites(|ring| self.affects(changes, ring))
+        with_prerequisites(|suite| self.affects(changes, suite))
             .iter()
-            .map(|ring| ring.name.to_owned())
+            .map(|suite| suite.name.to_owned())
             .collect()
     }
 
-    fn affects(&self, changes: &Changes, ring: &Suite) -> bool {
+    fn affects(&self, changes: &Changes, suite: &Suite) -> bool {
         let is_rebuilt =
             |named: &[&str], uses_services| !self.closure(named, uses_services).is_disjoint(&changes.built);
         // A control suite hashes its own input files, and is skipped later if none has changed.
-        let by_crates = ring.files.is_some()
-            || match ring.crates {
+        let by_crates = suite.files.is_some()
+            || match suite.crates {
                 Crates::All => !changes.crates.is_empty(),
                 Crates::Programs(named) => is_rebuilt(named, true),
                 Crates::Broker(named) => is_rebuilt(&[named, &[BINARY]].concat(), false),
@@ -133,34 +133,34 @@ impl Workspace {
                     named.iter().any(|name| changes.crates.contains(*name)) || is_rebuilt(named, true)
                 }
             };
-        by_crates || changes.others.iter().any(|file| reads(ring, file))
+        by_crates || changes.others.iter().any(|file| reads(suite, file))
     }
 }
 
 /// Whether a file outside of the crates can affect a suite.
-fn reads(ring: &Suite, file: &str) -> bool {
-    if ring.name == "tidy" {
+fn reads(suite: &Suite, file: &str) -> bool {
+    if suite.name == "tidy" {
         return true;
     }
     if file.ends_with(".md") || below(file, "docs").is_some() {
-        return ring.name == "docs";
+        return suite.name == "docs";
     }
     let parts: Vec<&str> = file.split('/').collect();
-    let names = |depth: usize| ring.run.contains(&parts[..depth].join("/"));
+    let names = |depth: usize| suite.run.contains(&parts[..depth].join("/"));
     match parts[..] {
         ["conformance", "controls", _] => false,
         // The services' suites import each other's modules.
         ["conformance", "services", ..] if names(2) => true,
         // Rust tests that compare with Apache Kafka run the Java programs of these directories.
         ["conformance", "oracles" | "scenarios" | "services", _, _, ..] => {
-            names(3) || ring.name == "lint-others" || ring.name == "reference" && file.ends_with(".java")
+            names(3) || suite.name == "lint-others" || suite.name == "reference" && file.ends_with(".java")
         }
-        ["conformance", ..] => ring.run.contains("conformance/") || ring.name == "reference",
+        ["conformance", ..] => suite.run.contains("conformance/") || suite.name == "reference",
         // The browser suites use the committed assets, which are in a crate.
-        ["web", ..] => ring.run.starts_with("web/") || ring.name == "unit" && file.ends_with("/types.ts"),
-        ["bench", _, ..] => names(2) || ring.name == "lint-others",
+        ["web", ..] => suite.run.starts_with("web/") || suite.name == "unit" && file.ends_with("/types.ts"),
+        ["bench", _, ..] => names(2) || suite.name == "lint-others",
         ["packaging" | "examples", ..] => {
-            matches!(ring.name, "first-hour" | "examples" | "chart" | "docs" | "lint-others")
+            matches!(suite.name, "first-hour" | "examples" | "chart" | "docs" | "lint-others")
         }
         _ => true,
     }
@@ -191,19 +191,19 @@ pub fn output(root: &Path, program: &str, arguments: &[&str]) -> Result<String, 
 
 #[cfg(test)]
 mod tests {
-    use super::super::rings::RINGS;
+    use super::super::rings::SUITES;
     use super::*;
     use crate::workspace_root;
 
     #[test]
     fn suites_name_crates_that_exist() {
         let workspace = Workspace::read(&workspace_root()).expect("the workspace");
-        for ring in RINGS {
-            let named = match &ring.crates {
+        for suite in SUITES {
+            let named = match &suite.crates {
                 Crates::All => &[][..],
                 Crates::Programs(named) | Crates::Tests(named) | Crates::Broker(named) => named,
             };
-            assert!(named.iter().all(|name| workspace.crates.contains_key(*name)), "{}", ring.name);
+            assert!(named.iter().all(|name| workspace.crates.contains_key(*name)), "{}", suite.name);
         }
     }
 
@@ -241,10 +241,10 @@ mod tests {
             ("Cargo.lock", "unit kills simulation docs", ""),
         ];
         for (file, selected, spared) in cases {
-            let rings = workspace.select(&workspace.changes(&[file.to_owned()]));
-            let has = |name: &str| rings.iter().any(|ring| ring == name);
-            assert!(selected.split_whitespace().all(has), "{file}: {rings:?}");
-            assert!(!spared.split_whitespace().any(has), "{file}: {rings:?}");
+            let suites = workspace.select(&workspace.changes(&[file.to_owned()]));
+            let has = |name: &str| suites.iter().any(|suite| suite == name);
+            assert!(selected.split_whitespace().all(has), "{file}: {suites:?}");
+            assert!(!spared.split_whitespace().any(has), "{file}: {suites:?}");
         }
     }
 }

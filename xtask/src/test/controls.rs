@@ -23,18 +23,18 @@ pub struct Control {
 
 impl Control {
     /// Hashes a suite's files; `None` if its result depends on more than files.
-    pub fn of(root: &Path, ring: &Suite) -> Result<Option<Self>, String> {
-        let Some(files) = ring.files else { return Ok(None) };
+    pub fn of(root: &Path, suite: &Suite) -> Result<Option<Self>, String> {
+        let Some(files) = suite.files else { return Ok(None) };
         let mut hashes = BTreeMap::new();
-        if ring.clients.is_empty() {
-            hashes.insert(ring.name, hash(root, files.iter().copied())?);
+        if suite.clients.is_empty() {
+            hashes.insert(suite.name, hash(root, files.iter().copied())?);
         }
-        for Client(name, others) in ring.clients {
+        for Client(name, others) in suite.clients {
             let clients: Vec<String> =
                 [name].into_iter().chain(*others).map(|it| format!("clients/{it}")).collect();
             hashes.insert(name, hash(root, files.iter().copied().chain(clients.iter().map(String::as_str)))?);
         }
-        let memory = root.join("conformance/controls").join(format!("{}.txt", ring.name));
+        let memory = root.join("conformance/controls").join(format!("{}.txt", suite.name));
         let text = std::fs::read_to_string(&memory).unwrap_or_default();
         let lines = text.lines().filter_map(|line| line.split_once(' '));
         let passed = lines.map(|(name, hash)| (name.to_owned(), hash.to_owned())).collect();
@@ -157,14 +157,14 @@ impl Fnv {
 
 #[cfg(test)]
 mod tests {
-    use super::super::rings::{RING, RINGS};
+    use super::super::rings::{RING, SUITES};
     use super::*;
     use crate::workspace_root;
 
-    const CONTROL: Suite = Suite { name: "ring", files: Some(&["clients/a", "/Cargo.lock"]), ..RING };
+    const CONTROL: Suite = Suite { name: "suite", files: Some(&["clients/a", "/Cargo.lock"]), ..RING };
 
-    fn control(root: &Path, ring: &Suite) -> Control {
-        Control::of(root, ring).expect("files that are there").expect("a control")
+    fn control(root: &Path, suite: &Suite) -> Control {
+        Control::of(root, suite).expect("files that are there").expect("a control")
     }
 
     #[test]
@@ -210,14 +210,14 @@ mod tests {
             write(path, &old);
         }
         let clients = &[Client("a", &[]), Client("b", &["c"])];
-        let ring = Suite { name: "clients", files: Some(&[]), clients, ..RING };
+        let suite = Suite { name: "clients", files: Some(&[]), clients, ..RING };
         write("clients/c/run", "");
-        assert_eq!(control(&root, &ring).names(true), ["a", "b"]);
-        control(&root, &ring).remember().expect("a place to write");
-        assert!(control(&root, &ring).names(true).is_empty());
+        assert_eq!(control(&root, &suite).names(true), ["a", "b"]);
+        control(&root, &suite).remember().expect("a place to write");
+        assert!(control(&root, &suite).names(true).is_empty());
         write("clients/c/run", "changed");
         assert_eq!(
-            (control(&root, &ring).names(true), control(&root, &ring).names(false)),
+            (control(&root, &suite).names(true), control(&root, &suite).names(false)),
             (vec!["b"], vec!["a", "b"])
         );
         std::fs::remove_dir_all(&root).expect("our folder");
@@ -225,9 +225,9 @@ mod tests {
 
     #[test]
     fn suites_name_files_that_exist() {
-        for ring in RINGS {
-            if let Err(why) = Control::of(&workspace_root(), ring) {
-                panic!("{}: {why}", ring.name);
+        for suite in SUITES {
+            if let Err(why) = Control::of(&workspace_root(), suite) {
+                panic!("{}: {why}", suite.name);
             }
         }
     }

@@ -6,7 +6,7 @@
 use serde_json::Value;
 
 use super::changed::output;
-use super::rings::RINGS;
+use super::rings::SUITES;
 use crate::workspace_root;
 
 fn builds_separately(line: &str) -> bool {
@@ -18,9 +18,9 @@ fn builds_separately(line: &str) -> bool {
 #[test]
 fn suites_build_only_with_cargo_checked() {
     let root = workspace_root();
-    for ring in RINGS {
-        assert!(!builds_separately(ring.run), "{}", ring.name);
-        for script in ring.run.split_whitespace().filter(|word| word.ends_with("/run")) {
+    for suite in SUITES {
+        assert!(!builds_separately(suite.run), "{}", suite.name);
+        for script in suite.run.split_whitespace().filter(|word| word.ends_with("/run")) {
             let text = std::fs::read_to_string(root.join(script)).expect(script);
             // The ACL script runs cargo only to record its requests again.
             let is_exempt = script == "conformance/oracles/acls/run";

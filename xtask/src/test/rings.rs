@@ -4,7 +4,7 @@ mod table;
 
 #[cfg(test)]
 pub use table::RING;
-pub use table::RINGS;
+pub use table::SUITES;
 
 /// The directory of the binary's crate.
 pub const BINARY: &str = "crates/apps/headwater";
@@ -73,7 +73,7 @@ pub struct Client(pub &'static str, pub &'static [&'static str]);
 
 /// The suite of the rotation that a commit runs. The same commit always selects the same suite.
 pub fn in_rotation(commit: &str) -> &'static Suite {
-    let rotation: Vec<&Suite> = RINGS.iter().filter(|ring| ring.when == When::InRotation).collect();
+    let rotation: Vec<&Suite> = SUITES.iter().filter(|suite| suite.when == When::InRotation).collect();
     let number = commit.get(..4).and_then(|digits| usize::from_str_radix(digits, 16).ok());
     rotation[number.unwrap_or(0) % rotation.len()]
 }
@@ -81,9 +81,9 @@ pub fn in_rotation(commit: &str) -> &'static Suite {
 /// The wanted suites and all that they need, in the order of the table.
 pub fn with_prerequisites(is_wanted: impl Fn(&Suite) -> bool) -> Vec<&'static Suite> {
     let mut selected: Vec<&Suite> = Vec::new();
-    for ring in RINGS.iter().rev() {
-        if is_wanted(ring) || selected.iter().any(|later| later.after.contains(&ring.name)) {
-            selected.push(ring);
+    for suite in SUITES.iter().rev() {
+        if is_wanted(suite) || selected.iter().any(|later| later.after.contains(&suite.name)) {
+            selected.push(suite);
         }
     }
     selected.reverse();
@@ -92,8 +92,8 @@ pub fn with_prerequisites(is_wanted: impl Fn(&Suite) -> bool) -> Vec<&'static Su
 
 /// The suites' names.
 pub fn listed() -> String {
-    let names: Vec<&str> = RINGS.iter().map(|ring| ring.name).collect();
-    format!("rings: {}", names.join(" "))
+    let names: Vec<&str> = SUITES.iter().map(|suite| suite.name).collect();
+    format!("suites: {}", names.join(" "))
 }
 
 #[cfg(test)]
@@ -108,20 +108,20 @@ mod tests {
 
     #[test]
     fn prerequisites_are_selected_transitively() {
-        let selected = with_prerequisites(|ring| ring.name == "web-assets");
+        let selected = with_prerequisites(|suite| suite.name == "web-assets");
         assert_eq!(
-            selected.iter().map(|ring| ring.name).collect::<Vec<_>>(),
+            selected.iter().map(|suite| suite.name).collect::<Vec<_>>(),
             ["install", "web", "web-assets"]
         );
     }
 
     #[test]
     fn prerequisites_exist_and_are_listed_first() {
-        for (at, ring) in RINGS.iter().enumerate() {
-            for name in ring.after {
-                assert!(RINGS[..at].iter().any(|other| other.name == *name), "{} after {name}", ring.name);
+        for (at, suite) in SUITES.iter().enumerate() {
+            for name in suite.after {
+                assert!(SUITES[..at].iter().any(|other| other.name == *name), "{} after {name}", suite.name);
             }
-            assert!(RINGS[..at].iter().all(|other| other.name != ring.name), "{} twice", ring.name);
+            assert!(SUITES[..at].iter().all(|other| other.name != suite.name), "{} twice", suite.name);
         }
     }
 }

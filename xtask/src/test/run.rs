@@ -9,7 +9,7 @@ use super::changed::output;
 use super::controls::Control;
 use super::cpu::{CpuMeter, CpuTimes};
 use super::process::{Ended, Running, TIMED_OUT};
-use super::rings::{Load, RINGS, Suite, When, in_rotation, with_prerequisites};
+use super::rings::{Load, SUITES, Suite, When, in_rotation, with_prerequisites};
 use super::schedule::{Machine, next};
 use super::sums::{Sums, failed_setup, failures, skipped, sums};
 use crate::Outcome;
@@ -36,12 +36,12 @@ struct Run<'a> {
     report: Vec<String>,
     total: Sums,
     skipped: u64,
-    failed_rings: Vec<&'static str>,
+    failed_suites: Vec<&'static str>,
 }
 
 /// A running suite.
 struct Active {
-    ring: &'static Suite,
+    suite: &'static Suite,
     process: Running,
     /// Why the set-up of the first try failed, if this is the second.
     first: Option<String>,
@@ -63,11 +63,11 @@ pub enum Selection<'a> {
 
 pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outcome {
     let names = if let Selection::Named(names) = selection { names } else { &[] };
-    if let Some(unknown) = names.iter().find(|name| RINGS.iter().all(|ring| ring.name != **name)) {
-        return Err(format!("there is no ring {unknown}\n{}", super::rings::listed()));
+    if let Some(unknown) = names.iter().find(|name| SUITES.iter().all(|suite| suite.name != **name)) {
+        return Err(format!("there is no suite {unknown}\n{}", super::rings::listed()));
     }
-    let rings = select(places, quick, selection);
-    super::tools::check(&rings)?;
+    let suites = select(places, quick, selection);
+    super::tools::check(&suites)?;
     let logs = places.target.join("test-logs");
     std::fs::create_dir_all(&logs).map_err(|error| format!("{}: {error}", logs.display()))?;
     let mut environment = places.environment();
@@ -75,7 +75,7 @@ pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outco
     if std::env::var_os("HEADWATER_BINARY").is_none() {
         environment.push(("HEADWATER_BINARY", places.target.join("checked/headwater").display().to_string()));
     }
-    eprintln!("{} suites; their logs are in {}", rings.len(), logs.display());
+    eprintln!("{} suites; their logs are in {}", suites.len(), logs.display());
     let cpu_before = CpuTimes::read()?;
     let mut run = Run {
         places,
@@ -85,9 +85,9 @@ pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outco
         report: Vec::new(),
         total: Sums::default(),
         skipped: 0,
-        failed_rings: Vec::new(),
+        failed_suites: Vec::new(),
     };
-    run.play(rings, !matches!(selection, Selection::Named(_)))?;
+    run.play(suites, !matches!(selection, Selection::Named(_)))?;
     eprintln!();
     for line in &run.report {
         eprintln!("{line}");
@@ -105,11 +105,11 @@ pub fn run(places: &Directories, quick: bool, selection: Selection<'_>) -> Outco
 fn select(places: &Directories, quick: bool, selection: Selection<'_>) -> Vec<&'static Suite> {
     // Sources without a repository get the first suite of the rotation.
     let commit = output(&places.root, "git", &["rev-parse", "HEAD"]).unwrap_or_default();
-    let is_due = |ring: &Suite| ring.when == When::Always || !quick;
-    with_prerequisites(|ring| match selection {
-        Selection::All => is_due(ring) && (ring.when != When::InRotation || ring == in_rotation(&commit)),
-        Selection::Among(names) => is_due(ring) && names.iter().any(|name| name == ring.name),
-        Selection::Named(names) => names.iter().any(|name| name == ring.name),
+    let is_due = |suite: &Suite| suite.when == When::Always || !quick;
+    with_prerequisites(|suite| match selection {
+        Selection::All => is_due(suite) && (suite.when != When::InRotation || suite == in_rotation(&commit)),
+        Selection::Among(names) => is_due(suite) && names.iter().any(|name| name == suite.name),
+        Selection::Named(names) => names.iter().any(|name| name == suite.name),
     })
 }
 
@@ -120,7 +120,7 @@ impl Run<'_> {
         let mut last_progress = Instant::now();
         let mut active: Vec<Active> = Vec::new();
         while !waiting.is_empty() || !active.is_empty() {
-            let running: Vec<&Suite> = active.iter().map(|active| active.ring).collect();
+            let running: Vec<&Suite> = active.iter().map(|active| active.suite).collect();
             let machine = Machine { cores, utilization: meter.sample(Instant::now(), CpuTimes::read()?) };
             if let Some(at) = next(&waiting, &running, machine) {
                 if let Some(started) = self.begin(waiting.remove(at), may_spare)? {
@@ -136,7 +136,7 @@ impl Run<'_> {
             }
             std::thread::sleep(LOOK);
             for mut one in std::mem::take(&mut active) {
-                match one.process.ended().map_err(|error| format!("{}: {error}", one.ring.name))? {
+                match one.process.ended().map_err(|error| format!("{}: {error}", one.suite.name))? {
                     Some(ended) => active.extend(self.end(one, ended)?),
                     None => active.push(one),
                 }
@@ -148,9 +148,9 @@ impl Run<'_> {
     fn print_progress(&self, active: &[Active], waiting: usize) {
         let describe = |one: &Active| {
             let log = std::fs::read_to_string(one.process.log()).unwrap_or_default();
-            match current_crate(&log).filter(|_| one.ring.load == Load::Background) {
-                Some(name) => format!("{} ({name})", one.ring.name),
-                None => one.ring.name.to_owned(),
+            match current_crate(&log).filter(|_| one.suite.load == Load::Background) {
+                Some(name) => format!("{} ({name})", one.suite.name),
+                None => one.suite.name.to_owned(),
             }
         };
         let running: Vec<String> = active.iter().map(describe).collect();
@@ -164,34 +164,34 @@ impl Run<'_> {
     }
 
     /// Starts a suite unless it has passed with the same files. A suite named on the command line always runs.
-    fn begin(&mut self, ring: &'static Suite, may_spare: bool) -> Result<Option<Active>, String> {
+    fn begin(&mut self, suite: &'static Suite, may_spare: bool) -> Result<Option<Active>, String> {
         // After a failed build, the suite would test the programs of an earlier one.
-        if let Some(failed) = ring.after.iter().find(|name| self.failed_rings.contains(name)) {
-            self.tell(format!("{:<18} not run: {failed} failed", ring.name));
-            self.failed_rings.push(ring.name);
+        if let Some(failed) = suite.after.iter().find(|name| self.failed_suites.contains(name)) {
+            self.tell(format!("{:<18} not run: {failed} failed", suite.name));
+            self.failed_suites.push(suite.name);
             self.skipped += 1;
             return Ok(None);
         }
-        let control = Control::of(&self.places.root, ring)?;
+        let control = Control::of(&self.places.root, suite)?;
         let names = control.as_ref().map(|control| control.names(may_spare));
         if names.as_ref().is_some_and(Vec::is_empty) {
-            self.tell(format!("{:<18} passed before, with the same files", ring.name));
+            self.tell(format!("{:<18} passed before, with the same files", suite.name));
             return Ok(None);
         }
         let clients = names.unwrap_or_default().join(" ");
-        Ok(Some(Active { ring, process: self.start(ring, &clients)?, first: None, control, clients }))
+        Ok(Some(Active { suite, process: self.start(suite, &clients)?, first: None, control, clients }))
     }
 
-    fn start(&self, ring: &Suite, clients: &str) -> Result<Running, String> {
-        let log = self.logs.join(format!("{}.log", ring.name));
-        let (line, limit) = match ring.load {
-            Load::Background => (format!("{LOWER_PRIORITY}; {}", ring.run), BACKGROUND_TIMEOUT),
-            Load::Shared | Load::Heavy | Load::Alone => (ring.run.to_owned(), TIMEOUT),
+    fn start(&self, suite: &Suite, clients: &str) -> Result<Running, String> {
+        let log = self.logs.join(format!("{}.log", suite.name));
+        let (line, limit) = match suite.load {
+            Load::Background => (format!("{LOWER_PRIORITY}; {}", suite.run), BACKGROUND_TIMEOUT),
+            Load::Shared | Load::Heavy | Load::Alone => (suite.run.to_owned(), TIMEOUT),
         };
         let mut environment = self.environment.clone();
         environment.push(("clients", clients.to_owned()));
         Running::start(&line, &self.places.root, &log, limit, &environment)
-            .map_err(|error| format!("{}: {error}", ring.name))
+            .map_err(|error| format!("{}: {error}", suite.name))
     }
 
     /// Reports a finished suite, or restarts it after a failed set-up.
@@ -199,7 +199,7 @@ impl Run<'_> {
         let log = one.process.log().to_owned();
         let output = String::from_utf8_lossy(&std::fs::read(&log).unwrap_or_default()).into_owned();
         if let Some(reason) = skipped(&output, ended.code) {
-            self.tell(format!("{:<18} skipped: {reason}", one.ring.name));
+            self.tell(format!("{:<18} skipped: {reason}", one.suite.name));
             self.skipped += 1;
             return Ok(None);
         }
@@ -207,16 +207,16 @@ impl Run<'_> {
         if let Some(reason) = failed_setup(&output).filter(|_| may_repeat) {
             let kept = log.with_extension("first.log");
             std::fs::rename(&log, &kept).map_err(|error| format!("{}: {error}", kept.display()))?;
-            let process = self.start(one.ring, &one.clients)?;
+            let process = self.start(one.suite, &one.clients)?;
             return Ok(Some(Active { process, first: Some(reason.to_owned()), ..one }));
         }
         let sums = sums(&output, ended.code);
-        self.tell(line(one.ring, ended, sums, one.first.is_some()));
+        self.tell(line(one.suite, ended, sums, one.first.is_some()));
         if let Some(first) = &one.first {
             self.detail("the first set-up failed: ", &[first]);
         }
         if sums.failed > 0 {
-            self.failed_rings.push(one.ring.name);
+            self.failed_suites.push(one.suite.name);
             self.detail("", &failures(&output, 20));
             let lines: Vec<&str> = output.lines().collect();
             self.detail("| ", &lines[lines.len().saturating_sub(15)..]);
@@ -249,11 +249,11 @@ fn current_crate(log: &str) -> Option<&str> {
 }
 
 /// The report line of a finished suite.
-fn line(ring: &Suite, ended: Ended, sums: Sums, repeated: bool) -> String {
+fn line(suite: &Suite, ended: Ended, sums: Sums, repeated: bool) -> String {
     let (took, processor) = (ended.took.as_secs(), ended.processor.as_secs());
     let mut line = format!(
         "{:<18} {:>6} passed {:>4} failed {took:>5} s {processor:>5} CPU s",
-        ring.name, sums.passed, sums.failed
+        suite.name, sums.passed, sums.failed
     );
     // Writing to a string cannot fail.
     let marks =
@@ -279,8 +279,8 @@ mod tests {
     #[test]
     fn the_report_line_has_counts_times_and_marks() {
         let ended = Ended { code: 0, took: Duration::from_secs(400), processor: Duration::from_secs(30) };
-        let ring = Suite { name: "unit", ..super::super::rings::RING };
-        let told = line(&ring, ended, Sums { passed: 5, failed: 0 }, true);
+        let suite = Suite { name: "unit", ..super::super::rings::RING };
+        let told = line(&suite, ended, Sums { passed: 5, failed: 0 }, true);
         let words: Vec<&str> = told.split_whitespace().collect();
         assert_eq!(words.join(" "), "unit 5 passed 0 failed 400 s 30 CPU s SET UP TWICE");
     }

@@ -19,7 +19,7 @@ pub struct Machine {
 
 /// The index in `waiting` of a suite that may start beside the running ones.
 pub fn next(waiting: &[&Suite], running: &[&Suite], machine: Machine) -> Option<usize> {
-    let count = |load| running.iter().filter(|ring| ring.load == load).count();
+    let count = |load| running.iter().filter(|suite| suite.load == load).count();
     if count(Load::Alone) > 0 {
         return None;
     }
@@ -27,14 +27,14 @@ pub fn next(waiting: &[&Suite], running: &[&Suite], machine: Machine) -> Option<
     let max_heavy = (machine.cores / 2).max(1);
     let has_capacity = count(Load::Shared) + max_heavy < machine.cores * MAX_SUITES_PER_CORE
         && machine.utilization.is_some_and(|percent| percent < MAX_UTILIZATION);
-    waiting.iter().position(|ring| {
-        let fits = match ring.load {
+    waiting.iter().position(|suite| {
+        let fits = match suite.load {
             Load::Shared => has_capacity || count(Load::Shared) == 0,
             Load::Heavy => count(Load::Heavy) < max_heavy,
             Load::Background => count(Load::Background) == 0,
             Load::Alone => running.is_empty(),
         };
-        fits && !ring.after.iter().any(is_pending)
+        fits && !suite.after.iter().any(is_pending)
     })
 }
 

@@ -45,25 +45,25 @@ const TOOLS: &[Tool] = &[
 const CAN_INSTALL_PACKAGES: &str = "[ $EUID = 0 ] && type apt-get";
 
 /// Fails if these suites need a tool that is missing and that they cannot install.
-pub fn check(rings: &[&Suite]) -> Result<(), String> {
+pub fn check(suites: &[&Suite]) -> Result<(), String> {
     let succeeds = |probe: &str| {
         let status =
             Command::new("bash").args(["-c", probe]).stdout(Stdio::null()).stderr(Stdio::null()).status();
         status.is_ok_and(|status| status.success())
     };
-    if rings.iter().any(|ring| ring.when == When::InRotation) && !succeeds("type micromamba") {
+    if suites.iter().any(|suite| suite.when == When::InRotation) && !succeeds("type micromamba") {
         eprintln!(
             "micromamba is missing, so the Helm chart and the heavy server will be skipped: bash <(curl -L micro.mamba.pm/install.sh)"
         );
     }
-    let missing = missing(rings, succeeds);
+    let missing = missing(suites, succeeds);
     if missing.is_empty() { Ok(()) } else { Err(format!("tools are missing\n  {}", missing.join("\n  "))) }
 }
 
-fn missing(rings: &[&Suite], succeeds: impl Fn(&str) -> bool) -> Vec<String> {
+fn missing(suites: &[&Suite], succeeds: impl Fn(&str) -> bool) -> Vec<String> {
     TOOLS
         .iter()
-        .filter(|tool| rings.iter().any(|ring| ring.name == tool.suite) && !succeeds(tool.probe))
+        .filter(|tool| suites.iter().any(|suite| suite.name == tool.suite) && !succeeds(tool.probe))
         .filter_map(|tool| match tool.source {
             Source::Command(command) => Some(format!("{}: {command}", tool.name)),
             Source::Package(_) if succeeds(CAN_INSTALL_PACKAGES) => None,
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     fn reported(suite: &str, absent: &[&str]) -> Vec<String> {
-        missing(&with_prerequisites(|ring| ring.name == suite), |probe| {
+        missing(&with_prerequisites(|suite| suite.name == suite), |probe| {
             !absent.iter().any(|word| probe.contains(word))
         })
     }

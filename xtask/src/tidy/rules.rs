@@ -20,7 +20,7 @@ enum Layer {
     Generator,
 }
 
-fn floor(path: &str) -> Layer {
+fn layer(path: &str) -> Layer {
     if path.starts_with("crates/types/") || path.starts_with("crates/core/") || path.contains("/src/machine/")
     {
         Layer::Pure
@@ -41,7 +41,7 @@ fn floor(path: &str) -> Layer {
 struct Ban {
     rule: &'static str,
     tokens: &'static [&'static str],
-    floors: &'static [Layer],
+    layers: &'static [Layer],
     instead: &'static str,
 }
 
@@ -49,49 +49,49 @@ const BANS: &[Ban] = &[
     Ban {
         rule: "clock",
         tokens: &["Instant::now", "SystemTime"],
-        floors: &[Layer::Pure, Layer::Shell],
+        layers: &[Layer::Pure, Layer::Shell],
         instead: "time comes in as a value, from runtime",
     },
     Ban {
         rule: "files",
         tokens: &["std::fs", "File::open", "File::create", "OpenOptions::new"],
-        floors: &[Layer::Pure, Layer::Shell],
+        layers: &[Layer::Pure, Layer::Shell],
         instead: "files go through log's Disk, which runtime supplies",
     },
     Ban {
         rule: "sockets",
         tokens: &["TcpStream", "TcpListener", "UdpSocket", "ToSocketAddrs", "socket2"],
-        floors: &[Layer::Pure, Layer::Shell],
+        layers: &[Layer::Pure, Layer::Shell],
         instead: "sockets come from runtime",
     },
     Ban {
         rule: "threads",
         tokens: &["std::thread", "thread::spawn", "thread::sleep"],
-        floors: &[Layer::Pure, Layer::Shell],
+        layers: &[Layer::Pure, Layer::Shell],
         instead: "threads belong to runtime",
     },
     Ban {
         rule: "random-order",
         tokens: &["HashMap", "HashSet", "RandomState"],
-        floors: &[Layer::Pure, Layer::Shell],
+        layers: &[Layer::Pure, Layer::Shell],
         instead: "a map with a fixed order, so that a seed repeats a run",
     },
     Ban {
         rule: "executor",
         tokens: &["tokio", "rustix", "libc", "io_uring"],
-        floors: &[Layer::Pure, Layer::Shell, Layer::Apps],
+        layers: &[Layer::Pure, Layer::Shell, Layer::Apps],
         instead: "only runtime and the services name the system and the executor",
     },
     Ban {
         rule: "async",
         tokens: &["async fn", "async move", "async", ".await"],
-        floors: &[Layer::Pure],
+        layers: &[Layer::Pure],
         instead: "requests that wait are data here",
     },
     Ban {
         rule: "logging",
         tokens: &["tracing", "println!", "eprintln!", "print!", "eprint!"],
-        floors: &[Layer::Pure],
+        layers: &[Layer::Pure],
         instead: "return what happened as a value",
     },
     Ban {
@@ -107,33 +107,33 @@ const BANS: &[Ban] = &[
             "UnsafeCell",
             "static mut",
         ],
-        floors: &[Layer::Pure],
+        layers: &[Layer::Pure],
         instead: "a machine has one owner and changes by &mut self",
     },
     Ban {
         rule: "environment",
         tokens: &["std::env", "std::process"],
-        floors: &[Layer::Pure, Layer::Shell],
+        layers: &[Layer::Pure, Layer::Shell],
         instead: "the binary reads the environment",
     },
     Ban {
         rule: "unsafe",
         tokens: &["unsafe"],
-        floors: &[Layer::Pure, Layer::Shell, Layer::Services, Layer::Apps, Layer::Generator],
+        layers: &[Layer::Pure, Layer::Shell, Layer::Services, Layer::Apps, Layer::Generator],
         instead: "only runtime may contain unsafe code",
     },
     Ban {
         rule: "unwrap",
         tokens: &[".unwrap()", "todo!", "unimplemented!", "dbg!"],
-        floors: &[Layer::Pure, Layer::Shell, Layer::Runtime, Layer::Services, Layer::Apps, Layer::Generator],
+        layers: &[Layer::Pure, Layer::Shell, Layer::Runtime, Layer::Services, Layer::Apps, Layer::Generator],
         instead: "an error, or expect(\"why this cannot be\")",
     },
 ];
 
 /// Finds banned tokens in non-test code.
 pub fn check(source: &Source, findings: &mut Vec<Finding>) {
-    let floor = floor(&source.path);
-    for ban in BANS.iter().filter(|ban| ban.floors.contains(&floor)) {
+    let layer = layer(&source.path);
+    for ban in BANS.iter().filter(|ban| ban.layers.contains(&layer)) {
         for (index, line) in source.product.lines().enumerate() {
             if let Some(token) = ban.tokens.iter().find(|token| has_word(line, token)) {
                 findings.push(Finding {

@@ -69,7 +69,7 @@ const MEMBERS: &[Client] = &[
 ];
 
 /// All suites.
-pub const RINGS: &[Suite] = &[
+pub const SUITES: &[Suite] = &[
     Suite {
         name: "install",
         after: &[],
