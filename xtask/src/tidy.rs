@@ -7,6 +7,7 @@
 mod dead;
 mod failures;
 mod planted;
+mod portability;
 mod rules;
 mod sizes;
 mod source;
@@ -136,6 +137,7 @@ fn check(root: &Path, sources: &[Source]) -> Result<Vec<Finding>, String> {
     let mut findings = Vec::new();
     for source in sources {
         rules::check(source, &mut findings);
+        portability::check(source, &mut findings);
         sizes::check(source, &mut findings);
         planted::check(source, &mut findings);
     }

@@ -1,17 +1,35 @@
 //! The compiler allows import cycles within a crate, but modules in a cycle cannot be understood or extracted separately. So the
-//! top-level modules of the crates in [`CRATES`] must not form cycles.
+//! top-level modules of large crates must not form cycles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// The crates that are checked for import cycles.
-const CRATES: &[&str] = &[
-    "crates/apps/headwater",
-    "crates/shell/broker",
-    "crates/shell/client",
-    "crates/shell/link",
-    "crates/shell/storage",
-    "crates/shell/tls",
+/// Every crate with more lines in `src` is checked.
+const MAX_UNCHECKED_LINES: usize = 3_000;
+
+/// These crates are checked at any size.
+const ALWAYS_CHECKED: &[&str] = &["crates/shell/link", "crates/shell/tls"];
+
+/// Large crates that still have cycles. Remove one from the list to see them.
+const WITH_CYCLES: &[&str] = &[
+    "crates/apps/tools",
+    "crates/connectors/connector-mirror",
+    "crates/connectors/connector-mysql",
+    "crates/connectors/connector-postgres",
+    "crates/core/controller",
+    "crates/core/group",
+    "crates/core/log",
+    "crates/core/schema",
+    "crates/core/sql",
+    "crates/core/topology",
+    "crates/services/connect",
+    "crates/services/console",
+    "crates/services/host",
+    "crates/services/query",
+    "crates/shell/runtime",
+    "crates/testing/lean",
+    "crates/testing/sim",
+    "crates/types/records",
 ];
 
 /// The binary's command modules must not form cycles either.
@@ -23,16 +41,24 @@ type Imports = BTreeMap<String, BTreeMap<String, String>>;
 /// Reports the import cycles of all checked crates.
 pub(super) fn check(root: &Path) -> Result<Vec<String>, String> {
     let mut findings = Vec::new();
-    for folder in CRATES {
+    for folder in super::LAYERS.iter().map(|row| row.folder) {
         let mut files = Vec::new();
         let source = root.join(folder).join("src");
         collect(&source, &source, &mut files)?;
-        findings.extend(circles(&imports(&files)).into_iter().map(|what| format!("{folder}: {what}")));
+        let lines: usize = files.iter().map(|(_, text)| text.lines().count()).sum();
+        let found = find_cycles(&imports(&files));
+        if WITH_CYCLES.contains(&folder) {
+            findings.extend(
+                found.is_empty().then(|| format!("{folder}: no cycle is left; remove it from WITH_CYCLES")),
+            );
+        } else if lines > MAX_UNCHECKED_LINES || ALWAYS_CHECKED.contains(&folder) {
+            findings.extend(found.into_iter().map(|what| format!("{folder}: {what}")));
+        }
     }
     let mut files = Vec::new();
     collect(&root.join(COMMANDS), &root.join(COMMANDS), &mut files)?;
     let files: Vec<_> = files.into_iter().map(|(path, text)| as_own_crate(path, &text)).collect();
-    findings.extend(circles(&imports(&files)).into_iter().map(|what| format!("{COMMANDS}: {what}")));
+    findings.extend(find_cycles(&imports(&files)).into_iter().map(|what| format!("{COMMANDS}: {what}")));
     Ok(findings)
 }
 
@@ -100,7 +126,7 @@ fn named(text: &str) -> impl Iterator<Item = String> {
 }
 
 /// A finding for each cycle, with one of the files that cause it.
-fn circles(imports: &Imports) -> Vec<String> {
+fn find_cycles(imports: &Imports) -> Vec<String> {
     let mut findings = Vec::new();
     let mut known = BTreeSet::new();
     for (from, of) in imports {
@@ -109,7 +135,7 @@ fn circles(imports: &Imports) -> Vec<String> {
             let shown = format!("{from} → {}", way.join(" → "));
             way.sort();
             if known.insert(way) {
-                findings.push(format!("modules import each other in a circle: {shown} ({file})"));
+                findings.push(format!("import cycle: {shown} ({file})"));
             }
         }
     }
@@ -153,7 +179,7 @@ mod tests {
         let cycles = |start: &str| {
             let files =
                 [("run.rs", "use super::start;"), ("start/mod.rs", start), ("storage.rs", "use super::run;")];
-            circles(&imports(&files.map(|(path, text)| as_own_crate(path.into(), text)))).len()
+            find_cycles(&imports(&files.map(|(path, text)| as_own_crate(path.into(), text)))).len()
         };
         assert_eq!(cycles("use crate::commands::run;"), 1);
         // `crate::storage` is the shared module, not the command.
@@ -169,7 +195,7 @@ mod tests {
             ("b/tests/mod.rs", "use crate::a::A;"),
             ("c.rs", "fn c() { crate::a::a() }\n#[cfg(test)]\nmod tests { use crate::b; }"),
         ];
-        assert_eq!(circles(&of(&files)), ["modules import each other in a circle: a → b → c → a (a.rs)"]);
-        assert_eq!(circles(&of(&files[..4])), Vec::<String>::new());
+        assert_eq!(find_cycles(&of(&files)), ["import cycle: a → b → c → a (a.rs)"]);
+        assert_eq!(find_cycles(&of(&files[..4])), Vec::<String>::new());
     }
 }

@@ -160,7 +160,7 @@ fn reads(suite: &Suite, file: &str) -> bool {
         ["web", ..] => suite.run.starts_with("web/") || suite.name == "unit" && file.ends_with("/types.ts"),
         ["bench", _, ..] => names(2) || suite.name == "lint-others",
         ["packaging" | "examples", ..] => {
-            matches!(suite.name, "first-hour" | "examples" | "chart" | "docs" | "lint-others")
+            matches!(suite.name, "first-hour" | "examples" | "stack" | "chart" | "docs" | "lint-others")
         }
         _ => true,
     }

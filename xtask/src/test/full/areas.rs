@@ -58,6 +58,31 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Named { names: &["from-git"], run: "conformance/scenarios/packages/$part" },
     },
     Area {
+        name: "portable",
+        what: "the unit and process tests with the portable system calls, which macOS uses",
+        build: &[CHECKED],
+        parts: Parts::Named {
+            names: &["all"],
+            run: "HEADWATER_TEST_PORTABLE=1 xtask/cargo-checked nextest -E 'not (binary(simulation) | test(reference) | test(gets_its_quota))'",
+        },
+    },
+    Area {
+        name: "platforms",
+        what: "a type check for macOS, and the tour on arm64 under qemu; both need a cross toolchain",
+        build: &[],
+        parts: Parts::Named { names: &["macos", "arm64"], run: "conformance/scenarios/platforms/$part" },
+    },
+    Area {
+        name: "manual",
+        what: "the generated reference pages, the site, the release workflow and the PostgreSQL guide; needs mdbook and actionlint",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["all"],
+            run: "conformance/scenarios/docs/reference.py --check && packaging/manual_site.py && actionlint && \
+                  conformance/lib/install postgresql && conformance/scenarios/docs/run docs/process/postgresql-to-sink.md",
+        },
+    },
+    Area {
         name: "features",
         what: "Connect and the demo without the optional connectors, as the default install has them",
         build: &["cargo build --quiet --release", "cargo test --quiet -p headwater-connect --lib --no-run"],
