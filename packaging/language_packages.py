@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""Writes the wheel and the npm packages of one Linux binary, and prints their names.
+"""Writes the wheel and the npm packages of one Linux or macOS binary, and prints their names.
 
     language_packages.py BINARY VERSION MACHINE DIR
+
+For a macOS binary, MACOSX_DEPLOYMENT_TARGET must be the version for which it was built.
 """
 
 import base64
@@ -21,6 +23,7 @@ HERE = Path(__file__).parent
 SUMMARY = "A Kafka platform in one binary, with fixtures for tests"
 LICENSE = (HERE.parent / "LICENSE").read_bytes()
 NODE_CPUS = {"x86_64": "x64", "aarch64": "arm64"}
+MACH_O_MAGIC = bytes.fromhex("cffaedfe")
 COMPRESSION_LEVEL = int(os.environ.get("HEADWATER_COMPRESSION_LEVEL", "9"))
 
 
@@ -35,9 +38,15 @@ def glibc_minor(binary: Path) -> int:
     return max([oldest, *map(int, re.findall(r"GLIBC_2\.(\d+)", versions))])
 
 
+def is_for_macos(binary: Path) -> bool:
+    with binary.open("rb") as file:
+        return file.read(4) == MACH_O_MAGIC
+
+
 def write_wheel(binary: Path, version: str, machine: str, directory: Path) -> str:
     name = f"headwater-{version}"
-    tag = f"py3-none-manylinux_2_{glibc_minor(binary)}_{machine}"
+    system = f"macosx_{os.environ['MACOSX_DEPLOYMENT_TARGET'].replace('.', '_')}" if is_for_macos(binary) else f"manylinux_2_{glibc_minor(binary)}"
+    tag = f"py3-none-{system}_{machine}"
     files = {f"headwater/{file.name}": file.read_bytes() for file in sorted((HERE / "python/headwater").iterdir()) if file.is_file()}
     files[f"{name}.data/scripts/headwater"] = binary.read_bytes()
     metadata = {
@@ -76,10 +85,13 @@ def write_npm_package(name: str, version: str, fields: dict[str, object], files:
 def main(binary: Path, version: str, machine: str, directory: Path) -> None:
     print(write_wheel(binary, version, machine, directory))
     cpu = NODE_CPUS.get(machine, machine)
-    platform: dict[str, object] = {"os": ["linux"], "cpu": [cpu], "libc": ["glibc"], "preferUnplugged": True}
-    print(write_npm_package(f"headwater-linux-{cpu}", version, platform, {"bin/headwater": binary.read_bytes()}, directory))
+    system = "darwin" if is_for_macos(binary) else "linux"
+    platform: dict[str, object] = {"os": [system], "cpu": [cpu], "preferUnplugged": True}
+    if system == "linux":
+        platform["libc"] = ["glibc"]
+    print(write_npm_package(f"headwater-{system}-{cpu}", version, platform, {"bin/headwater": binary.read_bytes()}, directory))
     # The names are not published. npm would fetch optionalDependencies by name, possibly from another owner, but never optional peers.
-    platforms = [f"headwater-linux-{cpu}" for cpu in NODE_CPUS.values()]
+    platforms = [f"headwater-{system}-{cpu}" for system in ("linux", "darwin") for cpu in NODE_CPUS.values()]
     launcher: dict[str, object] = {
         "main": "index.js",
         "types": "types.d.ts",
