@@ -2,7 +2,7 @@
 
     bench/run cluster [loads] [failures] [partitions] [--quick] [--docs] [--subjects kafka,headwater,under]
 
-Each part measures one cluster after the other, and prints a table. With --docs it replaces its own table in docs/reference/measured.md.
+Each part measures one cluster after the other, and prints a table. With --docs it replaces its own table in docs/reference/measured/cluster.md.
 
     --quick         shorter loads and warm-up, and each failure once instead of three times
     --subjects      `under` is three brokers of Headwater under a controller of Apache Kafka
@@ -46,7 +46,7 @@ def main() -> None:
         about = f"Measured {time.strftime('%Y-%m-%d %H:%M UTC', time.gmtime())} on {machine()}."
         print(tables.section(part, command, about, measured, targets=True), flush=True)
         if options.docs:
-            write_between(f"{ROOT}/docs/reference/measured.md", f"cluster-{part}", tables.section(part, command, about, measured, targets=False))
+            write_between(f"{ROOT}/docs/reference/measured/cluster.md", f"cluster-{part}", tables.section(part, command, about, measured, targets=False))
             if part == "failures" and {"kafka", "headwater"} <= set(measured):
                 Path(ROOT, "docs", "reference", "plots", "failover.svg").write_text(tables.failover_plot(measured))
 

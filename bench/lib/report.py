@@ -1,11 +1,13 @@
 """Results as Markdown: medians, spread, ratio, and for the developers targets."""
+import re
 import statistics
+from pathlib import Path
 
 import profiles
 from rows import LOADS, SCENES, SECTIONS, Figure, Row
 
 ALL = [*SCENES, *LOADS]
-# The README's figures, of which the first three begin docs/reference/measured.md: words, row, figure, unit.
+# The README's figures, which also begin docs/reference/measured.md: words, row, figure, unit.
 HEADLINES = [
     ("Start on an empty directory until clients are served", "start-fresh", "ready_ms", "ms"),
     ("Memory at rest", "idle", "mib", "MiB"),
@@ -89,6 +91,31 @@ def headlines(results):
     return [(words, show("headwater", row, key, unit), show("kafka", row, key, unit)) for words, row, key, unit in HEADLINES]
 
 
+def run_of(results: dict, row_id: str) -> str:
+    """The time and the machine of the run that measured a row."""
+    about = results["about"]
+    return about.get("later", {}).get(row_id, f"{about['time']} on {about['machine']}")
+
+
+def runs_of(results: dict, section: str) -> str:
+    """Names the run of a table, and each row that is from another one."""
+    rows = {row.id: row for title, row, *_ in lines(results, True) if title == section}
+    usual = statistics.mode(run_of(results, row_id) for row_id in rows)
+    others = [f' The row "{row.name}" ({row.promise.text}) was measured {run_of(results, row.id)}.'.replace(" (–)", "")
+              for row in rows.values() if run_of(results, row.id) != usual]
+    return f"Measured {usual}.{''.join(others)}"
+
+
+def write_overview(path: str, results: dict) -> None:
+    """Replaces the rows of HEADLINES in the opening table."""
+    text = Path(path).read_text()
+    for (_, row_id, *_), (words, ours, theirs) in zip(HEADLINES, headlines(results)):
+        run = re.sub(r" .*(EPYC|Xeon).*", r", \1", run_of(results, row_id))
+        start = text.index(" |", text.index(f"| [{words}]"))
+        text = f"{text[:start]} | {ours} | {theirs} | {run} |" + text[text.index("\n", start):]
+    Path(path).write_text(text)
+
+
 def table(results, full=False, targets=True):
     out, last_section, last_row = [], None, None
     heads = ["load", "acks", "figure", "Apache Kafka", "Headwater", "ratio", *(["target"] if targets else []), "what bounds it"]
@@ -96,7 +123,7 @@ def table(results, full=False, targets=True):
     for section, row, figure, cells, reached in lines(results, full):
         if section != last_section:
             title = f"**{section}**" if targets else f"### {section}"
-            out += ["", title, "", f"| {' | '.join(heads)} |", f"| {' | '.join(rule)} |"]
+            out += ["", title, "", runs_of(results, section), "", f"| {' | '.join(heads)} |", f"| {' | '.join(rule)} |"]
         cells = cells if targets else cells[:-1]
         again = row is last_row
         bound = "; ".join(filter(None, ["" if again else row.bound, "" if again else spent(results, row), floor(results, row, figure)]))
