@@ -5,7 +5,7 @@ use crate::config::definition::{Definition, boolean, double, int, is, long};
 #[rustfmt::skip]
 pub(in crate::config) const ROWS: &[Definition] = &[
     boolean("log.cleaner.enable", is("true")).used()
-        .doc("Has no effect: the log cleaner is always on, as in Apache Kafka 4."),
+        .doc("Whether the log cleaner runs. Without it, compacted topics such as the offsets topic grow without limit."),
     int("log.cleaner.threads", is("1")).at_least(0.0).cluster_wide().used()
         .doc("Number of log cleaner threads."),
     long("log.cleaner.backoff.ms", is("15000")).at_least(0.0).cluster_wide().used()
