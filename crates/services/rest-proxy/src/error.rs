@@ -23,6 +23,8 @@ pub(crate) enum ErrorKind {
     FormatMismatch = 40601,
     InstanceExists = 40902,
     IllegalState = 40903,
+    /// Not in Confluent's API, which applies `auto.offset.reset` without a report.
+    Discontinuity = 40950,
     TooLarge = 413,
     UnsupportedMediaType = 415,
     InvalidBody = 422,

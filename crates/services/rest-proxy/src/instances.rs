@@ -5,7 +5,7 @@ use std::sync::{Arc, Once, PoisonError};
 use std::time::Duration;
 
 use headwater_client::TopicPartition;
-use headwater_client::consumer::ConsumerEvent;
+use headwater_client::consumer::{ConsumerEvent, LogPosition};
 use headwater_client::shared::{ConsumerRecord, ConsumerRecords, SharedConsumer};
 use headwater_host::Context;
 use tokio::sync::{Mutex, OwnedMappedMutexGuard, OwnedMutexGuard};
@@ -65,7 +65,7 @@ impl Instance {
     pub(crate) async fn poll(&mut self, timeout: Duration) -> Result<Vec<ConsumerRecord>> {
         let mut deadline = Instant::now() + if self.is_joining { JOIN_TIMEOUT } else { timeout };
         loop {
-            match self.consumer.poll_event(deadline.saturating_duration_since(Instant::now())).await? {
+            match self.poll_event(deadline.saturating_duration_since(Instant::now())).await? {
                 ConsumerEvent::Records(batch) => {
                     let records = Vec::from_iter(ConsumerRecords::from(batch));
                     self.set_undelivered(&records);
@@ -82,6 +82,19 @@ impl Instance {
         }
     }
 
+    /// An invalid position fails one request. The next one continues without skipping a record that is still in the log.
+    async fn poll_event(&mut self, timeout: Duration) -> Result<ConsumerEvent> {
+        let event = self.consumer.poll_event(timeout).await;
+        let Some(discontinuity) = event.as_ref().err().and_then(|error| error.discontinuity()) else {
+            return Ok(event?);
+        };
+        tracing::warn!(%discontinuity, "the position of a consumer instance is no longer valid");
+        self.consumer.resume_after(discontinuity).await?;
+        let offset = discontinuity.resume_at.offset;
+        Err(ErrorKind::Discontinuity
+            .with(format!("{discontinuity}. The next request continues at offset {offset}.")))
+    }
+
     pub(crate) fn set_undelivered(&mut self, records: &[ConsumerRecord]) {
         self.undelivered.clear();
         for record in records {
@@ -90,8 +103,19 @@ impl Instance {
     }
 
     async fn rewind(&mut self) -> Result<()> {
-        for (partition, offset) in &self.undelivered {
-            match self.consumer.seek(partition, *offset).await {
+        if self.undelivered.is_empty() {
+            return Ok(());
+        }
+        let positions = self.consumer.positions().await?;
+        for (partition, &offset) in &self.undelivered {
+            let result = match positions.get(partition) {
+                // With the leader epoch, a later truncation is still detected.
+                Some(current) => {
+                    self.consumer.seek_to_position(partition, LogPosition { offset, ..current.into() }).await
+                }
+                None => self.consumer.seek(partition, offset).await,
+            };
+            match result {
                 // The partition is no longer assigned.
                 Err(error) if error.kind() == headwater_client::ErrorKind::IllegalState => {}
                 result => result?,

@@ -104,7 +104,8 @@ pub(super) async fn create(call: Call, Path(group): Path<String>, body: Bytes) -
             _ => return Err(invalid()),
         }
     }
-    let consumer = builder.build().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
+    let mut consumer = builder.build().map_err(|error| ErrorKind::InvalidConsumerConfig.with(error))?;
+    consumer.report_discontinuities().await?;
     let base_uri = call.url(&["consumers", &group, "instances", &name]);
     call.proxy
         .instances

@@ -84,6 +84,46 @@ fn records_that_were_in_no_response_are_neither_skipped_nor_committed() {
 }
 
 #[test]
+fn an_invalid_position_is_reported_once_and_no_record_is_skipped() {
+    let proxy = Proxy::start(&[]);
+    let produce = |values: &[i32]| {
+        let records = Vec::from_iter(values.iter().map(|value| json!({"value": value})));
+        proxy.send("POST /topics/t", "json", json!({"records": records}), 200);
+    };
+    produce(&[1, 2]);
+    proxy.send(
+        "POST /consumers/g",
+        "",
+        json!({"name": "i", "format": "json", "auto.offset.reset": "earliest"}),
+        200,
+    );
+    let instance = "/consumers/g/instances/i";
+    let post = |path: &str, body| proxy.send(&format!("POST {instance}/{path}"), "", body, 204);
+    post("assignments", json!({"partitions": [{"topic": "t", "partition": 0}]}));
+    let next_has = |expected: &str| {
+        let fetch = || proxy.raw(&format!("GET {instance}/records"), "", "").body;
+        let body =
+            headwater_testkit::wait_for("records or an error", || Some(fetch()).filter(|body| body != "[]"));
+        assert!(body.contains(expected), "{body}");
+    };
+    next_has(r#""value":2"#);
+
+    let topics = format!(
+        "/v3/clusters/{}/topics",
+        proxy.get("/v3/clusters")["data"][0]["cluster_id"].as_str().unwrap()
+    );
+    proxy.send(&format!("DELETE {topics}/t"), "", Null, 204);
+    proxy.send(&format!("POST {topics}"), "", json!({"topic_name": "t", "partitions_count": 1}), 201);
+    produce(&[7, 8, 9]);
+    next_has(r#"40950,"message":"The topic of t-0 was recreated"#);
+    next_has(r#""value":7"#);
+
+    post("positions", json!({"offsets": [{"topic": "t", "partition": 0, "offset": 50}]}));
+    next_has(r#"40950,"message":"Offset 50 is after the end of t-0"#);
+    next_has(r#""value":7"#);
+}
+
+#[test]
 fn assigned_partitions_are_read_from_either_end() {
     let proxy = Proxy::start(&[]);
     let produce = |value: i32| {
