@@ -52,7 +52,7 @@ pub(super) fn write(text: &mut Text, observed: &Observed, seen: &Seen, look: &mu
         space(directory).map(|space| space.total)
     });
     let name = "headwater_log_directory_available_bytes";
-    family(name, "directory", "Bytes that can still be written there.", &|directory| {
+    family(name, "directory", "Free bytes of a log directory.", &|directory| {
         space(directory).map(|space| space.usable)
     });
     let name = "headwater_log_directory_full";
@@ -87,7 +87,7 @@ fn syncs(text: &mut Text, directories: &[&LogDirectory], look: &mut Look<'_>) {
     text.family(name, Kind::Summary, "Time of syncs of partitions, in milliseconds, over a recent window.");
     summary(text, name, &[], &lately, &together);
     let name = "headwater_log_directory_sync_milliseconds";
-    text.family(name, Kind::Summary, "The same for each log directory.");
+    text.family(name, Kind::Summary, "Sync time by log directory, in milliseconds.");
     for (number, (directory, syncs)) in directories.iter().zip(&all).enumerate() {
         let lately = look.lately(("syncs", i32::try_from(number).unwrap_or(i32::MAX)), syncs);
         summary(text, name, &[("directory", &directory.path)], &lately, syncs);

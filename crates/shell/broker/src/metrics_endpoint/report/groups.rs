@@ -73,7 +73,7 @@ fn counters(text: &mut Text, metrics: &GroupMetrics) {
         ("streams_group_rebalance_count", "Rebalances of streams groups.", &metrics.streams_rebalances),
         ("offset_commit_count", "Offsets that were committed.", &metrics.offset_commits),
         ("offset_deletion_count", "Offsets that were deleted by request.", &metrics.offset_deletions),
-        ("offset_expiration_count", "Offsets that were too old.", &metrics.offset_expirations),
+        ("offset_expiration_count", "Offsets that expired.", &metrics.offset_expirations),
         (
             "group_completed_rebalance_count",
             "Rebalances of classic groups that ended.",
@@ -93,7 +93,7 @@ fn counters(text: &mut Text, metrics: &GroupMetrics) {
 fn events(text: &mut Text, metrics: &GroupMetrics) {
     let events = metrics.events();
     let name = "headwater_group_events_total";
-    text.family(name, Kind::Counter, "What happened to groups; each with its reason is a line of the log.");
+    text.family(name, Kind::Counter, "Group events by type; the log has the reason for each.");
     for protocol in ["classic", "consumer", "share", "streams"] {
         for kind in EventKind::ALL.map(EventKind::name) {
             let of = events.iter().filter(|((p, k, _), _)| *p == protocol && *k == kind);
@@ -105,7 +105,7 @@ fn events(text: &mut Text, metrics: &GroupMetrics) {
         }
     }
     let name = "headwater_group_evictions_total";
-    text.family(name, Kind::Counter, "Members that were put out, by the limit that they passed.");
+    text.family(name, Kind::Counter, "Evicted members, by the limit that they exceeded.");
     for limit in Limit::ALL.map(Limit::name) {
         let of = events.iter().filter(|((_, _, passed), _)| *passed == limit);
         text.sample(name, &[("limit", limit)], of.map(|(_, count)| *count).sum::<u64>());
@@ -131,10 +131,15 @@ fn partitions(text: &mut Text, counts: &CoordinatorCounts) {
     text.single(
         &format!("{METRICS}_partition_load_time_avg"),
         Kind::Gauge,
-        "Time in which the partitions were read, in milliseconds.",
+        "Average time to load a partition, in milliseconds.",
         average,
     );
-    text.single(&format!("{METRICS}_partition_load_time_max"), Kind::Gauge, "The longest of them.", most);
+    text.single(
+        &format!("{METRICS}_partition_load_time_max"),
+        Kind::Gauge,
+        "Longest load time, in milliseconds.",
+        most,
+    );
 }
 
 fn times(text: &mut Text, metrics: &CoordinatorMetrics, look: &mut Look<'_>) {
@@ -147,7 +152,7 @@ fn times(text: &mut Text, metrics: &CoordinatorMetrics, look: &mut Look<'_>) {
         ),
         (
             "event_processing_time_ms",
-            "Decisions of the coordinator, of late.",
+            "Processing time, in milliseconds, over a recent window.",
             "group work",
             &metrics.processing_time,
         ),

@@ -24,7 +24,7 @@ pub(super) fn write(text: &mut Text, broker: &Broker, seen: &Seen) {
     text.single(
         "kafka_server_fetchsessioncache_numincrementalfetchsessions",
         Kind::Gauge,
-        "Fetch sessions that are remembered.",
+        "Cached fetch sessions.",
         sessions,
     );
 }
@@ -37,7 +37,7 @@ fn identity(text: &mut Text, broker: &Broker) {
         _ => "controller",
     };
     let node = broker.node_id.to_string();
-    text.family("headwater_info", Kind::Gauge, "Who this is.");
+    text.family("headwater_info", Kind::Gauge, "Always 1; the labels identify the node and its version.");
     let labels = [
         ("version", env!("CARGO_PKG_VERSION")),
         ("kafka_version", "4.3.1"),
@@ -109,7 +109,7 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
     let status = broker.quorum.status();
     let is_behind = !status.is_active && broker.quorum.log_end_offset() > provenance.offset + 1;
     let values = [
-        ("activecontrollercount", "1 where the active controller is.", i64::from(status.is_active)),
+        ("activecontrollercount", "1 on the active controller.", i64::from(status.is_active)),
         ("activebrokercount", "Brokers that are registered and not fenced.", active as i64),
         ("fencedbrokercount", "Brokers that are registered and fenced.", fenced as i64),
         ("globaltopiccount", "Topics of the cluster.", image.topics.len() as i64),
@@ -117,19 +117,19 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
         ("offlinepartitionscount", "Partitions without a leader.", offline as i64),
         (
             "preferredreplicaimbalancecount",
-            "Partitions that another than the preferred replica leads.",
+            "Partitions whose leader is not the preferred replica.",
             imbalanced as i64,
         ),
         ("lastappliedrecordoffset", "Last offset of the metadata that this node has applied.", offset),
         ("lastcommittedrecordoffset", "Last offset of the metadata that is committed.", offset),
         (
             "lastappliedrecordtimestamp",
-            "Time of that record, in milliseconds since 1970.",
+            "Timestamp of the last applied metadata record, in milliseconds since 1970.",
             provenance.last_timestamp_ms,
         ),
         (
             "lastappliedrecordlagms",
-            "Age of that record while later ones wait to be applied, in milliseconds; else 0.",
+            "Age of the last applied metadata record while later ones wait to be applied, in milliseconds; else 0.",
             if is_behind {
                 (broker.runtime.wall_clock_ms() - provenance.last_timestamp_ms).max(0)
             } else {
@@ -142,8 +142,8 @@ fn controller(text: &mut Text, broker: &Broker, image: &Image) {
     }
     let node = |id: Option<NodeId>| i64::from(id.unwrap_or(NodeId::NONE).0);
     let raft = [
-        ("current_leader", "Who leads the metadata quorum.", node(status.leader_id)),
-        ("current_vote", "Whom this node voted for.", node(status.voted_id)),
+        ("current_leader", "Node id of the metadata quorum's leader.", node(status.leader_id)),
+        ("current_vote", "Node id for which this node voted.", node(status.voted_id)),
         ("current_epoch", "Epoch of the metadata quorum.", i64::from(status.epoch.0)),
         ("high_watermark", "High watermark of the metadata log.", offset + 1),
     ];
@@ -170,10 +170,10 @@ fn connections(text: &mut Text, broker: &Broker) {
     family(
         &format!("{prefix}connection_creation_total"),
         Kind::Counter,
-        "Connections that were let in.",
+        "Accepted connections.",
         &|number| of(number).accepted.get(),
     );
-    family(&format!("{prefix}connection_close_total"), Kind::Counter, "Those that ended.", &|number| {
+    family(&format!("{prefix}connection_close_total"), Kind::Counter, "Closed connections.", &|number| {
         of(number).closed.get()
     });
     family(&format!("{prefix}incoming_byte_total"), Kind::Counter, "Bytes received.", &|number| {
@@ -183,21 +183,15 @@ fn connections(text: &mut Text, broker: &Broker) {
         traffic(number).map(|core| core.bytes_out.get()).sum()
     });
     let refused = "headwater_connections_refused_total";
-    family(
-        refused,
-        Kind::Counter,
-        "Connections that were not let in, because a limit was reached.",
-        &|number| of(number).refused.get(),
-    );
+    family(refused, Kind::Counter, "Connections that were refused because a limit was reached.", &|number| {
+        of(number).refused.get()
+    });
     let broken = "headwater_connections_broken_total";
-    family(
-        broken,
-        Kind::Counter,
-        "Connections that were closed for bytes that cannot be served.",
-        &|number| of(number).broken.get(),
-    );
+    family(broken, Kind::Counter, "Connections that were closed for a malformed request.", &|number| {
+        of(number).broken.get()
+    });
     let moved = "headwater_connections_moved_total";
-    family(moved, Kind::Counter, "Times that a connection went on to another core.", &|number| {
+    family(moved, Kind::Counter, "Times that a connection moved to another core.", &|number| {
         of(number).moved.get()
     });
 }

@@ -21,6 +21,10 @@ pub(super) fn write(text: &mut Text, broker: &Broker, look: &mut Look<'_>) {
     }
     let cpu = usage.cpu.as_secs_f64();
     text.single("process_cpu_seconds_total", Kind::Counter, "Processor time.", cpu);
+    // Not every system reports the CPU time of threads.
+    if usage.core_cpu.is_empty() {
+        return;
+    }
     const CORES: &str = "headwater_core_cpu_seconds_total";
     text.family(CORES, Kind::Counter, "Processor time of the threads that serve connections.");
     for (core, used) in usage.core_cpu.iter().enumerate() {
@@ -33,11 +37,6 @@ pub(super) fn write(text: &mut Text, broker: &Broker, look: &mut Look<'_>) {
         "kafka_network_socketserver_networkprocessoravgidle_percent",
         "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",
     ] {
-        text.single(
-            name,
-            Kind::Gauge,
-            "Share of late that the threads for connections were idle, 0 to 1.",
-            idle,
-        );
+        text.single(name, Kind::Gauge, "Recent idle ratio of the network threads, 0 to 1.", idle);
     }
 }

@@ -30,7 +30,7 @@ fn lags(text: &mut Text, broker: &Broker, seen: &Seen) {
     let following = partitions.filter_map(|(partition, standing)| Some((partition, standing.lag?)));
     let lags: Vec<_> = following.collect();
     const MAX_LAG: &str = "kafka_server_replicafetchermanager_maxlag";
-    text.family(MAX_LAG, Kind::Gauge, "Committed records that the follower here lacks which lags most.");
+    text.family(MAX_LAG, Kind::Gauge, "The largest lag of a follower on this node, in committed records.");
     let most = lags.iter().map(|(_, lag)| *lag).max().unwrap_or(0);
     text.sample(MAX_LAG, &[("clientId", "Replica")], most);
     let config = broker.config.current();

@@ -22,7 +22,7 @@ const TIMES: &[(Phase, &str)] = &[
     ),
     (
         Phase::RequestQueue,
-        "Time that requests wait for those that came with them, in milliseconds, over a recent window.",
+        "Time that requests wait for earlier requests of the same read, in milliseconds, over a recent window.",
     ),
     (Phase::Local, "Time in the handler, in milliseconds, over a recent window."),
     (

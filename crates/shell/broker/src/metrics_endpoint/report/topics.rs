@@ -109,7 +109,7 @@ const BY_TOPIC: &[ByTopic] = &[
     },
     ByTopic {
         name: "kafka_server_brokertopicmetrics_failedproducerequests_total",
-        help: "Those that failed for what is not expected of a broker at work, as Kafka counts them.",
+        help: "Appends that failed with an unexpected error, as Kafka counts them.",
         count: |counts| counts.failed_produce_requests,
     },
     ByTopic {
@@ -119,7 +119,7 @@ const BY_TOPIC: &[ByTopic] = &[
     },
     ByTopic {
         name: "kafka_server_brokertopicmetrics_failedfetchrequests_total",
-        help: "Those that the disk failed; without a topic: of all topics.",
+        help: "Reads that failed with a storage error; without a topic: of all topics.",
         count: |counts| counts.failed_fetch_requests,
     },
 ];

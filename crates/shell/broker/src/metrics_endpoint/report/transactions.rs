@@ -101,7 +101,7 @@ pub(super) fn write(text: &mut Text, open: &Open) {
     text.single(
         "kafka_server_replicamanager_partitionswithlatetransactionscount",
         Kind::Gauge,
-        "Partitions with a transaction that is older than any may become.",
+        "Partitions with a transaction that is older than the maximum timeout.",
         open.late_partitions,
     );
     let name = "headwater_partition_held_back_seconds";
