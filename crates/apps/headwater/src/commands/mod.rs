@@ -158,6 +158,9 @@ pub enum Command {
         /// The folder.
         dir: PathBuf,
     },
+    /// Print the commands, the services' settings and the image's roles as JSON, for the manual's reference pages.
+    #[command(hide = true)]
+    Definitions,
     /// Delete a node's temporary folder when standard input ends.
     #[command(hide = true)]
     RemoveAtEnd {
@@ -193,6 +196,7 @@ impl Command {
             Command::Acls(arguments) => acls::run(arguments),
             Command::Completion { shell } => help_files::completion(Cli::definition(), *shell),
             Command::Manual { dir } => help_files::manual(Cli::definition(), dir),
+            Command::Definitions => help_files::definitions(Cli::definition()),
             Command::Mirror(arguments) => mirror::run(arguments),
             Command::Outbox(arguments) => outbox::run(arguments),
             Command::List(arguments) => list::run(arguments),

@@ -125,3 +125,7 @@ pub fn run_child() -> Result<(), Failure> {
 pub fn delete_state(_: &Path) -> io::Result<()> {
     Ok(())
 }
+
+pub fn definitions() -> Vec<serde_json::Value> {
+    Vec::new()
+}

@@ -7,6 +7,8 @@ mod absent;
 #[cfg(feature = "services")]
 mod connect;
 #[cfg(feature = "services")]
+mod definitions;
+#[cfg(feature = "services")]
 mod demo;
 #[cfg(feature = "services")]
 mod hosted;
@@ -29,6 +31,8 @@ use headwater_client::config::{Properties, providers};
 
 #[cfg(not(feature = "services"))]
 pub use absent::*;
+#[cfg(feature = "services")]
+pub use definitions::definitions;
 #[cfg(feature = "services")]
 pub use hosted::*;
 

@@ -6,6 +6,7 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use headwater_client::config::{Properties, providers};
+use serde_json::{Value, json};
 
 use super::kafka::{ksql_start, registry_start, rest_start};
 use super::server::{self, ServerArguments, from_env};
@@ -68,6 +69,11 @@ const ROLES: &[Role] = &[
         run: console::run,
     },
 ];
+
+/// The roles, for the manual.
+pub fn definitions() -> Value {
+    ROLES.iter().map(|role| json!({"selectors": role.selectors, "port": role.default_port, "health_path": role.health_path})).collect()
+}
 
 /// The variable that identifies a configuration for Debezium's image. `BOOTSTRAP_SERVERS` cannot, because any client has it.
 const DEBEZIUM_SELECTOR: &str = "CONFIG_STORAGE_TOPIC";
