@@ -11,6 +11,7 @@ A page is read from its top to its end as one person would type it:
 - A node in the foreground keeps its terminal; the next command is typed into another one. At the end of the page such a node gets
   Ctrl-C and has to end with 0.
 - A page that starts no node assumes one: it gets a node with the topic `orders`, and Kafka's tools on its PATH.
+- A page with a comment that begins "Runs only with" needs a server, and runs only if it is named.
 - `…` stands for any text, or, alone on a line, for any lines. What is different each time (`CHANGING`) is not compared.
 
 Then links between all pages of the repository, and the table of APIs against what a node tells.
@@ -309,6 +310,7 @@ def main():
             print("skipped: this system gives no network namespaces, so no command is run")
         asked = None
     pages = ["README.md", *sorted(str(path.relative_to(ROOT)) for path in (ROOT / "docs").rglob("*.md"))]
+    pages = [page for page in pages if "<!-- Runs only with" not in (ROOT / page).read_text()]
     for page in [] if asked is None else asked or pages:
         if any(words and words[0] in ("sh", "console") for words, _ in blocks((ROOT / page).read_text())):
             ran = subprocess.run([*alone, sys.executable, __file__, "--inside", page], stdout=subprocess.PIPE, text=True)
