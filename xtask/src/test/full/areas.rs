@@ -271,11 +271,11 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "console",
-        what: "the console in Chromium: a million records and 10,000 topics, and its pages in front of Apache Kafka",
+        what: "the console in Chromium: a million records and 10,000 topics, the pipeline under a base path, and its pages in front of Apache Kafka",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["large", "apache"],
-            run: "conformance/services/console/run $([ $part = apache ] && echo apache messages pages || echo headwater large)",
+            names: &["large", "pipeline", "apache"],
+            run: "conformance/services/console/run $([ $part = apache ] && echo apache messages pages || echo headwater $part)",
         },
     },
     Area {
@@ -336,6 +336,15 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Named {
             names: &["start", "server"],
             run: "conformance/scenarios/rolling/run recover $part",
+        },
+    },
+    Area {
+        name: "scale",
+        what: "100 brokers with 3,000 partitions, and ten minutes of saturated CPUs and slow syncs",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["brokers-100", "overload-600"],
+            run: "TIMES=1 conformance/scenarios/scale/run ${part/-/ }",
         },
     },
     Area {
