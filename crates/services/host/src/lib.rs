@@ -64,6 +64,7 @@ pub use axum;
 pub use headwater_base::AclOperation;
 pub use headwater_base::config::definition;
 pub use headwater_platform as platform;
+pub use headwater_runtime::host_name;
 pub use headwater_runtime::metrics::text as metrics_text;
 pub use tokio_util::sync::CancellationToken;
 
