@@ -1,6 +1,7 @@
 //! Reading one partition at a time, for a caller that decides the order of its partitions itself.
 
 use std::future::Future;
+use std::time::Duration;
 
 use headwater_base::TopicPartition;
 
@@ -66,6 +67,13 @@ impl Consumer {
             state.tell(error);
         }
         Ok(batch)
+    }
+
+    /// Replaces `fetch.max.wait.ms` until it is set to `None`, so that a consumer without new records wakes up less often. New records
+    /// still end a fetch at once, but a partition that is assigned or resumed meanwhile waits for the fetch in flight.
+    pub fn set_idle_fetch_wait(&self, wait: Option<Duration>) {
+        let longest = Duration::from_millis(self.core.config.client.request_timeout_ms / 2);
+        self.core.idle_fetch_wait.set(wait.map(|wait| wait.min(longest)));
     }
 
     /// Completes when a fetch or an offset lookup ends after this call. Call it before polling the partitions, and await it if

@@ -27,6 +27,7 @@ use headwater_link::{Answer, Link};
 const BY_NAME: i16 = 12;
 /// The interval at which expired partition backoffs and stale metadata are checked.
 const TICK: Duration = Duration::from_millis(100);
+const IDLE_TICK: Duration = Duration::from_secs(30);
 
 /// The fetch sessions and the background requests in flight.
 #[derive(Default)]
@@ -45,7 +46,10 @@ pub(super) async fn run(core: Rc<Core>) {
     while !core.closing.get() {
         let woken = core.wake.notified();
         look(&core, &busy);
-        select2(woken, core.cluster.runtime().sleep(TICK)).await;
+        // No backoff can expire while all partitions are being fetched, and the responses wake this task.
+        let is_idle = core.idle_fetch_wait.get().is_some()
+            && core.state.borrow().partitions.values().all(|it| it.in_flight);
+        select2(woken, core.cluster.runtime().sleep(if is_idle { IDLE_TICK } else { TICK })).await;
     }
     close_sessions(&core, &busy).await;
     core.cluster.close();
@@ -250,7 +254,10 @@ fn request(core: &Core, version: i16, asked: Asked) -> FetchRequest {
     }
     let with_session = version >= 7;
     FetchRequest {
-        max_wait_ms: config.fetch_max_wait_ms,
+        max_wait_ms: core
+            .idle_fetch_wait
+            .get()
+            .map_or(config.fetch_max_wait_ms, |wait| wait.as_millis() as i32),
         min_bytes: config.fetch_min_bytes,
         max_bytes: config.fetch_max_bytes,
         isolation_level: i8::from(config.isolation == IsolationLevel::ReadCommitted),

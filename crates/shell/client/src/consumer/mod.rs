@@ -66,6 +66,8 @@ struct Core {
     /// Wakes waiting polls.
     arrived: Notify,
     closing: Cell<bool>,
+    /// See [`Consumer::set_idle_fetch_wait`].
+    idle_fetch_wait: Cell<Option<Duration>>,
     /// Whether records were returned since the background tasks last had a chance to run.
     gave: Cell<bool>,
     next_commit: Cell<Tick>,
@@ -102,6 +104,7 @@ impl Consumer {
             wake: Notify::new(),
             arrived: Notify::new(),
             closing: Cell::new(false),
+            idle_fetch_wait: Cell::new(None),
             gave: Cell::new(false),
             commits: Cell::new(0),
             counters: RefCell::default(),

@@ -68,6 +68,17 @@ impl Batch {
         self.parts.iter().flat_map(Part::records)
     }
 
+    /// The records of each partition, without a copy of their bytes.
+    #[must_use]
+    pub fn into_partitions(self) -> Vec<(TopicPartition, Vec<SharedRecord>)> {
+        let split = |Part { topic, partition, records }| {
+            let shared = |located| SharedRecord::new(Arc::clone(&topic), partition, located);
+            let records = records.into_iter().map(shared).collect();
+            (TopicPartition { topic: topic.to_string(), partition: PartitionIndex(partition) }, records)
+        };
+        self.parts.into_iter().map(split).collect()
+    }
+
     /// Removes the first record.
     pub(crate) fn pop_front(&mut self) -> Option<SharedRecord> {
         let part = self.parts.front_mut()?;
@@ -173,7 +184,8 @@ impl<'a> ConsumedRecord<'a> {
     }
 
     /// Copies of the headers; names that are not UTF-8 get replacement characters.
-    pub(crate) fn owned_headers(&self) -> Vec<(String, Option<Vec<u8>>)> {
+    #[must_use]
+    pub fn owned_headers(&self) -> Vec<(String, Option<Vec<u8>>)> {
         self.headers()
             .map(|(key, value)| (String::from_utf8_lossy(key).into_owned(), value.map(<[u8]>::to_vec)))
             .collect()
