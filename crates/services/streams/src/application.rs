@@ -15,6 +15,7 @@ use headwater_topology::{BadRecord, Topology, UnusableRecord};
 
 use crate::config::{BadRecords, Config, Connection, Listeners};
 use crate::error::{Error, ErrorKind, Result};
+use crate::pool::{Placement, Pool};
 use crate::running::Running;
 use crate::state::State;
 use crate::supervisor;
@@ -174,21 +175,26 @@ impl Application {
         let config = Config { listeners: self.listeners, ..config };
         let (started, has_started) = oneshot::channel();
         let threads = RealConfig { data_cores: config.threads + 1 };
-        let main = move |runtime| async move {
-            let prepared = match supervisor::prepare(runtime, self.topology, config, None).await {
-                Ok(prepared) => prepared,
-                Err(error) => return drop(started.send(Err(error))),
-            };
-            let instance = Arc::clone(&prepared.instance);
-            // If the caller is gone, dropping the handle stops the instance.
-            drop(started.send(Ok(Running::new(Arc::clone(&instance)))));
-            supervisor::run(prepared).await;
-            instance.state.close();
-            instance.set_ended();
-        };
+        let main = move |runtime| run(runtime, self.topology, config, started);
         RealGround::start_beside("streams-control", threads, main).map_err(|error| {
             Error::new(ErrorKind::Config, format!("cannot start the stream threads: {error}"))
         })?;
+        has_started.await.map_err(|_| Error::stopped())?
+    }
+
+    /// Starts an instance on the threads of a pool. Its stores are in the pool's database, unless its `state.dir` already has a database.
+    ///
+    /// # Errors
+    /// As [`Application::start`], or the pool already runs an instance with this application's stores.
+    pub async fn start_in(self, pool: &Pool) -> Result<Running> {
+        let config = Config::parse(self.topology.application_id(), self.properties, self.connection)?;
+        let placement = Some(Placement::new(pool, config.threads));
+        let config = Config { listeners: self.listeners, placement, ..config };
+        let (started, has_started) = oneshot::channel();
+        // Opening and closing state blocks, which must not delay the heartbeats of other instances.
+        pool.0.runtime.spawn_on(pool.0.background_core(), "streams-supervisor", move |runtime| {
+            run(runtime, self.topology, config, started)
+        });
         has_started.await.map_err(|_| Error::stopped())?
     }
 
@@ -210,4 +216,23 @@ impl Application {
         });
         Ok(running)
     }
+}
+
+/// Runs an instance until it has stopped, and sends its handle once it has passed its checks.
+async fn run(
+    runtime: Runtime,
+    topology: Topology,
+    config: Config,
+    started: oneshot::Sender<Result<Running>>,
+) {
+    let prepared = match supervisor::prepare(runtime, topology, config, None).await {
+        Ok(prepared) => prepared,
+        Err(error) => return drop(started.send(Err(error))),
+    };
+    let instance = Arc::clone(&prepared.instance);
+    // If the caller is gone, dropping the handle stops the instance.
+    drop(started.send(Ok(Running::new(Arc::clone(&instance)))));
+    supervisor::run(prepared).await;
+    instance.state.close();
+    instance.set_ended();
 }

@@ -13,6 +13,7 @@ use headwater_topology::{BadRecord, UnusableRecord};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignment::Endpoint;
 use crate::machine::join::TopicDefaults;
+use crate::pool::Placement;
 
 const MAX_THREADS: usize = 1_024;
 
@@ -67,6 +68,8 @@ pub(crate) enum Connection {
 pub(crate) struct Config {
     pub(crate) exactly_once: bool,
     pub(crate) threads: usize,
+    /// `None` if the instance has its own threads.
+    pub(crate) placement: Option<Placement>,
     /// `None` keeps all stores in memory.
     pub(crate) state_dir: Option<PathBuf>,
     pub(crate) commit_interval: Duration,
@@ -192,6 +195,7 @@ impl Config {
             max_poll_interval_ms: unread.at_least("max.poll.interval.ms", 1_000)?.unwrap_or(300_000),
             bad_records: bad_records(&mut unread)?,
             listeners: Listeners::default(),
+            placement: None,
             hashed_topics: unread
                 .text("partition.check.topics")
                 .iter()

@@ -15,7 +15,7 @@ const MAX_CLEANUP_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Keeps the partition counts of the input topics current. Queries need them to find a key's partition.
 pub(crate) async fn count_partitions(instance: &Instance) -> Result<()> {
-    let (admin, runtime) = (instance.admin("metadata")?, &instance.runtime);
+    let (admin, runtime) = (instance.shared_admin("metadata")?, &instance.runtime);
     let inputs: Vec<String> =
         instance.topology.subtopologies().iter().flat_map(|it| it.inputs.clone()).collect();
     loop {
@@ -29,7 +29,7 @@ pub(crate) async fn count_partitions(instance: &Instance) -> Result<()> {
 
 /// Deletes the records of repartition topics that are before the committed offsets.
 pub(crate) async fn purge_repartition_topics(instance: &Instance) -> Result<()> {
-    let admin = instance.admin("purge")?;
+    let admin = instance.shared_admin("purge")?;
     loop {
         instance.runtime.sleep(instance.config.purge_interval.max(MIN_INTERVAL)).await;
         let offsets = lock(&instance.purgeable).clone();

@@ -1,6 +1,7 @@
 //! What the threads of one running instance share.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
 
@@ -133,12 +134,15 @@ impl Instance {
 
     /// The core of a stream thread. A simulated node may have fewer cores than threads.
     pub(crate) fn thread_core(&self, index: usize) -> usize {
-        index % self.runtime.cores().max(1)
+        self.config.placement.as_ref().map_or(index % self.runtime.cores().max(1), |it| it.cores[index])
     }
 
     /// The core for global tables, queries and cleanup, which may block on the disk and so must not delay heartbeats.
     pub(crate) fn background_core(&self) -> usize {
-        self.thread_core(self.config.threads)
+        match &self.config.placement {
+            Some(placement) => placement.pool.background_core(),
+            None => self.thread_core(self.config.threads),
+        }
     }
 
     pub(crate) fn client_id(&self, suffix: &str) -> String {
@@ -150,6 +154,14 @@ impl Instance {
         Ok(clients
             .base
             .local_admin(&self.runtime, &with_client_id(&clients.admin, self.client_id(suffix)))?)
+    }
+
+    /// As [`Instance::admin`], but in a pool all instances on the calling thread use the same client.
+    pub(crate) fn shared_admin(&self, suffix: &str) -> Result<Rc<Admin>> {
+        match &self.config.placement {
+            Some(placement) => placement.pool.admin(),
+            None => self.admin(suffix).map(Rc::new),
+        }
     }
 
     pub(crate) fn metrics(&self) -> MutexGuard<'_, Metrics> {

@@ -26,6 +26,8 @@
 //! | stream threads | user code; each has its own consumers and producer (`thread`, `restore`) |
 //! | background | global tables, queries between instances, purging and cleanup (`global`, `query`, `housekeeping`) |
 //!
+//! The instances of a [`Pool`] share these threads.
+//!
 //! Invariants:
 //! - Stores are changed only after the commit in Kafka, atomically with their changelog offsets (`state`).
 //! - Every commit carries the member's id and epoch, and an offset of every task that has output, so the coordinator fences it.
@@ -47,6 +49,7 @@ mod instance;
 mod lookup;
 mod machine;
 mod metrics;
+mod pool;
 mod query;
 #[cfg(feature = "registry")]
 mod registry;
@@ -70,6 +73,7 @@ pub use instance::Status;
 pub use machine::assignment::{Endpoint, TaskId};
 pub use machine::commit::unusable_records;
 pub use metrics::{Metrics, TaskState, TaskStatus};
+pub use pool::Pool;
 pub use query::{Location, Query, StoreReader, TableReader, WindowedValue};
 #[cfg(feature = "registry")]
 pub use registry::RegistryFormat;

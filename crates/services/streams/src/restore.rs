@@ -1,7 +1,7 @@
 //! Applies a changelog to a store. A standby task and a global table are restores that do not end.
 
-use headwater_client::{ConsumedRecord, Consumer, ErrorKind as ClientErrorKind, TopicPartition};
-use headwater_topology::{Header, Restorer, StoreSpec};
+use headwater_client::{Consumer, ErrorKind as ClientErrorKind, TopicPartition};
+use headwater_topology::{Restorer, StoreSpec};
 
 use crate::error::{Error, ErrorKind, Result};
 use crate::lookup::{LogRanges, Topics};
@@ -9,13 +9,6 @@ use crate::state::BufferedStore;
 
 /// Records of one partition that are stored in one batch.
 const RECORDS_PER_BATCH: usize = 4_000;
-
-pub(crate) fn owned_headers(record: &ConsumedRecord<'_>) -> Vec<Header> {
-    record
-        .headers()
-        .map(|(name, value)| (String::from_utf8_lossy(name).into_owned(), value.map(<[u8]>::to_vec)))
-        .collect()
-}
 
 struct Changelog {
     partition: TopicPartition,
@@ -101,7 +94,7 @@ impl RestoringStore {
                 })?;
             for record in batch.records.records() {
                 let Some(key) = record.key() else { continue };
-                let headers = owned_headers(&record);
+                let headers = record.owned_headers();
                 let applied =
                     self.restorer.apply(&mut self.store, key, record.value(), record.timestamp(), &headers);
                 applied.map_err(|error| {

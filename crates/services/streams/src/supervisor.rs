@@ -1,4 +1,4 @@
-//! Starts the parts of an instance, and stops them in order. It runs on the control thread.
+//! Starts the parts of an instance, and stops them in order. It runs on the control thread, or on a pool's background thread.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::error::{Error, ErrorKind, Result};
 use crate::instance::Instance;
 use crate::machine::member::Member;
 use crate::query::server;
-use crate::state::State;
+use crate::state::{State, Storage};
 use crate::{global, heartbeat, housekeeping, thread};
 
 /// How long the start waits for the broker to create a missing sink topic.
@@ -51,7 +51,13 @@ pub(crate) async fn prepare(
     let state = match (state, &config.state_dir) {
         (Some(state), _) => state,
         (None, Some(path)) => {
-            State::on_disk(path, topology.application_id(), config.block_cache_bytes, process_id)?
+            let has_stores = !topology.stores().is_empty() || !topology.global_stores().is_empty();
+            let storage = match &config.placement {
+                None => Storage::Own,
+                Some(placement) if has_stores => Storage::Shared(&placement.pool.database),
+                Some(_) => Storage::None,
+            };
+            State::on_disk(path, topology.application_id(), storage, config.block_cache_bytes, process_id)?
         }
         (None, None) => State::in_memory(process_id),
     };

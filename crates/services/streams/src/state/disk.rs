@@ -1,4 +1,4 @@
-//! All persistent stores of a process in one fjall keyspace, so that they share one memtable, one journal and one block cache.
+//! All persistent stores of an instance in one fjall keyspace, so that they share one memtable, one journal and one block cache.
 //!
 //! | key | value |
 //! | --- | --- |
@@ -13,16 +13,18 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::ops::Bound;
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use fjall::compaction::Leveled;
 use fjall::config::PartitioningPolicy;
-use fjall::{Database, Keyspace, KeyspaceCreateOptions};
+use fjall::{Keyspace, KeyspaceCreateOptions};
 use headwater_runtime::sync::lock;
 use headwater_topology::{Order, StoreError};
 
 use super::checkpoint::Checkpoint;
 use super::{Changes, StoreId};
+use crate::error::{Error, ErrorKind};
 
 /// fjall's limit, less the store number.
 pub(super) const MAX_KEY_BYTES: usize = u16::MAX as usize - 4;
@@ -40,8 +42,14 @@ const WORKER_THREADS: usize = 4;
 const JOURNAL_BYTES: u64 = 64 << 20;
 const DELETES_PER_BATCH: usize = 4_096;
 
+pub(super) struct Database {
+    pub(super) fjall: fjall::Database,
+    /// After a failed write, fjall refuses all writes until it is opened again.
+    pub(super) has_failed: AtomicBool,
+}
+
 pub(super) struct Disk {
-    database: Database,
+    pub(super) database: Arc<Database>,
     keyspace: Keyspace,
     numbers: Mutex<Numbers>,
 }
@@ -125,15 +133,52 @@ fn bounds(number: u32, from: &[u8], to: Option<&[u8]>) -> (Bound<Vec<u8>>, Bound
     (start, end)
 }
 
+/// Calls `open`, and if the database at `path` is unreadable, deletes it and calls `open` again.
+pub(super) fn open_or_replace<T>(path: &Path, open: impl Fn() -> Result<T, OpenError>) -> Result<T, Error> {
+    let opened = match open() {
+        Err(OpenError::Unreadable(reason)) => {
+            tracing::warn!(path = %path.display(), %reason, "deleting unreadable state; it will be restored");
+            std::fs::remove_dir_all(path)
+                .map_err(|error| OpenError::Io(error.to_string()))
+                .and_then(|()| open())
+        }
+        opened => opened,
+    };
+    opened.map_err(|error| error.at(path))
+}
+
+impl OpenError {
+    pub(super) fn at(self, path: &Path) -> Error {
+        let (OpenError::Io(reason) | OpenError::Unreadable(reason)) = self;
+        Error::new(ErrorKind::State, format!("cannot open the state database {}: {reason}", path.display()))
+    }
+}
+
+impl Database {
+    pub(super) fn open(path: &Path, cache_bytes: u64) -> Result<Arc<Database>, OpenError> {
+        let builder =
+            fjall::Database::builder(path).cache_size(cache_bytes).max_journaling_size(JOURNAL_BYTES);
+        Ok(Arc::new(Database {
+            fjall: builder.worker_threads(WORKER_THREADS).open()?,
+            has_failed: AtomicBool::new(false),
+        }))
+    }
+
+    pub(super) fn check_write(&self, outcome: fjall::Result<()>) -> Result<(), StoreError> {
+        outcome.map_err(failed).inspect_err(|_| self.has_failed.store(true, Ordering::Relaxed))
+    }
+}
+
 impl Disk {
-    pub(super) fn open(path: &Path, cache_bytes: u64) -> Result<(Disk, Vec<Found>), OpenError> {
-        let builder = Database::builder(path).cache_size(cache_bytes).max_journaling_size(JOURNAL_BYTES);
-        let database = builder.worker_threads(WORKER_THREADS).open()?;
+    pub(super) fn open(
+        database: &Arc<Database>,
+        keyspace: &str,
+    ) -> Result<(Arc<Disk>, Vec<Found>), OpenError> {
         // Partitioned filters and indexes are read in blocks, so that large state works with a small cache.
         let partitioned = || PartitioningPolicy::new([false, true]);
         let compaction =
             Leveled::default().with_l0_threshold(LEVEL_0_TABLES).with_table_target_size(TABLE_BYTES);
-        let keyspace = database.keyspace("state", || {
+        let keyspace = database.fjall.keyspace(keyspace, || {
             KeyspaceCreateOptions::default()
                 .max_memtable_size(MEMTABLE_BYTES)
                 .compaction_strategy(Arc::new(compaction))
@@ -152,7 +197,7 @@ impl Disk {
         }
         let used = found.iter().map(|store| store.number).chain(numbers.garbage.iter().copied());
         numbers.highest = used.max().unwrap_or(0);
-        Ok((Disk { database, keyspace, numbers: Mutex::new(numbers) }, found))
+        Ok((Arc::new(Disk { database: Arc::clone(database), keyspace, numbers: Mutex::new(numbers) }), found))
     }
 
     /// The number of a new, empty store.
@@ -205,7 +250,7 @@ impl Disk {
                 start = Bound::Excluded(last);
             }
         }
-        let mut batch = self.database.batch();
+        let mut batch = self.database.fjall.batch();
         let mut full_key = number.to_be_bytes().to_vec();
         for (key, value) in changes.writes {
             full_key.truncate(4);
@@ -216,28 +261,28 @@ impl Disk {
             }
         }
         batch.insert(&self.keyspace, store_key(id), store_value(number, checkpoint));
-        batch.commit().map_err(failed)
+        self.database.check_write(batch.commit())
     }
 
     /// Deletes one batch of a range's first keys. Returns the last of them if more may follow.
     fn delete_some(&self, range: (Bound<Vec<u8>>, Bound<Vec<u8>>)) -> Result<Option<Vec<u8>>, StoreError> {
-        let (mut batch, mut last) = (self.database.batch(), None);
+        let (mut batch, mut last) = (self.database.fjall.batch(), None);
         for entry in self.keyspace.range(range).take(DELETES_PER_BATCH) {
             let key = entry.key().map_err(failed)?;
             batch.remove(&self.keyspace, key.clone());
             last = Some(key);
         }
         let is_full = batch.len() == DELETES_PER_BATCH;
-        batch.commit().map_err(failed)?;
+        self.database.check_write(batch.commit())?;
         Ok(last.filter(|_| is_full).map(|key| key.to_vec()))
     }
 
     /// Removes a store at once. [`Disk::collect_garbage`] deletes its entries later.
     pub(super) fn remove(&self, id: &StoreId, number: u32) -> Result<(), StoreError> {
-        let mut batch = self.database.batch();
+        let mut batch = self.database.fjall.batch();
         batch.remove(&self.keyspace, store_key(id));
         batch.insert(&self.keyspace, [GARBAGE, &number.to_be_bytes()].concat(), []);
-        batch.commit().map_err(failed)?;
+        self.database.check_write(batch.commit())?;
         let mut numbers = lock(&self.numbers);
         numbers.garbage.insert(number);
         numbers.cursor = None;
@@ -246,13 +291,17 @@ impl Disk {
 
     /// Deletes one batch of the entries of removed stores. Returns whether there was any work.
     pub(super) fn collect_garbage(&self) -> Result<bool, StoreError> {
+        // This stops an idle instance too, so that a shared database can be opened again.
+        if self.database.has_failed.load(Ordering::Relaxed) {
+            return Err(failed("a write was refused"));
+        }
         let mut numbers = lock(&self.numbers);
         let Some(&number) = numbers.garbage.first() else { return Ok(false) };
         let (start, end) = bounds(number, &[], None);
         let start = numbers.cursor.take().map_or(start, Bound::Excluded);
         numbers.cursor = self.delete_some((start, end))?;
         if numbers.cursor.is_none() {
-            self.keyspace.remove([GARBAGE, &number.to_be_bytes()].concat()).map_err(failed)?;
+            self.database.check_write(self.keyspace.remove([GARBAGE, &number.to_be_bytes()].concat()))?;
             numbers.garbage.remove(&number);
         }
         Ok(true)

@@ -10,6 +10,7 @@ mod checkpoint;
 mod committed;
 mod directory;
 mod disk;
+mod shared;
 #[cfg(test)]
 mod tests;
 
@@ -26,9 +27,10 @@ use buffered::Changes;
 pub(crate) use checkpoint::Checkpoint;
 pub(crate) use committed::CommittedStore;
 use directory::Directory;
-use disk::{Disk, OpenError};
+use disk::{Database, Disk, open_or_replace};
+pub(crate) use shared::SharedDatabase;
 
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::Result;
 
 /// The partition of a global table's [`StoreId`].
 pub(crate) const GLOBAL: i32 = -1;
@@ -46,6 +48,15 @@ pub(crate) enum StoreStatus {
     Restoring,
     Standby,
     Active,
+}
+
+/// The database for the stores of an instance with a state directory.
+pub(crate) enum Storage<'a> {
+    Own,
+    /// A directory that already has its own database keeps using that.
+    Shared(&'a SharedDatabase),
+    /// The topology has no stores.
+    None,
 }
 
 struct Slot {
@@ -111,28 +122,22 @@ impl State {
     pub(crate) fn on_disk(
         state_dir: &Path,
         application_id: &str,
+        storage: Storage<'_>,
         cache_bytes: u64,
         new_process_id: Uuid,
     ) -> Result<State> {
         let directory = Directory::lock(state_dir, application_id, new_process_id)?;
         let path = directory.path.join("stores");
-        let opened = match Disk::open(&path, cache_bytes) {
-            Err(OpenError::Unreadable(reason)) => {
-                tracing::warn!(path = %path.display(), %reason, "deleting unreadable state; it will be restored");
-                std::fs::remove_dir_all(&path)
-                    .map_err(|error| OpenError::Io(error.to_string()))
-                    .and_then(|()| Disk::open(&path, cache_bytes))
+        let (disk, found) = match storage {
+            Storage::None => {
+                let state = State::in_memory(directory.process_id);
+                lock(&state.registry).directory = Some(directory);
+                return Ok(state);
             }
-            opened => opened,
+            Storage::Shared(database) if !path.exists() => database.open(application_id)?,
+            _ => open_or_replace(&path, || Disk::open(&Database::open(&path, cache_bytes)?, "state"))?,
         };
-        let (disk, found) = opened.map_err(|(OpenError::Io(reason) | OpenError::Unreadable(reason))| {
-            Error::new(
-                ErrorKind::State,
-                format!("cannot open the state database {}: {reason}", path.display()),
-            )
-        })?;
         tracing::info!(path = %directory.path.display(), stores = found.len(), "opened the state directory");
-        let disk = Arc::new(disk);
         let slot = |it: disk::Found| {
             (it.id.clone(), Slot::new(CommittedStore::on_disk(it.id, &disk, it.number, it.checkpoint)))
         };

@@ -12,7 +12,7 @@ impl TempDir {
     }
 
     fn open(&self, new_process_id: u128) -> State {
-        State::on_disk(&self.0, "app", 1 << 20, Uuid(new_process_id)).unwrap()
+        State::on_disk(&self.0, "app", Storage::Own, 1 << 20, Uuid(new_process_id)).unwrap()
     }
 }
 
@@ -185,4 +185,45 @@ fn a_key_that_is_too_long_for_the_disk_is_refused() {
     assert_eq!(store.get(&key).unwrap(), None);
     assert_eq!(scan(&store, &[], Some(&key), Order::Ascending, 9).len(), 1);
     assert_eq!(scan(&store, &key, None, Order::Ascending, 9).len(), 0);
+}
+
+#[test]
+fn applications_in_a_shared_database_have_their_own_stores() {
+    let directory = TempDir::new("shared");
+    let open = |database: &SharedDatabase, application| {
+        State::on_disk(&directory.0, application, Storage::Shared(database), 1 << 20, Uuid(1))
+    };
+    let write = |state: State, value: &[u8]| {
+        let mut store = acquire(&state, "s");
+        store.put(b"k", value).unwrap();
+        store.commit().unwrap();
+    };
+    let read = |state: State| acquire(&state, "s").get(b"k").unwrap().unwrap_or_default().into_owned();
+    write(directory.open(1), b"from its own database");
+    let database = SharedDatabase::new(&directory.0);
+    for application in ["kept", "deleted"] {
+        write(open(&database, application).unwrap(), application.as_bytes());
+    }
+    let running = open(&database, "deleted").unwrap();
+    assert!(database.delete("deleted").is_err() && open(&database, "deleted").is_err());
+    drop(running);
+    database.delete("deleted").unwrap();
+    drop(database);
+    // The second start also replays the journal into the keyspaces that the first has created.
+    for _ in 0..2 {
+        let database = SharedDatabase::new(&directory.0);
+        let found = ["new", "deleted", "kept", "app"].map(|it| read(open(&database, it).unwrap()));
+        assert_eq!(found, ["", "", "kept", "from its own database"].map(str::as_bytes));
+    }
+}
+
+#[test]
+fn a_failed_shared_database_stops_its_applications_and_is_opened_again() {
+    let directory = TempDir::new("failed");
+    let database = SharedDatabase::new(&directory.0);
+    let (idle, _) = database.open("idle").unwrap();
+    idle.database.check_write(Err(fjall::Error::Poisoned)).unwrap_err();
+    assert!(idle.collect_garbage().is_err() && database.open("other").is_err());
+    drop(idle);
+    assert!(database.open("other").unwrap().0.collect_garbage().is_ok());
 }

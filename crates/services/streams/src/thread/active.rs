@@ -22,11 +22,10 @@ use crate::instance::Instance;
 use crate::lookup::LogRanges;
 use crate::machine::assignment::TaskId;
 use crate::machine::commit::CommitInfo;
-use crate::restore::owned_headers;
 use crate::state::{BufferedStore, StoreStatus};
 
 /// A task's turn ends after this time, or with this much output.
-const TURN_TIME: Duration = Duration::from_millis(10);
+pub(super) const TURN_TIME: Duration = Duration::from_millis(10);
 const TURN_OUTPUT_BYTES: usize = 1 << 20;
 /// The most records between two checks of these limits.
 const MAX_STEP_RECORDS: usize = 256;
@@ -257,7 +256,7 @@ impl ActiveTask {
                     if let Some(count) = input.hashed_partitions {
                         self.unusable.extend(unusable::check_partition(&record, &input.partition, count));
                     }
-                    let (key, value, headers) = (record.key(), record.value(), owned_headers(&record));
+                    let (key, value, headers) = (record.key(), record.value(), record.owned_headers());
                     let (offset, timestamp) = (record.offset(), record.timestamp());
                     self.task.add(index, InputRecord { offset, timestamp, key, value, headers });
                 }

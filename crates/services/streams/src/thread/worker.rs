@@ -11,7 +11,7 @@ use headwater_runtime::Tick;
 use headwater_runtime::sync::select3;
 use headwater_topology::{Environment, ReadStore};
 
-use super::active::ActiveTask;
+use super::active::{ActiveTask, TURN_TIME};
 use super::opening::{Opening, RestoredTask};
 use super::output::Output;
 use super::watermarks::Watermarks;
@@ -31,15 +31,18 @@ const IDLING_TICK: Duration = Duration::from_millis(10);
 const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Offsets expire by their commit time as soon as the group is empty, so idle tasks commit too. The shortest retention is a minute.
 const RECOMMIT_INTERVAL: Duration = Duration::from_secs(20);
+/// In a pool, a thread without work for this long is dormant: its fetches wait as long, and it has no [`TICK`].
+const DORMANT_AFTER: Duration = Duration::from_secs(3);
 
 pub(super) struct Worker {
     instance: Arc<Instance>,
     index: usize,
-    admin: Admin,
+    admin: Rc<Admin>,
     consumer: Rc<Consumer>,
     opening: Opening,
     watermarks: Watermarks,
     recommit_at: Tick,
+    last_work_at: Tick,
     /// In the order of their next turns.
     active: VecDeque<ActiveTask>,
     /// Empty until all global tables are loaded.
@@ -50,7 +53,9 @@ pub(super) struct Worker {
 
 impl Drop for Worker {
     fn drop(&mut self) {
-        self.admin.close();
+        if Rc::strong_count(&self.admin) == 1 {
+            self.admin.close();
+        }
     }
 }
 
@@ -69,7 +74,7 @@ impl Worker {
             let overrides = with_client_id(overrides, instance.client_id(&format!("{name}-{role}")));
             clients.base.local_consumer(&instance.runtime, &overrides)
         };
-        let admin = instance.admin(&format!("{name}-admin"))?;
+        let admin = instance.shared_admin(&format!("{name}-admin"))?;
         let restore_consumer = consumer(&clients.restore_consumer, "restore-consumer")?;
         let consumer = consumer(&clients.consumer, "consumer")?;
         consumer.report_discontinuities();
@@ -77,11 +82,12 @@ impl Worker {
             instance: Arc::clone(instance),
             index,
             consumer: Rc::new(consumer),
-            watermarks: Watermarks::new(instance, index, admin.clone()),
+            watermarks: Watermarks::new(instance, index, Admin::clone(&admin)),
             recommit_at: instance.runtime.now() + RECOMMIT_INTERVAL,
-            opening: Opening::new(Arc::clone(instance), index, admin.clone(), restore_consumer),
+            opening: Opening::new(Arc::clone(instance), index, Admin::clone(&admin), restore_consumer),
             admin,
             active: VecDeque::new(),
+            last_work_at: instance.runtime.now(),
             globals: Vec::new(),
             is_running: false,
             publish_at: Tick::default(),
@@ -110,6 +116,7 @@ impl Worker {
 
     fn on_active_tasks_changed(&mut self) {
         self.watermarks.restart();
+        self.update_dormancy(true);
         self.consumer.assign(self.active.iter().flat_map(ActiveTask::partitions).collect());
         self.publish_at = Tick::default();
         let config = &self.instance.config;
@@ -156,15 +163,19 @@ impl Worker {
                 self.active.iter_mut().for_each(|task| task.must_recommit = true);
             }
             self.publish()?;
+            let is_dormant = self.update_dormancy(has_progressed);
             let needs_commit = self.active.iter().any(ActiveTask::needs_commit);
             if self.must_commit_early() || (needs_commit && runtime.now() >= commit_at) {
                 break;
             }
-            if has_progressed {
+            if has_progressed && let Some(placement) = &instance.config.placement {
+                placement.yield_turn(self.index).await;
+            } else if has_progressed {
                 // Unlike the runtime's yield, this one also lets the sockets be polled.
                 tokio::task::yield_now().await;
             } else {
-                let until = self.next_timer().min(if needs_commit { commit_at } else { Tick::NEVER });
+                let until =
+                    self.next_timer(is_dormant).min(if needs_commit { commit_at } else { Tick::NEVER });
                 let _ = runtime
                     .timeout_at(until, select3(fetched, restore_fetched, link.wake_thread.notified()))
                     .await;
@@ -189,7 +200,22 @@ impl Worker {
             || self.active.iter().any(ActiveTask::requests_commit)
     }
 
-    fn next_timer(&self) -> Tick {
+    /// Returns whether the thread is dormant.
+    fn update_dormancy(&mut self, has_progressed: bool) -> bool {
+        if self.instance.config.placement.is_none() {
+            return false;
+        }
+        let now = self.instance.runtime.now();
+        if has_progressed || !self.is_running || self.active.iter().any(ActiveTask::has_buffered_records) {
+            self.last_work_at = now;
+        }
+        let wait = (now - self.last_work_at >= DORMANT_AFTER).then_some(DORMANT_AFTER);
+        self.consumer.set_idle_fetch_wait(wait);
+        self.opening.consumer.set_idle_fetch_wait(wait);
+        wait.is_some()
+    }
+
+    fn next_timer(&self, is_dormant: bool) -> Tick {
         let runtime = &self.instance.runtime;
         let is_idling =
             self.instance.config.max_idle_ms > 0 && self.active.iter().any(ActiveTask::has_buffered_records);
@@ -197,7 +223,15 @@ impl Worker {
         let until_punctuation = punctuation.map(|at_ms| {
             Duration::from_millis(at_ms.saturating_sub(runtime.wall_clock_ms()).max(1).unsigned_abs())
         });
-        runtime.now() + until_punctuation.unwrap_or(TICK).min(if is_idling { IDLING_TICK } else { TICK })
+        // Fetch and heartbeat responses wake a dormant thread earlier.
+        let dormant_tick = RECOMMIT_INTERVAL
+            .min(Duration::from_millis(self.instance.config.max_poll_interval_ms.unsigned_abs().into()) / 4);
+        let tick = match (is_idling, is_dormant) {
+            (true, _) => IDLING_TICK,
+            (_, true) => dormant_tick,
+            _ => TICK,
+        };
+        runtime.now() + until_punctuation.unwrap_or(tick).min(tick)
     }
 
     /// Returns whether anything was restored or started.
@@ -237,7 +271,14 @@ impl Worker {
         }
         let (runtime, global_stores) = (&self.instance.runtime, &as_read_stores(&self.globals)[..]);
         let mut has_consumed = false;
+        let mut turn_began = runtime.now();
         for _ in 0..self.active.len() {
+            if let Some(placement) = &self.instance.config.placement
+                && runtime.now() - turn_began >= TURN_TIME
+            {
+                placement.yield_turn(self.index).await;
+                turn_began = runtime.now();
+            }
             if let Some(discontinuity) =
                 self.active[0].fill(&self.consumer, self.instance.config.buffered_records)?
             {

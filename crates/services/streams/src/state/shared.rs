@@ -1,0 +1,102 @@
+//! The database of a pool, in `STATE_DIR/@pool/instance-N/stores`. Each application has a keyspace that is named after its id.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, Weak};
+
+use fjall::KeyspaceCreateOptions;
+use headwater_client::Uuid;
+use headwater_runtime::sync::lock;
+
+use super::directory::Directory;
+use super::disk::{Database, Disk, Found, OpenError, open_or_replace};
+use crate::error::{Error, ErrorKind, Result};
+
+/// An application id is part of topic names, so it cannot contain `@`.
+const DIRECTORY: &str = "@pool";
+const BLOCK_CACHE_BYTES: u64 = 64 << 20;
+
+pub(crate) struct SharedDatabase {
+    state_dir: PathBuf,
+    opened: Mutex<Option<Opened>>,
+}
+
+/// The database closes before its directory is unlocked.
+struct Opened {
+    database: Arc<Database>,
+    keyspaces: BTreeMap<String, Weak<Disk>>,
+    directory: Directory,
+}
+
+impl Opened {
+    fn new(state_dir: &Path) -> Result<Opened> {
+        // Each application has its own process id, so this one is not used.
+        let directory = Directory::lock(state_dir, DIRECTORY, Uuid::ZERO)?;
+        let path = directory.path.join("stores");
+        let database = open_or_replace(&path, || Database::open(&path, BLOCK_CACHE_BYTES))?;
+        Ok(Opened { database, keyspaces: BTreeMap::new(), directory })
+    }
+
+    fn delete(&self, name: &str) -> Result<()> {
+        let fjall = &self.database.fjall;
+        if fjall.keyspace_exists(name) {
+            let keyspace = fjall.keyspace(name, KeyspaceCreateOptions::default);
+            self.database.check_write(keyspace.and_then(|it| fjall.delete_keyspace(it)))?;
+        }
+        Ok(())
+    }
+}
+
+impl SharedDatabase {
+    pub(crate) fn new(state_dir: &Path) -> SharedDatabase {
+        SharedDatabase { state_dir: state_dir.to_owned(), opened: Mutex::default() }
+    }
+
+    /// Opens an application's keyspace. An unreadable one is deleted.
+    pub(super) fn open(&self, application_id: &str) -> Result<(Arc<Disk>, Vec<Found>)> {
+        self.with_unused(application_id, |opened| {
+            let mut outcome = Disk::open(&opened.database, application_id);
+            if let Err(OpenError::Unreadable(reason)) = &outcome {
+                tracing::warn!(application_id, %reason, "deleting unreadable state; it will be restored");
+                opened.delete(application_id)?;
+                outcome = Disk::open(&opened.database, application_id);
+            }
+            let (disk, found) = outcome.map_err(|error| error.at(&opened.directory.path))?;
+            opened.keyspaces.insert(application_id.to_owned(), Arc::downgrade(&disk));
+            Ok((disk, found))
+        })
+    }
+
+    pub(crate) fn delete(&self, application_id: &str) -> Result<()> {
+        if !self.state_dir.join(DIRECTORY).exists() {
+            return Ok(());
+        }
+        self.with_unused(application_id, |opened| opened.delete(application_id))
+    }
+
+    /// Runs `work` on a database that accepts writes, and in which no instance uses the application's keyspace.
+    fn with_unused<T>(&self, application_id: &str, work: impl FnOnce(&mut Opened) -> Result<T>) -> Result<T> {
+        let has_failed = |it: &Opened| it.database.has_failed.load(Ordering::Relaxed);
+        let mut slot = lock(&self.opened);
+        slot.take_if(|it| has_failed(it) && Arc::strong_count(&it.database) == 1);
+        let opened = match &mut *slot {
+            Some(opened) => opened,
+            closed => closed.insert(Opened::new(&self.state_dir)?),
+        };
+        opened.keyspaces.retain(|_, disk| disk.strong_count() > 0);
+        if has_failed(opened) {
+            Err(Error::new(
+                ErrorKind::State,
+                "the state database has failed, and other applications have not closed it yet",
+            ))
+        } else if opened.keyspaces.contains_key(application_id) {
+            Err(Error::new(
+                ErrorKind::State,
+                format!("another instance in this pool uses the stores of {application_id}"),
+            ))
+        } else {
+            work(opened)
+        }
+    }
+}
