@@ -83,7 +83,18 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/core/sql",
         ours: &["schema", "topology"],
-        others: &["base64", "bigdecimal", "jiff", "md-5", "regex", "serde", "serde_json", "sqlparser"],
+        others: &[
+            "base64",
+            "bigdecimal",
+            "hashbrown",
+            "jiff",
+            "md-5",
+            "regex",
+            "rustc-hash",
+            "serde",
+            "serde_json",
+            "sqlparser",
+        ],
     },
     Row { folder: "crates/shell/macros", ours: &[], others: &["proc-macro2", "quote", "syn"] },
     Row {

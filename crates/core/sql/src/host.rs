@@ -1,5 +1,6 @@
 //! What the engine needs from the program that runs it. Calls may block.
 
+use std::io;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
@@ -71,6 +72,11 @@ pub trait Host: Send + Sync {
         if record.cause == Cause::Overflow { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     }
 
+    /// Creates temporary storage for a table that does not fit into the memory of a history query.
+    fn spill_file(&self) -> io::Result<Box<dyn SpillFile>> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
     /// Adds a warning to the response of the statement.
     fn warn(&self, _message: String) {}
 
@@ -78,6 +84,14 @@ pub trait Host: Send + Sync {
     fn warns_of_null_rules(&self) -> bool {
         false
     }
+}
+
+/// Temporary storage, which is deleted when it is dropped.
+pub trait SpillFile: Send {
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()>;
+
+    /// Fills `buffer` with bytes that were appended.
+    fn read_at(&self, position: u64, buffer: &mut [u8]) -> io::Result<()>;
 }
 
 /// An entry of the processing log. It does not contain the record, though the message may quote a value.

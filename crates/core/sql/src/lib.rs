@@ -42,11 +42,14 @@ pub use format::{
     Format, FormatSpec, JsonStyle, ProtobufNulls, RecordReader, RecordWriter, WriterSchema, describe_bytes,
     read_json, write_json,
 };
-pub use host::{Host, KeyPlacement, ProcessingError, ProcessingErrorKind, TopicInfo, Topics};
+pub use host::{Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics};
 pub use parser::{KEYWORDS, is_complete, parse, split, substitute};
 pub use plan::{PLAN_VERSION, Plan};
-pub use planner::{Bounds, Input, Insert, NewTopic, Planned, Planner, Prepared, Select};
-pub use runtime::{Built, Next, ResultRow, Run, TableStore, WriteLimits};
+pub use planner::{
+    Bounds, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared, Select,
+    processing_log_source,
+};
+pub use runtime::{Built, Decoded, InputDecoder, Next, ResultRow, Run, TableStore, WriteLimits};
 pub use types::{Field, Type};
 pub use value::{JavaDouble, Row, Value};
 

@@ -128,6 +128,23 @@ impl Plan {
         self.options.watermarks
     }
 
+    /// How long the store keeps the windows that a scan of the table returns, unless the statement has chosen that with RETENTION.
+    pub fn implicit_window_retention_ms(&self) -> Option<i64> {
+        let window = self.pipeline.steps.iter().find_map(|step| match step {
+            Step::Aggregate(aggregate) if !aggregate.emit_final => aggregate.window,
+            _ => None,
+        })?;
+        let retention_ms = self.options.retention_ms.unwrap_or(crate::runtime::retention_ms(&window));
+        (self.options.watermarks && window.retention_ms.is_none()).then_some(retention_ms)
+    }
+
+    /// Makes the store of a query that has not run yet keep its windows at least this long.
+    pub fn extend_window_retention(&mut self, retention_ms: i64) {
+        if self.implicit_window_retention_ms().is_some_and(|own| own < retention_ms) {
+            self.options.retention_ms = Some(retention_ms);
+        }
+    }
+
     /// Whether it has a store.
     pub fn is_stateful(&self) -> bool {
         self.pipeline.steps.iter().any(|step| {

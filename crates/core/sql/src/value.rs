@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt::{self, Write};
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use base64::Engine;
@@ -153,22 +154,26 @@ impl Value {
     }
 
     /// An estimate of the memory that it occupies.
+    #[inline]
     pub fn byte_size(&self) -> usize {
+        size_of::<Value>() + if self.is_null() { 0 } else { self.heap_size() }
+    }
+
+    fn heap_size(&self) -> usize {
         const ALLOCATION: usize = 32;
-        size_of::<Value>()
-            + match self {
-                Value::Decimal(_) => 3 * ALLOCATION,
-                Value::String(text) => ALLOCATION + text.len(),
-                Value::Bytes(bytes) => ALLOCATION + bytes.len(),
-                Value::Array(items) | Value::Struct(items) => {
-                    2 * ALLOCATION + items.iter().map(Value::byte_size).sum::<usize>()
-                }
-                Value::Map(entries) => {
-                    let sizes = entries.iter().map(|(key, value)| key.byte_size() + value.byte_size());
-                    16 * ALLOCATION + sizes.sum::<usize>()
-                }
-                _ => 0,
+        match self {
+            Value::Decimal(_) => 3 * ALLOCATION,
+            Value::String(text) => ALLOCATION + text.len(),
+            Value::Bytes(bytes) => ALLOCATION + bytes.len(),
+            Value::Array(items) | Value::Struct(items) => {
+                2 * ALLOCATION + items.iter().map(Value::byte_size).sum::<usize>()
             }
+            Value::Map(entries) => {
+                let sizes = entries.iter().map(|(key, value)| key.byte_size() + value.byte_size());
+                16 * ALLOCATION + sizes.sum::<usize>()
+            }
+            _ => 0,
+        }
     }
 
     /// Orders values of different types, which only a NULL and another value ever are.
@@ -214,6 +219,26 @@ impl PartialEq for Value {
 }
 
 impl Eq for Value {}
+
+impl Hash for Value {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        match self {
+            Value::Null => {}
+            Value::Boolean(value) => value.hash(state),
+            Value::Integer(number) | Value::Date(number) | Value::Time(number) => number.hash(state),
+            Value::BigInt(number) | Value::Timestamp(number) => number.hash(state),
+            // All NaNs are equal, and so are both zeros.
+            Value::Double(number) if number.is_nan() || *number == 0.0 => {}
+            // Round numbers differ only in their high bits.
+            Value::Double(number) => number.to_bits().swap_bytes().hash(state),
+            Value::Decimal(number) => number.hash(state),
+            Value::String(text) => text.hash(state),
+            Value::Bytes(bytes) => bytes.hash(state),
+            Value::Array(items) | Value::Struct(items) => items.hash(state),
+            Value::Map(entries) => entries.hash(state),
+        }
+    }
+}
 
 macro_rules! conversions {
     ($($from:ty => $variant:ident),*) => {$(

@@ -1,6 +1,7 @@
 //! Deletes the group, the internal topics and the local state of terminated queries. Every server does so, also after a restart.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use headwater_host::{CancellationToken, TaskResult};
 use tokio::sync::watch;
 
 use crate::catalog::State;
-use crate::failure::Result;
+use crate::failure::{Failure, Result};
 use crate::server::Server;
 use crate::session_timeout;
 
@@ -84,11 +85,25 @@ async fn sweep(server: &Server, applications: &[String]) -> Result<Vec<String>> 
             }
         }
         if let Some(directory) = &directory
-            && let Err(error) = tokio::fs::remove_dir_all(directory.join(&id)).await
-            && error.kind() != std::io::ErrorKind::NotFound
+            && let Err(failure) = delete_state(server, &id, &directory.join(&id)).await
         {
-            tracing::warn!(query = application, %error, "cannot delete the state of a terminated query");
+            tracing::warn!(
+                query = application,
+                error = failure.message,
+                "cannot delete the state of a terminated query"
+            );
         }
     }
     Ok(remaining)
+}
+
+/// The application's directory is deleted last, because it shows that the shared database may still have its stores.
+async fn delete_state(server: &Server, application_id: &str, directory: &Path) -> Result<()> {
+    if !tokio::fs::try_exists(directory).await.unwrap_or(true) {
+        return Ok(());
+    }
+    let pool = server.pool().await?;
+    tokio::task::block_in_place(|| pool.delete_state(application_id))
+        .map_err(|error| Failure::unavailable(error.to_string()))?;
+    tokio::fs::remove_dir_all(directory).await.map_err(|error| Failure::unavailable(error.to_string()))
 }

@@ -1,9 +1,9 @@
 //! What the planner and the queries of `headwater-sql` call back. These calls block.
 
-use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
+use std::io;
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -12,16 +12,17 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_client::ErrorCode;
 use headwater_schema::{Schema, SchemaId};
 use headwater_serdes::{RegistryClient, SchemaText, Version, block_on};
-use headwater_sql::{Host, KeyPlacement, ProcessingError, TopicInfo, Topics, WriterSchema};
+use headwater_sql::{
+    Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics, WriterSchema,
+};
 use headwater_streams::topology::{RawRecord, UnusableRecord};
 use tokio::runtime::Handle;
 
+use crate::schemas::Schemas;
 use crate::server::{Call, Server, lock};
+use crate::spill::TemporaryFile;
 use crate::transient;
 use crate::unusable::Diagnostics;
-
-/// The compiled schemas that one query keeps.
-const MAX_SCHEMAS: usize = 1_000;
 
 pub(crate) fn now_ms() -> i64 {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64
@@ -53,10 +54,12 @@ pub(crate) struct QueryHost {
     pub query_id: String,
     authorization: Option<HeaderValue>,
     registry: OnceLock<Result<RegistryClient, String>>,
-    schemas: Mutex<Schemas>,
+    schemas: Schemas,
+    /// Set when lookups of schemas must no longer block.
+    background: OnceLock<Handle>,
     pub error_count: AtomicU64,
     pub first_error: OnceLock<String>,
-    pub has_unusable_records: AtomicBool,
+    pub skipped_records: Arc<AtomicU64>,
 }
 
 impl QueryHost {
@@ -71,11 +74,21 @@ impl QueryHost {
             query_id: query_id.to_owned(),
             authorization,
             registry: OnceLock::new(),
-            schemas: Mutex::default(),
+            schemas: Schemas::default(),
+            background: OnceLock::new(),
             error_count: AtomicU64::new(0),
             first_error: OnceLock::new(),
-            has_unusable_records: AtomicBool::new(false),
+            skipped_records: Arc::default(),
         })
+    }
+
+    /// Reports records that were deleted before the query could read them. They count as one skipped record.
+    pub(crate) fn report_deleted(&self, topic: &str, message: String) {
+        self.skipped_records.fetch_add(1, Ordering::Relaxed);
+        self.warn(message.clone());
+        let error =
+            ProcessingError { kind: ProcessingErrorKind::Processing, message, topic: Some(topic.to_owned()) };
+        self.server.processing_log.write(&self.query_id, &error);
     }
 
     /// The warnings since the last call.
@@ -88,6 +101,11 @@ impl QueryHost {
             warnings.push(format!("Errors in records: {count}; see the topic {log}. The first: {first}"));
         }
         warnings
+    }
+
+    /// Persistent queries share threads, so a query whose registry is slow has to try its record again later.
+    pub(crate) fn look_up_schemas_in_background(&self) {
+        self.background.get_or_init(Handle::current);
     }
 
     pub(crate) fn as_host(self: &Arc<Self>) -> Arc<dyn Host> {
@@ -120,28 +138,11 @@ fn found<T>(outcome: headwater_serdes::Result<T>) -> Result<Option<T>, String> {
     }
 }
 
-/// By subject and id.
-type Schemas = HashMap<(String, SchemaId), Option<Arc<WriterSchema>>>;
-
 impl Host for QueryHost {
     /// Without a registry, bytes that only look like an id must not stall a query.
     fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
-        let key = (subject.to_owned(), id);
-        if let Some(known) = lock(&self.schemas).get(&key) {
-            return Ok(known.clone());
-        }
         let Ok(registry) = self.registry() else { return Ok(None) };
-        let compiled = match block_on(registry.schema_in(subject, id)) {
-            Err(error) if error.is_bad_data() => return Ok(None),
-            outcome => {
-                WriterSchema::new(outcome.map_err(|error| error.to_string())?.parsed()).ok().map(Arc::new)
-            }
-        };
-        let mut schemas = lock(&self.schemas);
-        if schemas.len() >= MAX_SCHEMAS {
-            schemas.clear();
-        }
-        Ok(schemas.entry(key).or_insert(compiled).clone())
+        self.schemas.get(registry, subject, id, self.background.get()).map_err(|failure| failure.message)
     }
 
     fn latest_schema(&self, subject: &str) -> Result<Option<(i32, Schema)>, String> {
@@ -175,9 +176,16 @@ impl Host for QueryHost {
     }
 
     fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {
-        self.has_unusable_records.store(true, Ordering::Relaxed);
+        self.skipped_records.fetch_add(1, Ordering::Relaxed);
         self.log(record.into());
         lock(&self.diagnostics).policy.decide(record.cause)
+    }
+
+    fn spill_file(&self) -> io::Result<Box<dyn SpillFile>> {
+        let context = &self.server.context;
+        let directory = Handle::current().block_on(context.state_directory())?;
+        let path = directory.join(format!("spill-{:016x}", random()));
+        Ok(Box::new(TemporaryFile::create(&path, context.settings().size("query.max.spill.bytes"))?))
     }
 
     fn warn(&self, message: String) {

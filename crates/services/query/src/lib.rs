@@ -8,7 +8,7 @@
 //! | `ownership.rs` | the user who created each stream, table and type |
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
-//! | `engine.rs`, `processing_log.rs` | what `headwater-sql` calls back: topics, the registry, the log of bad records |
+//! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: topics, the registry, temporary files, the log of bad records |
 //! | `unusable.rs` | the policy for records that a query cannot use |
 //!
 //! **Invariants.** A command takes effect only on the exact catalog on which it was planned and authorized. A transient query reads
@@ -27,10 +27,12 @@ mod persistent;
 mod processing_log;
 mod properties;
 mod rest;
+mod schemas;
 mod server;
 mod session_timeout;
 mod settings;
 pub mod shell;
+mod spill;
 mod statements;
 mod transient;
 mod unusable;

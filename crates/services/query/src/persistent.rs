@@ -20,7 +20,7 @@ use tokio::time::Instant;
 use crate::catalog::State;
 use crate::server::{Server, lock};
 use crate::session_timeout;
-pub(crate) use creation::{complete, guarantee};
+pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
 use launch::{QueryError, start};
 pub(crate) use offsets::commit_start_offsets;
 

@@ -6,6 +6,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use headwater_client::admin::NewTopic;
+use headwater_client::shared::SharedAdmin;
 use headwater_client::{ErrorCode, Record};
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{CancellationToken, Context, TaskResult};
@@ -83,6 +84,13 @@ fn entry(query_id: &str, error: &ProcessingError) -> String {
     json!({"logger": format!("processing.{query_id}"), "level": "ERROR", "time": now_ms(), "message": details}).to_string()
 }
 
+pub(crate) async fn create_topic(admin: &SharedAdmin, topic: &str) -> headwater_client::Result<()> {
+    match admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new(topic) }).await {
+        Err(error) if !error.is(ErrorCode::TopicAlreadyExists) => Err(error),
+        _ => Ok(()),
+    }
+}
+
 async fn produce(
     context: Context,
     topic: String,
@@ -97,11 +105,8 @@ async fn produce(
         while queue.recv_many(&mut entries, MAX_QUEUED).await > 0 {
             let written = async {
                 if !exists {
-                    match admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new(&topic) }).await
-                    {
-                        Err(error) if !error.is(ErrorCode::TopicAlreadyExists) => return Err(error),
-                        _ => exists = true,
-                    }
+                    create_topic(&admin, &topic).await?;
+                    exists = true;
                 }
                 let mut last = None;
                 for entry in std::mem::take(&mut entries) {

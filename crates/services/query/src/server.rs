@@ -11,6 +11,7 @@ use axum::http::{HeaderValue, Method, Request, StatusCode, header};
 use headwater_client::shared::SharedProducer;
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{AclOperation, Caller, Context, Resource};
+use headwater_streams::Pool;
 use serde_json::Value;
 use tokio::sync::OnceCell;
 
@@ -22,11 +23,13 @@ use crate::{cleanup, persistent, transient};
 /// With this header, statements that change anything are refused. A read-only console sets it.
 const READ_ONLY: &str = "x-headwater-read-only";
 const OPEN_BACKOFF: Duration = Duration::from_secs(2);
+const MAX_DEFAULT_THREADS: usize = 12;
 
 pub(crate) struct Server {
     pub context: Context,
     pub service_id: String,
     catalog: OnceCell<CatalogLog>,
+    pool: OnceCell<Pool>,
     pub persistent: persistent::Instances,
     pub transient: transient::Active,
     pub processing_log: ProcessingLog,
@@ -46,6 +49,7 @@ impl Server {
         let service_id = context.settings().text("service.id").unwrap_or_default().to_owned();
         let server = Arc::new(Server {
             catalog: OnceCell::new(),
+            pool: OnceCell::new(),
             persistent: persistent::Instances::default(),
             transient: transient::Active::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
@@ -93,6 +97,28 @@ impl Server {
             Ok(log)
         };
         self.catalog.get_or_try_init(|| open).await
+    }
+
+    /// The threads and the state database of the persistent queries. The first call starts the threads.
+    pub(crate) async fn pool(&self) -> Result<&Pool> {
+        let start = async || {
+            let threads = self
+                .context
+                .settings()
+                .value("query.persistent.threads")
+                .to_string()
+                .parse()
+                .unwrap_or_else(|_| cores().min(MAX_DEFAULT_THREADS));
+            let directory = self
+                .context
+                .state_directory()
+                .await
+                .map_err(|error| Failure::unavailable(error.to_string()))?;
+            Pool::start(&self.context.clients().config()?, &directory, threads)
+                .await
+                .map_err(|error| Failure::unavailable(error.to_string()))
+        };
+        self.pool.get_or_try_init(start).await
     }
 
     fn write_metrics(&self, text: &mut Text) {
@@ -190,7 +216,8 @@ impl Call {
 
     /// The topics of the catalog that the caller may describe. Listings leave out what uses other topics.
     pub(crate) async fn visible_topics(&self, state: &State) -> Result<BTreeSet<String>> {
-        let topics: Vec<&str> = state.catalog.sources().map(|source| source.topic.as_str()).collect();
+        let mut topics: Vec<&str> = state.catalog.sources().map(|source| source.topic.as_str()).collect();
+        topics.push(&self.server.processing_log.topic);
         let allowed = self.caller.may_on_topics(AclOperation::Describe, &topics).await?;
         Ok(topics
             .into_iter()
@@ -228,6 +255,10 @@ impl Call {
         let response = self.server.context.peers().send(request).await?;
         Ok((response.status(), serde_json::from_slice(response.body()).unwrap_or_default()))
     }
+}
+
+pub(crate) fn cores() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from)
 }
 
 /// A name as one segment of a URL's path.

@@ -131,6 +131,17 @@ impl Program {
         value
     }
 
+    /// As [`Program::is_true`], but `None` where that would log a failure or warn.
+    pub fn is_true_without_effects(&self, row: &[Value]) -> Option<bool> {
+        let holds = |frame: &mut Frame| self.root.eval(row, frame).as_bool() == Some(true);
+        let mut frame = Frame::default();
+        let result = holds(&mut frame);
+        let warns = frame.has_met_null
+            && self.checks_null_rules.load(Ordering::Relaxed)
+            && result != holds(&mut Frame { is_standard: true, ..Frame::default() });
+        (frame.failure.is_none() && !warns).then_some(result)
+    }
+
     pub fn is_true(&self, row: &[Value]) -> bool {
         let is_same = |a: &Value, b: &Value| (a.as_bool() == Some(true)) == (b.as_bool() == Some(true));
         matches!(self.eval_checked(row, is_same), Value::Boolean(true))

@@ -155,7 +155,7 @@ impl<'a> Input<'a> {
             .ok_or_else(|| "The record is nested too deeply.".to_owned())
     }
 
-    fn list(&mut self, depth: usize) -> Result<Row, String> {
+    pub fn list(&mut self, depth: usize) -> Result<Row, String> {
         let (count, depth) = (self.long()?.unsigned_abs() as usize, Input::deeper(depth)?);
         let mut values = Vec::with_capacity(count.min(self.0.len()).min(1_024));
         for _ in 0..count {

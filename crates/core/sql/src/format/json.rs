@@ -82,7 +82,7 @@ impl<'de> DeserializeSeed<'de> for Seed<'_> {
     }
 }
 
-fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
+pub(super) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
     match (raw.as_bytes()[0], ty) {
         (b'n', _) => Ok(Value::Null),
         _ if fit == Fit::Strict && !is_inferred_as(raw, ty) => Err(cast::invalid(raw, ty)),
@@ -184,12 +184,26 @@ impl<'de> Visitor<'de> for Seed<'_> {
 }
 
 /// Reads an object into a row, or null into an empty row.
+#[derive(Clone, Copy)]
 pub(super) struct Fields<'a> {
     pub fields: &'a [Field],
     /// A string whose entry is false is skipped; no JSON is invalid for it. Empty if all are wanted.
     pub wanted: &'a [bool],
     pub capacity: usize,
     pub fit: Fit,
+}
+
+impl Fields<'_> {
+    /// A declared field that is not wanted is still read if its value could make the record invalid.
+    pub fn skips(&self, index: usize) -> bool {
+        self.wanted.get(index) == Some(&false)
+            && (self.fit != Fit::Declared || self.fields[index].ty == Type::String)
+    }
+
+    /// A query that reads all fields may be `SELECT *`.
+    pub fn refuses_unknown(&self) -> bool {
+        self.fit == Fit::Strict && self.wanted.iter().take(self.fields.len()).all(|it| *it)
+    }
 }
 
 impl<'de> DeserializeSeed<'de> for Fields<'_> {
@@ -215,19 +229,12 @@ impl<'de> Visitor<'de> for Fields<'_> {
         let (mut row, mut hint) = (Row::with_capacity(self.capacity), 0);
         row.resize(self.fields.len(), Value::Null);
         while let Some(found) = members.next_key_seed(Member { fields: self.fields, hint })? {
-            // A query that reads all fields may be `SELECT *`.
-            if found.is_none()
-                && self.fit == Fit::Strict
-                && self.wanted.iter().take(self.fields.len()).all(|it| *it)
-            {
+            if found.is_none() && self.refuses_unknown() {
                 return Err(A::Error::custom("It has an unknown field."));
             }
             hint = found.map_or(hint, |(index, _)| index + 1);
-            let is_read = |&(index, is_exact): &(usize, bool)| {
-                let is_skipped = self.wanted.get(index) == Some(&false)
-                    && (self.fit != Fit::Declared || self.fields[index].ty == Type::String);
-                !is_skipped && (is_exact || row[index].is_null())
-            };
+            let is_read =
+                |&(index, is_exact): &(usize, bool)| !self.skips(index) && (is_exact || row[index].is_null());
             let Some((index, _)) = found.filter(is_read) else {
                 members.next_value::<IgnoredAny>()?;
                 continue;

@@ -8,6 +8,7 @@ mod delimited;
 pub(crate) mod infer;
 pub(crate) mod internal;
 mod json;
+mod json_object;
 mod json_schema;
 mod kafka;
 mod protobuf;

@@ -1,11 +1,12 @@
 //! Reads and writes the columns of one key or value, in any format.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
 use headwater_topology::{self as topology, FormatError, Part};
 
 use super::json::{self, Fields, Fit, Seed};
+use super::json_object::ObjectReader;
 use super::registry::Model;
 use super::{
     Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka, write_json,
@@ -27,6 +28,8 @@ pub(crate) struct RowReader {
     wanted: Vec<bool>,
     capacity: usize,
     fit: Fit,
+    /// Built for the first JSON record.
+    object_reader: OnceLock<Option<ObjectReader>>,
 }
 
 /// The schema that is derived from the columns of PROTOBUF_NOSR, and its message.
@@ -45,6 +48,7 @@ impl RowReader {
             own_schema: own_schema(spec, &columns).map_err(Error::new)?,
             host: host.clone(),
             wanted: Vec::new(),
+            object_reader: OnceLock::new(),
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
@@ -101,10 +105,10 @@ impl RowReader {
             return json::read(text, Seed { ty: &self.record_type, fit: self.fit })
                 .map(|value| self.row_of(value));
         }
-        json::read(
-            text,
-            Fields { fields: &self.columns, wanted: &self.wanted, capacity: self.capacity, fit: self.fit },
-        )
+        let object =
+            Fields { fields: &self.columns, wanted: &self.wanted, capacity: self.capacity, fit: self.fit };
+        let reader = self.object_reader.get_or_init(|| ObjectReader::new(&object));
+        reader.as_ref().and_then(|it| it.read(&object, text)).map_or_else(|| json::read(text, object), Ok)
     }
 
     fn read_framed(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {

@@ -288,7 +288,7 @@ impl Planner<'_> {
             Ok(source) => return Ok(source.clone()),
             Err(missing) => missing,
         };
-        if let Some(log) = self.processing_log(relation).filter(|_| mode != Mode::Persistent) {
+        if let Some(log) = self.processing_log(relation) {
             return Ok(log);
         }
         let names = self.topics.names().map_err(Error::unavailable)?;

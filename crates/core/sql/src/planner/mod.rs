@@ -31,6 +31,7 @@ pub(crate) use pushdown::own_conditions;
 pub(crate) use query::check_scalar;
 pub(crate) use select::KeyPart;
 pub use select::{Input, Select};
+pub use undeclared::{PROCESSING_LOG, processing_log_source};
 
 /// Plans the statements of one user.
 #[derive(Clone, Copy)]

@@ -82,6 +82,13 @@ fn check_upgrade(old: &Pipeline, new: &Pipeline) -> Result<()> {
         (pipeline.source.topic.clone(), stores_rows.then(|| pipeline.source.columns.clone()), steps)
     };
     if stateful(old) != stateful(new) {
+        let mut sources = old.all().zip(new.all()).filter(|(old, new)| old.source.name == new.source.name);
+        if let Some(added) = sources.find_map(|(old, new)| new.source.columns.get(old.source.columns.len())) {
+            return Err(Error::new(format!(
+                "The state of the query has no place for the added column {}. OR REPLACE can change only its WHERE and SELECT, and cannot use that column. DROP it first.",
+                added.name
+            )));
+        }
         let rule = "OR REPLACE cannot change the sources, joins, keys, windows or aggregates of a query, or a condition on one table of an inner join, because its state would not fit";
         return Err(Error::new(format!("{rule}. DROP it first.")));
     }

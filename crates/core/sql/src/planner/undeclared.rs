@@ -10,29 +10,31 @@ use crate::error::{Error, Result};
 use crate::plan::Step;
 use crate::types::{Field, Type};
 
-const PROCESSING_LOG: &str = "KSQL_PROCESSING_LOG";
+/// The name of the stream on the processing log, unless the catalog has a stream of this name.
+pub const PROCESSING_LOG: &str = "KSQL_PROCESSING_LOG";
+
+/// The stream [`PROCESSING_LOG`].
+pub fn processing_log_source(topic: &str) -> Source {
+    let details = Type::Struct(["ERRORMESSAGE", "TOPIC"].map(|name| Field::new(name, Type::String)).into());
+    let kinds = ["DESERIALIZATIONERROR", "RECORDPROCESSINGERROR", "PRODUCTIONERROR", "SERIALIZATIONERROR"];
+    let message = [Field::new("TYPE", Type::Integer)]
+        .into_iter()
+        .chain(kinds.map(|kind| Field::new(kind, details.clone())));
+    let fields = vec![
+        Field::new("LOGGER", Type::String),
+        Field::new("LEVEL", Type::String),
+        Field::new("TIME", Type::BigInt),
+        Field::new("MESSAGE", Type::Struct(message.collect())),
+    ];
+    Source::undeclared(PROCESSING_LOG, topic, to_columns(fields, Part::Value).collect())
+}
 
 impl Planner<'_> {
     /// The processing log, if the relation names its stream or its topic.
     pub(super) fn processing_log(&self, relation: &Relation) -> Option<Source> {
         let topic = self.topics.processing_log();
-        if relation.name.text != PROCESSING_LOG && !relation.spelling.eq_ignore_ascii_case(topic) {
-            return None;
-        }
-        let details =
-            Type::Struct(["ERRORMESSAGE", "TOPIC"].map(|name| Field::new(name, Type::String)).into());
-        let kinds =
-            ["DESERIALIZATIONERROR", "RECORDPROCESSINGERROR", "PRODUCTIONERROR", "SERIALIZATIONERROR"];
-        let message = [Field::new("TYPE", Type::Integer)]
-            .into_iter()
-            .chain(kinds.map(|kind| Field::new(kind, details.clone())));
-        let fields = vec![
-            Field::new("LOGGER", Type::String),
-            Field::new("LEVEL", Type::String),
-            Field::new("TIME", Type::BigInt),
-            Field::new("MESSAGE", Type::Struct(message.collect())),
-        ];
-        Some(Source::undeclared(PROCESSING_LOG, topic, to_columns(fields, Part::Value).collect()))
+        (relation.name.text == PROCESSING_LOG || relation.spelling.eq_ignore_ascii_case(topic))
+            .then(|| processing_log_source(topic))
     }
 
     /// Plans the branches of a subquery, with the names of the first and types that suit all.

@@ -21,6 +21,7 @@ use crate::value::{Row, Value};
 use history::History;
 use push::Push;
 
+pub use history::{Decoded, InputDecoder};
 pub use sink::{TableStore, WriteLimits};
 pub(crate) use source::TimestampReader;
 pub use topology::Built;
@@ -37,7 +38,7 @@ pub struct ResultRow {
 /// What a history query needs from its caller, who takes the rows and then calls [`Run::advance`] again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// The records of one of [`Select::inputs`]. It asks several times for a table that does not fit into its memory.
+    /// The records of one of [`Select::inputs`].
     Read(usize),
     Continue,
     End,
@@ -75,7 +76,26 @@ impl Run {
         }
         match &mut self.engine {
             Engine::Push(push) => push.feed(input, partition, record),
-            Engine::History(history) => history.feed(partition, &record),
+            Engine::History(history) => match history.decoder() {
+                Some(decoder) => history.feed(&mut decoder.decode(&mut std::iter::once((partition, record)))),
+                None => Ok(()),
+            },
+        }
+    }
+
+    /// The decoder of the input that [`Run::advance`] has named, with which other threads can prepare [`Run::feed_decoded`].
+    pub fn decoder(&self) -> Option<Arc<InputDecoder>> {
+        match &self.engine {
+            Engine::Push(_) => None,
+            Engine::History(history) => history.decoder(),
+        }
+    }
+
+    /// As [`Run::feed`] for several records. It leaves some in `records` if the rows have to be taken first, or if the query is done.
+    pub fn feed_decoded(&mut self, records: &mut Decoded) -> Result<()> {
+        match &mut self.engine {
+            Engine::Push(_) => unreachable!("a push query has no decoder"),
+            Engine::History(history) => history.feed(records),
         }
     }
 

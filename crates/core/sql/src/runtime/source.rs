@@ -159,6 +159,7 @@ enum Appended {
 pub(super) struct RowBuilder {
     unused_values: Vec<usize>,
     appended: Vec<Appended>,
+    uses_envelope: bool,
     value_count: usize,
 }
 
@@ -176,6 +177,7 @@ impl RowBuilder {
         RowBuilder {
             unused_values: (0..value_count).filter(|index| !used[*index]).collect(),
             appended: appended.collect(),
+            uses_envelope: used[value_count..].contains(&true),
             value_count,
         }
     }
@@ -187,7 +189,14 @@ impl RowBuilder {
 
     pub fn complete(&self, row: &mut Row, envelope: &Envelope<'_>) {
         let Envelope { key: (key, window), headers, timestamp, partition, offset } = *envelope;
-        self.unused_values.iter().for_each(|index| row[*index] = Value::Null);
+        for &index in &self.unused_values {
+            if !row[index].is_null() {
+                row[index] = Value::Null;
+            }
+        }
+        if !self.uses_envelope {
+            return row.resize_with(row.len() + self.appended.len(), Value::default);
+        }
         row.extend(self.appended.iter().map(|column| {
             match column {
                 Appended::Unused => Value::Null,

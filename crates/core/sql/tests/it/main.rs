@@ -4,5 +4,6 @@ mod formats;
 mod functions;
 mod scripts;
 mod seeded;
+mod spill;
 mod world;
 mod yardstick;

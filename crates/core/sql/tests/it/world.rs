@@ -1,12 +1,14 @@
 //! A cluster in memory: topics, a registry, and the persistent queries on test drivers.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::io;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use headwater_schema::{Schema, SchemaId};
 use headwater_sql::{
     Catalog, Command, Error, Host, KeyPlacement, Planned, Planner, Prepared, ProcessingError, RecordWriter,
-    Select, TableStore, TopicInfo, Topics, WriteLimits, WriterSchema, parse,
+    Select, SpillFile, TableStore, TopicInfo, Topics, WriteLimits, WriterSchema, parse,
 };
 use headwater_topology::{RawRecord, TestDriver};
 
@@ -17,6 +19,7 @@ pub struct Registry {
     subjects: Mutex<BTreeMap<String, i32>>,
     pub log: Mutex<Vec<String>>,
     pub later_ms: i64,
+    pub spill_files: AtomicUsize,
 }
 
 impl Registry {
@@ -31,7 +34,24 @@ impl Registry {
     }
 }
 
+struct MemoryFile(Vec<u8>);
+
+impl SpillFile for MemoryFile {
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        io::Write::write_all(&mut self.0, bytes)
+    }
+
+    fn read_at(&self, position: u64, buffer: &mut [u8]) -> io::Result<()> {
+        io::Read::read_exact(&mut &self.0[position as usize..], buffer)
+    }
+}
+
 impl Host for Registry {
+    fn spill_file(&self) -> io::Result<Box<dyn SpillFile>> {
+        self.spill_files.fetch_add(1, Ordering::Relaxed);
+        Ok(Box::new(MemoryFile(Vec::new())))
+    }
+
     fn schema(&self, _: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String> {
         let SchemaId::Id(id) = id else { return Ok(None) };
         Ok(self.schemas.lock().expect("not poisoned").get(&id).map(|(_, compiled)| compiled.clone()))

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use headwater_client::ErrorCode;
+use headwater_sql::limits::MAX_DURATION_MS;
 use headwater_sql::{Host, PersistentQuery, SourceKind, TopicState};
 
 use crate::failure::Result;
@@ -50,11 +52,43 @@ pub(crate) async fn complete(
             TopicState { id, end_offsets: ranges.iter().map(|range| range.end).collect() },
         );
     }
+    if let Some(retention_ms) = longer_topic_retention_ms(server, query).await? {
+        query.plan.extend_window_retention(retention_ms);
+    }
     query.exactly_once = match explicit_exactly_once(server, query) {
         Some(explicit) => explicit,
         None => query.plan.is_stateful() && may_use_transactions(server, application, host).await?,
     };
     Ok(())
+}
+
+/// The retention of a windowed table's topic, if the query's store keeps windows for less time and its statement did not choose that.
+pub(crate) async fn longer_topic_retention_ms(
+    server: &Server,
+    query: &PersistentQuery,
+) -> Result<Option<i64>> {
+    let Some((sink, store_ms)) = query.plan.sink.as_ref().zip(query.plan.implicit_window_retention_ms())
+    else {
+        return Ok(None);
+    };
+    let configs = match server.context.clients().admin()?.topic_config(&sink.topic).await {
+        Err(error)
+            if error.is(ErrorCode::TopicAuthorizationFailed)
+                || error.is(ErrorCode::UnknownTopicOrPartition) =>
+        {
+            return Ok(None);
+        }
+        configs => configs?,
+    };
+    let config = |name| {
+        configs.iter().find(|it| it.name == name).and_then(|it| it.value.as_deref()).unwrap_or_default()
+    };
+    let limit = config("retention.ms")
+        .parse()
+        .ok()
+        .filter(|ms: &i64| *ms >= 0 && config("cleanup.policy").contains("delete"));
+    let topic_ms = limit.unwrap_or(i64::MAX).min(MAX_DURATION_MS);
+    Ok((topic_ms > store_ms).then_some(topic_ms))
 }
 
 async fn may_use_transactions(server: &Server, application: &str, host: &dyn Host) -> Result<bool> {

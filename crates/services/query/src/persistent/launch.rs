@@ -160,6 +160,7 @@ pub(super) async fn start(
     let host = QueryHost::new(server, &query.id, context.own_authorization());
     let built = tokio::task::block_in_place(|| query.plan.build(&group, &host.as_host(), limits))
         .map_err(QueryError::temporary)?;
+    host.look_up_schemas_in_background();
     let instance = built
         .topology
         .connect_with(&context.clients().config().map_err(Failure::from)?)
@@ -175,6 +176,7 @@ pub(super) async fn start(
     let policy = Policy::of(&properties);
     // All later results for a misplaced key would be wrong. A query of plan format 1 has always gone on, and only reports it.
     let fails_if_misplaced = query.plan.uses_watermarks() && !matches!(policy, Policy::Skip);
+    let pool = server.pool().await?.clone();
     let server = Arc::clone(server);
     let application = application.to_owned();
     let on_unusable = move |record: &UnusableRecord| {
@@ -186,5 +188,5 @@ pub(super) async fn start(
             policy.decide(record.cause)
         }
     };
-    Ok((instance.on_unusable_record(on_unusable).start().await?, built.table))
+    Ok((instance.on_unusable_record(on_unusable).start_in(&pool).await?, built.table))
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use headwater_client::TopicPartition;
 use headwater_client::admin::CommittedOffset;
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::{PersistentQuery, SourceKind};
+use headwater_sql::{PersistentQuery, ProcessingError, ProcessingErrorKind, SourceKind};
 use tokio::sync::watch;
 
 use crate::catalog::State;
@@ -60,7 +60,16 @@ pub(super) async fn find_lost(
     let admin = server.context.clients().admin()?;
     let committed = committed(server, application).await?;
     for source in query.plan.sources() {
-        let Some(original) = query.topics.get(&source.topic) else { continue };
+        let Some(original) = query.topics.get(&source.topic) else {
+            // Plan format 1 has no topic ids, so it cannot tell lost offsets from a recreated topic. The library checks a query with state.
+            if !query.plan.is_stateful()
+                && committed.is_empty()
+                && ranges(&admin, &source.topic).await?.iter().any(|it| it.start < it.end)
+            {
+                report_missing_offsets(server, query, &source.topic);
+            }
+            continue;
+        };
         let mut missing = partitions(&admin, &source.topic).await?;
         missing.truncate(original.end_offsets.len());
         missing.retain(|partition| !committed.contains_key(partition));
@@ -78,6 +87,17 @@ pub(super) async fn find_lost(
             .await?;
     }
     Ok(None)
+}
+
+fn report_missing_offsets(server: &Server, query: &PersistentQuery, topic: &str) {
+    let message = format!(
+        "The query has no committed offsets and reads {topic} from the beginning. If its offsets were lost, it repeats its output."
+    );
+    tracing::warn!(query = query.id, "{message}");
+    server.processing_log.write(
+        &query.id,
+        &ProcessingError { kind: ProcessingErrorKind::Processing, message, topic: Some(topic.to_owned()) },
+    );
 }
 
 /// What a query has committed on all servers.

@@ -5,9 +5,12 @@ use std::time::Duration;
 use axum::http::Method;
 use headwater_client::ErrorCode;
 use headwater_client::admin::NewTopic;
+use headwater_client::shared::SharedAdmin;
 use headwater_host::AclOperation;
 use headwater_sql::ast::Statement;
-use headwater_sql::{Catalog, Change, Host as _, PersistentQuery, Planned, Prepared, SourceKind};
+use headwater_sql::{
+    Catalog, Change, Host as _, PROCESSING_LOG, PersistentQuery, Planned, Prepared, SourceKind,
+};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -17,7 +20,7 @@ use crate::engine::{random, registry_access};
 use crate::failure::{Failure, Result};
 use crate::server::path_segment;
 use crate::unusable::{check_dead_letter_topic, dead_letter_topic};
-use crate::{cleanup, persistent};
+use crate::{cleanup, persistent, processing_log};
 
 /// How often a statement is planned while commands of other servers come first.
 const MAX_ATTEMPTS: usize = 20;
@@ -48,6 +51,13 @@ fn differing<'a>(catalog: &'a Catalog, other: &Catalog) -> Vec<&'a PersistentQue
     catalog.queries().filter(|query| other.query(&query.id) != Some(query)).collect()
 }
 
+async fn await_topic(admin: &SharedAdmin, topic: &str) {
+    let deadline = Instant::now() + SETTLE_TIMEOUT;
+    while admin.describe_topic(topic).await.is_err() && Instant::now() < deadline {
+        tokio::time::sleep(SETTLE_INTERVAL).await;
+    }
+}
+
 impl Execution<'_> {
     pub(super) async fn change(&self) -> Result<Value> {
         self.call.require_writable()?;
@@ -55,6 +65,7 @@ impl Execution<'_> {
         let turn = log.turn.lock().await;
         for _ in 0..MAX_ATTEMPTS {
             let state = log.complete().await?;
+            self.create_processing_log_if_read(&state).await?;
             let mut prepared = match self.plan(&state, self.statement).await? {
                 Planned::Command(prepared) => prepared,
                 Planned::Nothing(message) => {
@@ -102,6 +113,24 @@ impl Execution<'_> {
             );
         }
         Err(Failure::unavailable("Other servers keep changing the catalog. Try again."))
+    }
+
+    /// The topic does not exist before its first entry, but a persistent query needs it.
+    async fn create_processing_log_if_read(&self, state: &State) -> Result<()> {
+        let (Statement::Create(_) | Statement::InsertSelect { .. }) = self.statement else { return Ok(()) };
+        if state.catalog.source(PROCESSING_LOG).is_some()
+            || self.statement.relations().iter().all(|it| it.text != PROCESSING_LOG)
+        {
+            return Ok(());
+        }
+        let topic = &self.call.server.processing_log.topic;
+        self.call.require(AclOperation::Read, topic).await?;
+        let admin = self.call.server.context.clients().admin()?;
+        if admin.describe_topic(topic).await.is_err() {
+            processing_log::create_topic(&admin, topic).await?;
+            await_topic(&admin, topic).await;
+        }
+        Ok(())
     }
 
     /// Queries run as the services' principal, so starting, changing or stopping one needs the rights that running it would need.
@@ -181,10 +210,7 @@ impl Execution<'_> {
                 }
                 _ => {}
             }
-            let deadline = Instant::now() + SETTLE_TIMEOUT;
-            while admin.describe_topic(&topic.name).await.is_err() && Instant::now() < deadline {
-                tokio::time::sleep(SETTLE_INTERVAL).await;
-            }
+            await_topic(&admin, &topic.name).await;
         }
         for query in differing(after, &state.catalog) {
             if state.catalog.query(&query.id).is_none() {

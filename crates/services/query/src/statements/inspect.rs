@@ -7,7 +7,8 @@ use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
 use headwater_sql::functions::{self, Body, Function};
 use headwater_sql::{
-    Column, ColumnRole, Field, KEYWORDS, PersistentQuery, Planned, Source, SourceKind, Type, suggestion,
+    Column, ColumnRole, Field, KEYWORDS, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind, Type,
+    processing_log_source, suggestion,
 };
 use serde_json::{Map, Value, json};
 
@@ -169,6 +170,7 @@ async fn queries(call: &Call, state: &State, extended: bool) -> Result<Value> {
         all.push(json!({
             "id": id, "queryString": query.statement, "queryType": if query.is_push { "PUSH" } else { "PULL" }, "state": "RUNNING",
             "statusCount": {"RUNNING": 1}, "sinks": [], "sinkKafkaTopics": [],
+            "skippedRecords": query.skipped_records.load(std::sync::atomic::Ordering::Relaxed),
         }));
     }
     Ok(json!({"@type": "queries", "queries": all}))
@@ -316,7 +318,8 @@ fn unknown(name: &Name, message: String) -> Failure {
 
 pub(super) async fn describe(call: &Call, state: &State, name: &Name, extended: bool) -> Result<Value> {
     let visible = call.visible_topics(state).await?;
-    let Some(source) = state.catalog.source(&name.text) else {
+    let log = (name.text == PROCESSING_LOG).then(|| processing_log_source(&call.server.processing_log.topic));
+    let Some(source) = state.catalog.source(&name.text).or(log.as_ref()) else {
         let known = state
             .catalog
             .sources()

@@ -178,10 +178,20 @@ impl Execution<'_> {
                 ));
             }
             Statement::Print { topic, from_beginning, interval, limit } => {
-                let (host, interval, limit) =
-                    (Arc::clone(&self.host), interval.unwrap_or(1), limit.unwrap_or(u64::MAX));
-                let query =
-                    Query::print(call, host, self.text, topic, *from_beginning, interval, limit).await?;
+                let properties = properties::effective(call.server.context.settings(), &self.properties);
+                crate::server::lock(&self.host.diagnostics).policy = crate::unusable::Policy::of(&properties);
+                let interval = interval.unwrap_or(1);
+                let limit = limit.unwrap_or(u64::MAX);
+                let query = Query::print(
+                    call,
+                    Arc::clone(&self.host),
+                    self.text,
+                    topic,
+                    *from_beginning,
+                    interval,
+                    limit,
+                )
+                .await?;
                 return Ok(Executed::Query(Box::new(query)));
             }
             Statement::Select(_) | Statement::InsertValues { .. } => {

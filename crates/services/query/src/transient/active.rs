@@ -1,12 +1,14 @@
 //! The transient queries that run on this server, and the limits on their number.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use headwater_host::{AclOperation, CancellationToken, Resource, Settings};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::engine::QueryHost;
 use crate::failure::{Failure, Result, TOO_MANY_PUSH_QUERIES, TOO_MANY_REQUESTS};
 use crate::server::{Call, lock};
 
@@ -17,6 +19,7 @@ const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct Description {
     pub statement: String,
     pub is_push: bool,
+    pub skipped_records: Arc<AtomicU64>,
     user: String,
     cancel: CancellationToken,
 }
@@ -64,7 +67,14 @@ impl Active {
         lock(&self.queries).len()
     }
 
-    pub(super) async fn admit(&self, call: &Call, id: &str, statement: &str, cost: Cost) -> Result<Ticket> {
+    pub(super) async fn admit(
+        &self,
+        call: &Call,
+        host: &QueryHost,
+        statement: &str,
+        cost: Cost,
+    ) -> Result<Ticket> {
+        let id = &host.query_id;
         let refusal = |code, what: &str, setting: &str| {
             let limit = call.server.context.settings().size(setting);
             Failure::new(
@@ -94,6 +104,7 @@ impl Active {
         let description = Description {
             statement: statement.to_owned(),
             is_push: cost == Cost::Push,
+            skipped_records: Arc::clone(&host.skipped_records),
             user,
             cancel: cancel.clone(),
         };

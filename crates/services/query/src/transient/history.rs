@@ -12,13 +12,15 @@ use headwater_streams::topology::{InputRecord, RawRecord};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
+use super::decode::ParallelDecoder;
 use super::offsets::{self, Range};
 use super::pull::{StoreScan, Table};
 use super::scan::Scan;
-use super::{MAX_ROW_BYTES, Output, Survey, feed_some, input_record, length, row_bytes};
+use super::{MAX_ROW_BYTES, Output, Survey, length, row_bytes};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
+use crate::persistent::longer_topic_retention_ms;
 use crate::server::{Call, lock};
 
 /// A query with fixed types sends its header after this time, so that its client gets the query's id.
@@ -48,6 +50,11 @@ impl Read {
                 && input.bounds.keys.is_none()
                 && let Some(scan) = table.scan(call).await
             {
+                if let Some(query) = query
+                    && longer_topic_retention_ms(&call.server, query).await?.is_some()
+                {
+                    host.warn(format!("The topic {} keeps windows longer than the state of {}, from which these rows come. Select ROWOFFSET to read the topic.", source.topic, source.name));
+                }
                 return Ok(Read::Store(Box::new(scan)));
             }
         }
@@ -178,15 +185,23 @@ impl History {
                 let [before, total] = [&self.reads[..input], &self.reads]
                     .map(|reads| reads.iter().map(|it| length(it.ranges())).sum::<u64>());
                 let mut scan = Scan::open(call, ranges.clone(), false).await?;
-                while !run.is_done()
-                    && let Some(records) = scan.next().await?
-                {
+                let mut decoder =
+                    ParallelDecoder::new(run.decoder().expect("the run has asked for this input"));
+                let mut has_more = true;
+                while has_more && !run.is_done() {
+                    match scan.next().await? {
+                        Some(records) => decoder.push(records),
+                        None => has_more = false,
+                    }
                     scan.report_gap(response.host)?;
-                    let mut records = records.iter();
-                    while let Some(rows) = feed_some(run, &mut records, |run, it| {
-                        run.feed(input, it.partition, input_record(it))
-                    })? {
-                        response.rows(rows).await?;
+                    while (decoder.is_due() || !has_more)
+                        && !run.is_done()
+                        && let Some(mut records) = decoder.pop().await?
+                    {
+                        while !records.is_empty() && !run.is_done() {
+                            block_in_place(|| run.feed_decoded(&mut records))?;
+                            response.rows(run.take_rows()).await?;
+                        }
                     }
                     response.output.progress(before + scan.offsets_read(), total);
                     response.rows(Vec::new()).await?;

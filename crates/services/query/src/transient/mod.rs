@@ -3,6 +3,7 @@
 //! [`Query::select`] and [`Query::print`] do all that can refuse a query, so that a refusal has an HTTP status, and fix the offsets.
 
 mod active;
+mod decode;
 mod history;
 pub(crate) mod offsets;
 mod output;
@@ -13,9 +14,9 @@ mod survey;
 
 use std::sync::Arc;
 
-use headwater_client::shared::ConsumerRecord;
+use headwater_client::consumer::SharedRecord;
 use headwater_host::AclOperation;
-use headwater_sql::{Field, Host as _, ResultRow, Run, Select, Type, Value, describe_bytes};
+use headwater_sql::{Field, Host as _, ResultRow, Select, Type, Value, describe_bytes};
 use headwater_streams::topology::{InputRecord, Part};
 use tokio::task::block_in_place;
 
@@ -88,7 +89,7 @@ impl Query {
             };
             (Work::History(Box::new(History { select, reads, survey })), cost)
         };
-        let ticket = call.server.transient.admit(call, &host.query_id, text, cost).await?;
+        let ticket = call.server.transient.admit(call, &host, text, cost).await?;
         Ok(Query { ticket, host, work })
     }
 
@@ -110,7 +111,7 @@ impl Query {
         if !from_beginning {
             skip_to_end(&mut ranges);
         }
-        let ticket = call.server.transient.admit(call, &host.query_id, text, Cost::Push).await?;
+        let ticket = call.server.transient.admit(call, &host, text, Cost::Push).await?;
         Ok(Query { ticket, host, work: Work::Print { ranges, interval: interval.max(1), limit } })
     }
 
@@ -144,49 +145,25 @@ impl Query {
             },
         };
         output.warn(host.take_warnings());
-        output.is_incomplete = host.has_unusable_records.load(std::sync::atomic::Ordering::Relaxed);
+        output.is_incomplete = host.skipped_records.load(std::sync::atomic::Ordering::Relaxed) > 0;
         output.end_result(ending);
         Ok(ending)
     }
 }
 
-fn input_record(record: &ConsumerRecord) -> InputRecord<'_> {
+fn input_record(record: &SharedRecord) -> InputRecord<'_> {
+    let record = record.record();
     InputRecord {
-        offset: record.offset,
-        timestamp: record.timestamp,
-        key: record.key.as_deref(),
-        value: record.value.as_deref(),
-        headers: record.headers.clone(),
+        offset: record.offset(),
+        timestamp: record.timestamp(),
+        key: record.key(),
+        value: record.value(),
+        headers: record.owned_headers(),
     }
 }
 
 fn row_bytes(rows: &[ResultRow]) -> usize {
     rows.iter().flat_map(|row| &row.values).map(Value::byte_size).sum()
-}
-
-/// Feeds records until their rows have to be sent. `None` if there are no records left, or the query needs no more.
-fn feed_some(
-    run: &mut Run,
-    records: &mut std::slice::Iter<'_, ConsumerRecord>,
-    feed: impl Fn(&mut Run, &ConsumerRecord) -> std::result::Result<(), headwater_sql::Error>,
-) -> Result<Option<Vec<ResultRow>>> {
-    if records.len() == 0 || run.is_done() {
-        return Ok(None);
-    }
-    block_in_place(|| {
-        let mut rows = Vec::new();
-        let mut bytes = 0;
-        while bytes < MAX_ROW_BYTES
-            && !run.is_done()
-            && let Some(record) = records.next()
-        {
-            feed(run, record)?;
-            let taken = run.take_rows();
-            bytes += row_bytes(&taken);
-            rows.extend(taken);
-        }
-        Ok(Some(rows))
-    })
 }
 
 async fn print(
@@ -204,20 +181,29 @@ async fn print(
         ("PARTITION", Type::Integer),
     ];
     output.header(id, &columns.map(|(name, ty)| Field::new(name, ty)), &[], true).await;
-    let (mut scan, host, mut seen) = (Scan::open(call, ranges, true).await?, host.as_host(), 0_u64);
+    let mut scan = Scan::open(call, ranges, true).await?;
+    let schemas = host.as_host();
+    let mut seen = 0_u64;
     while limit > 0
         && let Some(records) = scan.next().await?
     {
+        scan.report_gap(host)?;
+        output.warn_while_live(|| host.take_warnings());
         let mut rows = Vec::new();
         block_in_place(|| {
             for record in records {
                 if seen.is_multiple_of(interval) && limit > 0 {
                     let [key, value] =
-                        [(Part::Key, record.key), (Part::Value, record.value)].map(|(part, bytes)| {
-                            bytes.map(|it| describe_bytes(&record.topic, part, &it, &host).1).into()
+                        [(Part::Key, record.key()), (Part::Value, record.value())].map(|(part, bytes)| {
+                            bytes.map(|it| describe_bytes(record.topic(), part, it, &schemas).1).into()
                         });
                     rows.push(ResultRow {
-                        values: vec![Value::Timestamp(record.timestamp), key, value, record.partition.into()],
+                        values: vec![
+                            Value::Timestamp(record.record().timestamp()),
+                            key,
+                            value,
+                            record.partition().into(),
+                        ],
                         tombstone: false,
                     });
                     limit -= 1;

@@ -172,10 +172,16 @@ impl Output {
         self.warnings.extend(warnings);
     }
 
-    /// Only a script's response can have warnings between its rows. Returns whether any were written.
+    /// Only a script's response and PRINT can have warnings between its rows. Returns whether any were written.
     pub(super) fn warn_while_live(&mut self, take: impl FnOnce() -> Vec<String>) -> bool {
-        if self.layout == Layout::Script {
-            self.warn(take());
+        match self.layout {
+            Layout::Script => self.warn(take()),
+            Layout::Text => {
+                let warnings = take();
+                warnings.iter().for_each(|it| _ = writeln!(self.buffer, "Warning: {it}"));
+                return !warnings.is_empty();
+            }
+            _ => {}
         }
         self.write_script_warnings()
     }

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_client::shared::ConsumerRecord;
-use headwater_sql::{Run, Select, SourceKind};
+use headwater_client::consumer::SharedRecord;
+use headwater_sql::{ResultRow, Run, Select, SourceKind};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
 use super::offsets::{self, Range};
 use super::scan::Scan;
-use super::{Output, feed_some, input_record, skip_to_end};
+use super::{MAX_ROW_BYTES, Output, input_record, row_bytes, skip_to_end};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
@@ -76,11 +76,11 @@ impl Push {
 
     async fn pump(&mut self, mut scan: Scan, host: &QueryHost, output: &mut Output) -> Result<()> {
         let Push { select, run, .. } = self;
-        let input_of = |record: &ConsumerRecord| {
+        let input_of = |record: &SharedRecord| {
             select
                 .inputs
                 .iter()
-                .position(|input| input.source.topic == *record.topic)
+                .position(|input| input.source.topic == record.topic())
                 .expect("only inputs are scanned")
         };
         let mut flush_at = Instant::now() + FLUSH_INTERVAL;
@@ -93,7 +93,7 @@ impl Push {
             });
             let mut records = records.iter();
             while let Some(rows) = feed_some(run, &mut records, |run, it| {
-                run.feed(input_of(it), it.partition, input_record(it))
+                run.feed(input_of(it), it.partition(), input_record(it))
             })? {
                 output.rows(rows).await;
             }
@@ -109,4 +109,29 @@ impl Push {
         }
         Ok(())
     }
+}
+
+/// Feeds records until their rows have to be sent. `None` if there are no records left, or the query needs no more.
+fn feed_some(
+    run: &mut Run,
+    records: &mut std::slice::Iter<'_, SharedRecord>,
+    feed: impl Fn(&mut Run, &SharedRecord) -> std::result::Result<(), headwater_sql::Error>,
+) -> Result<Option<Vec<ResultRow>>> {
+    if records.len() == 0 || run.is_done() {
+        return Ok(None);
+    }
+    block_in_place(|| {
+        let mut rows = Vec::new();
+        let mut bytes = 0;
+        while bytes < MAX_ROW_BYTES
+            && !run.is_done()
+            && let Some(record) = records.next()
+        {
+            feed(run, record)?;
+            let taken = run.take_rows();
+            bytes += row_bytes(&taken);
+            rows.extend(taken);
+        }
+        Ok(Some(rows))
+    })
 }

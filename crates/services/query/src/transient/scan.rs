@@ -2,15 +2,14 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap, VecDeque};
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use headwater_client::TopicPartition;
 use headwater_client::admin::IsolationLevel;
-use headwater_client::consumer::{Discontinuity, DiscontinuityKind, ResetPolicy};
-use headwater_client::shared::{ConsumerRecord, SharedAdmin, SharedConsumer};
+use headwater_client::consumer::{Discontinuity, DiscontinuityKind, ResetPolicy, SharedRecord};
+use headwater_client::shared::{SharedAdmin, SharedConsumer};
 use headwater_host::AclOperation;
-use headwater_sql::{Host as _, KeyPlacement};
+use headwater_sql::KeyPlacement;
 use headwater_streams::topology::{Cause, RawRecord};
 use tokio::time::Instant;
 
@@ -25,6 +24,8 @@ const POLL_TIMEOUT: Duration = Duration::from_millis(50);
 const FOLLOW_TIMEOUT: Duration = Duration::from_secs(1);
 /// Above this, records are passed on without waiting for the partitions that lag.
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
+/// The most that one call of [`Scan::merge`] returns, apart from its last record.
+const MAX_MERGED_BYTES: usize = 1 << 20;
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 const SAMPLED_PARTITIONS: usize = 16;
 /// How often a scan that follows its topics looks for new partitions.
@@ -38,7 +39,8 @@ struct Part {
     range: Range,
     /// The next offset to fetch.
     position: i64,
-    queue: VecDeque<ConsumerRecord>,
+    /// Each record with its [`size`].
+    queue: VecDeque<(SharedRecord, usize)>,
     is_paused: bool,
 }
 
@@ -73,10 +75,13 @@ pub(super) struct Scan {
     gap: Option<Discontinuity>,
 }
 
-fn size(record: &ConsumerRecord) -> usize {
-    let headers = record.headers.iter().map(|(name, value)| name.len() + value.as_ref().map_or(0, Vec::len));
-    size_of::<ConsumerRecord>()
-        + [&record.key, &record.value].into_iter().flatten().map(Vec::len).chain(headers).sum::<usize>()
+fn size(record: &SharedRecord) -> usize {
+    let length = |bytes: Option<&[u8]>| bytes.map_or(0, <[u8]>::len);
+    let mut bytes = size_of::<SharedRecord>() + length(record.key()) + length(record.value());
+    for (name, value) in record.record().headers() {
+        bytes += name.len() + length(value);
+    }
+    bytes
 }
 
 impl Scan {
@@ -115,8 +120,8 @@ impl Scan {
     }
 
     /// The next records, which may be none; `None` at the end.
-    pub(super) async fn next(&mut self) -> Result<Option<Vec<ConsumerRecord>>> {
-        Ok(self.fill().await?.then(|| self.merge(|record| record.timestamp)))
+    pub(super) async fn next(&mut self) -> Result<Option<Vec<SharedRecord>>> {
+        Ok(self.fill().await?.then(|| self.merge(|it| it.record().timestamp())))
     }
 
     /// Whether all records that existed at the start, and all that were fetched, have been taken.
@@ -162,8 +167,7 @@ impl Scan {
         if lock(&host.diagnostics).policy.decide(Cause::Deleted).is_break() {
             return Err(Failure::statement(format!("{gap}.")));
         }
-        host.has_unusable_records.store(true, Ordering::Relaxed);
-        host.warn(format!("{gap}."));
+        host.report_deleted(&gap.partition.topic, format!("{gap}."));
         Ok(())
     }
 
@@ -200,17 +204,22 @@ impl Scan {
             self.consumer.resume(&resumed).await?;
         }
         let (began, read_before) = (Instant::now(), self.offsets_read());
-        let polled = match self.consumer.poll(timeout).await {
+        let polled = match self.consumer.poll_batch(timeout).await {
             Ok(polled) => polled,
             Err(error) => {
                 let discontinuity = error.discontinuity().cloned().ok_or(error)?;
                 return self.resume_after(&discontinuity).await;
             }
         };
-        for (partition, records) in polled.by_partition() {
+        for (partition, records) in polled.into_partitions() {
             let Some(part) = self.parts.get_mut(&partition) else { continue };
-            let wanted = records.into_iter().filter(|record| self.follows || record.offset < part.range.end);
-            part.queue.extend(wanted.inspect(|record| self.buffered_bytes += size(record)));
+            for record in records {
+                if self.follows || record.offset() < part.range.end {
+                    let bytes = size(&record);
+                    self.buffered_bytes += bytes;
+                    part.queue.push_back((record, bytes));
+                }
+            }
         }
         for (partition, position) in self.consumer.positions().await? {
             self.parts.entry(partition).and_modify(|part| part.position = part.position.max(position.offset));
@@ -229,22 +238,32 @@ impl Scan {
     }
 
     /// The records that no record still to be fetched precedes.
-    pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(&ConsumerRecord) -> T) -> Vec<ConsumerRecord> {
+    pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(&SharedRecord) -> T) -> Vec<SharedRecord> {
         let mut parts: Vec<&mut Part> = self.parts.values_mut().collect();
         let head =
-            |index: usize, part: &Part| part.queue.front().map(|record| Reverse((order(record), index)));
+            |index: usize, part: &Part| part.queue.front().map(|(record, _)| Reverse((order(record), index)));
         let mut heads: BinaryHeap<_> =
             parts.iter().enumerate().filter_map(|(index, part)| head(index, part)).collect();
-        let (mut is_blocked, mut records) = (parts.iter().any(|part| part.blocks()), Vec::new());
+        let mut is_blocked = parts.iter().any(|part| part.blocks());
+        let mut records =
+            Vec::with_capacity(POLL_RECORDS.min(parts.iter().map(|part| part.queue.len()).sum()));
+        let until_bytes = self.buffered_bytes.saturating_sub(MAX_MERGED_BYTES);
+        let mut first = heads.pop();
         while (!is_blocked || self.buffered_bytes > MAX_BUFFERED_BYTES)
             && records.len() < POLL_RECORDS
-            && let Some(Reverse((_, index))) = heads.pop()
-            && let Some(record) = parts[index].queue.pop_front()
+            && self.buffered_bytes > until_bytes
+            && let Some(Reverse((_, index))) = first
+            && let Some((record, bytes)) = parts[index].queue.pop_front()
         {
-            self.buffered_bytes -= size(&record);
+            self.buffered_bytes -= bytes;
             records.push(record);
-            heads.extend(head(index, parts[index]));
             is_blocked |= parts[index].blocks();
+            first = head(index, parts[index]);
+            // The heap is not changed while one partition stays the earliest.
+            if first.as_ref() < heads.peek() {
+                heads.extend(first);
+                first = heads.pop();
+            }
         }
         records
     }
@@ -270,6 +289,7 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
         {
             for record in records {
                 bytes += size(&record);
+                let record = record.to_owned();
                 if record.value.is_some() && sampled.len() < count {
                     sampled.push(RawRecord {
                         key: record.key,
@@ -312,12 +332,12 @@ pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlaceme
     for ranges in [oldest, newest] {
         let mut scan = Scan::open(call, ranges, false).await?;
         while let Some(records) = scan.next().await? {
-            for (key, partition) in records.into_iter().filter_map(|it| Some((it.key?, it.partition))) {
-                if headwater_streams::is_misplaced(&key, partition, count) {
+            for (key, partition) in records.iter().filter_map(|it| Some((it.key()?, it.partition()))) {
+                if headwater_streams::is_misplaced(key, partition, count) {
                     return Ok(KeyPlacement::Other);
                 }
                 if keys.len() < MIN_PLACEMENT_KEYS {
-                    keys.insert(key);
+                    keys.insert(key.to_vec());
                 }
             }
         }

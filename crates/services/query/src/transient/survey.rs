@@ -49,7 +49,12 @@ impl Survey {
         let mut scan = Scan::open(call, ranges, false).await?;
         while let Some(records) = scan.next().await? {
             let values: Vec<_> = block_in_place(|| {
-                records.into_iter().filter_map(|it| it.value).filter(|it| types.widens(it)).collect()
+                records
+                    .iter()
+                    .filter_map(|it| it.value())
+                    .filter(|it| types.widens(it))
+                    .map(<[u8]>::to_vec)
+                    .collect()
             });
             for value in values {
                 let too_many = || {
@@ -104,8 +109,7 @@ impl Survey {
             else {
                 return planned;
             };
-            let Ok(_ticket) = call.server.transient.admit(call, &host.query_id, text, Cost::Scan).await
-            else {
+            let Ok(_ticket) = call.server.transient.admit(call, host, text, Cost::Scan).await else {
                 return planned;
             };
             let ranges = offsets::ranges(&call.caller.clients().admin()?, topic).await?;

@@ -1,7 +1,5 @@
 //! Servers, and a client of their resources.
 
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use axum::body::{Body, Bytes};
@@ -14,6 +12,7 @@ use headwater_query::SQL;
 use headwater_registry::REGISTRY;
 use headwater_serdes::block_on;
 use headwater_test_broker::{Builder, TestBroker};
+use headwater_testkit::TempDir;
 use http_body_util::BodyExt as _;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
@@ -65,19 +64,11 @@ pub fn eventually<T: PartialEq<U> + std::fmt::Debug, U: std::fmt::Debug>(
     }
 }
 
-struct Directory(PathBuf);
-
-impl Drop for Directory {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
-
 /// A host with the SQL service and a registry, and empty local state.
 pub struct Server {
     runtime: Runtime,
     host: Host,
-    _directory: Directory,
+    _directory: TempDir,
 }
 
 /// Sends requests with the same headers.
@@ -96,10 +87,8 @@ pub struct Reply<'a> {
 
 impl Server {
     pub fn open(options: &Options) -> Server {
-        static NUMBER: AtomicUsize = AtomicUsize::new(0);
-        let name = format!("headwater-sql-{}-{}", std::process::id(), NUMBER.fetch_add(1, Ordering::Relaxed));
-        let directory = Directory(std::env::temp_dir().join(name));
-        let options = options.clone().set("headwater.services.dir", directory.0.to_str().unwrap());
+        let directory = TempDir::new("sql");
+        let options = options.clone().set("headwater.services.dir", directory.to_str().unwrap());
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         Server { runtime, host: Host::open(&[&SQL, &REGISTRY], &options).unwrap(), _directory: directory }

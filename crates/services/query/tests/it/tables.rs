@@ -1,5 +1,7 @@
 //! A table has one content, however it is read, and also after its query was replaced.
 
+use headwater_client::Record;
+use headwater_serdes::block_on;
 use serde_json::json;
 
 use crate::support::*;
@@ -58,4 +60,46 @@ fn a_table_above_the_memory_limit_is_counted_filtered_and_sampled() {
     assert_eq!(it.rows("SELECT k FROM a WHERE v IN (5, 2999);"), r#"["2999"]"#);
     assert_eq!(it.rows("SELECT * FROM a LIMIT 1;"), r#"["0000",3000]"#);
     assert_eq!(it.rows("SELECT * FROM a;").split(' ').count(), 3_000);
+}
+
+#[test]
+fn a_table_above_the_spill_limit_is_refused() {
+    let limits =
+        [("headwater.sql.query.max.bytes", "20000"), ("headwater.sql.query.max.spill.bytes", "1000")];
+    let it = Fixture::with_settings(&[("a", 1)], &limits);
+    it.produce((0..500).map(|n| record("a", 0, json!({"v": n})).with_key(n.to_string())));
+    it.run(TABLE);
+    let response = it.rows("SELECT COUNT(*) FROM a;");
+    assert!(response.contains("query.max.spill.bytes"), "{response}");
+}
+
+#[test]
+fn a_scan_has_the_windows_that_an_existing_topic_keeps_and_warns_if_its_retention_grows() {
+    const DAY_MS: i64 = 86_400_000;
+    let it = Fixture::start(&[("s", 1), ("T", 1)]);
+    let keep_days = |topic, days: i64| {
+        block_on(
+            admin(&it.broker)
+                .set_topic_config(topic, &[("retention.ms", Some(&(days * DAY_MS).to_string()))]),
+        )
+        .unwrap()
+    };
+    keep_days("s", 60);
+    keep_days("T", 60);
+    it.produce([30, 0].map(|days| Record {
+        timestamp: Some(recent_ms() - days * DAY_MS),
+        ..record("s", 0, json!({"v": days})).with_key("a")
+    }));
+    it.run(
+        "SET 'ksql.source.partitioner' = 'murmur2';
+         CREATE STREAM s (k STRING KEY, v INT) WITH (kafka_topic='s', value_format='JSON');
+         CREATE TABLE t AS SELECT k, MAX(v) v FROM s WINDOW TUMBLING (SIZE 1 HOUR) GROUP BY k;",
+    );
+    it.await_rows("SELECT v FROM t;", "[30] [0]");
+    let warns = || {
+        it.server.client().post("/query-stream", "SELECT v FROM t;").text().contains("keeps windows longer")
+    };
+    assert!(!warns());
+    keep_days("T", 90);
+    eventually(true, warns);
 }

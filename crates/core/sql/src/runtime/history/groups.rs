@@ -1,9 +1,11 @@
 //! GROUP BY in memory. NULL is a key like any other, and without keys there is one group even of no rows.
 
-use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
+use hashbrown::HashTable;
 use headwater_topology::Window;
+use rustc_hash::FxHasher;
 
 use crate::ast::WindowShape;
 use crate::error::Result;
@@ -21,7 +23,8 @@ pub(super) struct Groups {
     keys: Vec<Program>,
     aggregation: Aggregation,
     shape: Option<WindowShape>,
-    groups: BTreeMap<Row, Windows>,
+    groups: HashTable<(Row, Windows)>,
+    hash_seed: usize,
     /// The key of the current row, which is copied only if it is new.
     key: Row,
     sequence: i64,
@@ -30,15 +33,24 @@ pub(super) struct Groups {
 
 const NO_WINDOW: Window = Window { start: 0, end: 0 };
 
+fn hash(seed: usize, key: &[Value]) -> u64 {
+    let mut hasher = FxHasher::with_seed(seed);
+    Value::hash_slice(key, &mut hasher);
+    hasher.finish()
+}
+
 impl Groups {
     pub fn new(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Groups> {
         let (keys, aggregation) =
             (Program::all(&aggregate.keys, host)?, Aggregation::in_memory(aggregate, host)?);
-        let (shape, mut groups) = (aggregate.window.map(|window| window.shape), BTreeMap::new());
+        let shape = aggregate.window.map(|window| window.shape);
+        let hash_seed = host.random() as usize;
+        let mut groups = HashTable::new();
         if keys.is_empty() && shape.is_none() {
-            groups.insert(Row::new(), vec![(NO_WINDOW, aggregation.initial())]);
+            let only = (Row::new(), vec![(NO_WINDOW, aggregation.initial())]);
+            groups.insert_unique(hash(hash_seed, &[]), only, |(key, _)| hash(hash_seed, key));
         }
-        Ok(Groups { keys, aggregation, shape, groups, key: Row::new(), sequence: 0, bytes: 0 })
+        Ok(Groups { keys, aggregation, shape, groups, hash_seed, key: Row::new(), sequence: 0, bytes: 0 })
     }
 
     /// Returns the bytes that the groups have grown by.
@@ -47,13 +59,14 @@ impl Groups {
         self.key.extend(self.keys.iter().map(|key| key.eval(row)));
         self.sequence += 1;
         let (aggregation, sequence, mut grown) = (&self.aggregation, self.sequence, 0);
-        let windows = match self.groups.get_mut(&self.key) {
-            Some(windows) => windows,
-            None => {
-                grown += 2 * row_bytes(&self.key);
-                self.groups.entry(self.key.clone()).or_insert_with(|| Vec::with_capacity(1))
-            }
+        let seed = self.hash_seed;
+        let entry =
+            self.groups.entry(hash(seed, &self.key), |(key, _)| *key == self.key, |(key, _)| hash(seed, key));
+        let new_group = || {
+            grown += size_of::<(Row, Windows)>() + row_bytes(&self.key);
+            (self.key.clone(), Vec::with_capacity(1))
         };
+        let (_, windows) = entry.or_insert_with(new_group).into_mut();
         let mut add = |windows: &mut Windows, window: Window| -> Result<()> {
             let index = windows.binary_search_by_key(&window.start, |(known, _)| known.start).unwrap_or_else(
                 |index| {
@@ -86,7 +99,9 @@ impl Groups {
     /// The rows of the result, by key and window.
     pub fn finish(&mut self) -> impl Iterator<Item = Row> {
         let (aggregation, has_windows) = (&self.aggregation, self.shape.is_some());
-        std::mem::take(&mut self.groups).into_iter().flat_map(move |(key, windows)| {
+        let mut groups: Vec<_> = std::mem::take(&mut self.groups).into_iter().collect();
+        groups.sort_unstable_by(|a, b| a.0.cmp(&b.0));
+        groups.into_iter().flat_map(move |(key, windows)| {
             windows
                 .into_iter()
                 .map(move |(window, states)| aggregation.row(&key, has_windows.then_some(window), &states))

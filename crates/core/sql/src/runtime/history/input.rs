@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_topology::{BadRecord, Cause, FormatError, InputRecord, UnusableRecord};
 
 use super::Memory;
+use super::spill::Version;
 use super::table::Table;
 use crate::catalog::SourceKind;
 use crate::error::{Error, ErrorKind, Result};
@@ -12,10 +13,13 @@ use crate::expr::eval::Program;
 use crate::host::Host;
 use crate::plan::Pipeline;
 use crate::planner::Select;
-use crate::runtime::decoder::Decoder;
-use crate::runtime::report;
+use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::source::is_null_key;
-use crate::value::{Row, Value};
+use crate::runtime::{report, row_bytes};
+use crate::value::Row;
+
+/// [`InputDecoder::decode`] stops when its rows take this much memory.
+const MAX_DECODED_BYTES: usize = 2 << 20;
 
 /// What a query shares with its subqueries.
 pub(super) struct Shared<'a> {
@@ -31,13 +35,110 @@ pub(super) struct TopicInput {
     /// Whether the caller has been told to read it.
     pub is_requested: bool,
     pub table: Option<Table>,
+    pub decoder: Arc<InputDecoder>,
+    host: Arc<dyn Host>,
+}
+
+/// Decodes and filters the records of one input of a history query. It changes no state, so several threads can use it at once.
+pub struct InputDecoder {
     decoder: Decoder,
+    is_table: bool,
     is_strict: bool,
     /// The only keys that WHERE lets through, sorted.
     wanted_keys: Option<Vec<Row>>,
-    /// A row for which this is false takes no memory. The query still applies all of WHERE, which also reports any failure.
+    /// The part of WHERE that reads only this input. A row for which it fails or warns is left to the query's filter, which reports that.
     filter: Option<Program>,
-    host: Arc<dyn Host>,
+}
+
+/// Decoded records, in their order, for [`Run::feed_decoded`](crate::Run::feed_decoded).
+pub struct Decoded(pub(super) std::vec::IntoIter<Item>);
+
+impl Decoded {
+    pub fn is_empty(&self) -> bool {
+        self.0.len() == 0
+    }
+}
+
+pub(super) struct StreamRow {
+    pub row: Row,
+    pub timestamp: i64,
+    /// Whether the input's filter is known to be true.
+    pub is_accepted: bool,
+}
+
+/// The outcome for one record. Errors keep their position, so that those after a LIMIT have no effect.
+pub(super) enum Item {
+    Row(StreamRow),
+    Update(Key, Version),
+    Unreadable(Box<BadRecord>),
+    Failure(Error),
+}
+
+impl Item {
+    fn byte_size(&self) -> usize {
+        match self {
+            Item::Row(it) => row_bytes(&it.row),
+            Item::Update(key, version) => row_bytes(&key.0) + version.row.len(),
+            Item::Unreadable(record) => size_of::<BadRecord>() + record.reason.len(),
+            // The query ends here, so no further record is decoded.
+            Item::Failure(_) => MAX_DECODED_BYTES,
+        }
+    }
+}
+
+impl InputDecoder {
+    /// Takes records, each with its partition, until there are no more or their rows take about 2 MiB.
+    pub fn decode(&self, records: &mut dyn Iterator<Item = (i32, InputRecord<'_>)>) -> Decoded {
+        let mut items = Vec::with_capacity(records.size_hint().0);
+        let mut bytes = 0;
+        while bytes < MAX_DECODED_BYTES
+            && let Some((partition, record)) = records.next()
+        {
+            let item = match self.read(partition, &record) {
+                Ok(None) => continue,
+                Ok(Some(item)) => item,
+                Err(error) => self.refusal(partition, &record, error),
+            };
+            bytes += item.byte_size();
+            items.push(item);
+        }
+        Decoded(items.into_iter())
+    }
+
+    fn read(&self, partition: i32, record: &InputRecord<'_>) -> Result<Option<Item>, FormatError> {
+        let key = self.decoder.key(record)?;
+        if self.wanted_keys.as_ref().is_some_and(|keys| keys.binary_search(&key.0).is_err()) {
+            return Ok(None);
+        }
+        let (row, timestamp) = self.decoder.row(&key, partition, record)?;
+        let verdict = self.filter.as_ref().and_then(|filter| filter.is_true_without_effects(row.as_ref()?));
+        let row = row.filter(|_| verdict != Some(false));
+        if !self.is_table {
+            return Ok(row.map(|row| Item::Row(StreamRow { row, timestamp, is_accepted: verdict.is_some() })));
+        }
+        // A row that the filter rejects still replaces the earlier row of its key.
+        let version = row.map(|row| Version::new(&row, timestamp)).unwrap_or_default();
+        Ok((!is_null_key(&key.0)).then_some(Item::Update(key, version)))
+    }
+
+    fn refusal(&self, partition: i32, record: &InputRecord<'_>, error: FormatError) -> Item {
+        match error {
+            FormatError::Unavailable(reason) => Item::Failure(Error::unavailable(reason)),
+            FormatError::Invalid(reason) if self.is_strict => {
+                Item::Failure(Error { kind: ErrorKind::Misfit, ..Error::new(reason) })
+            }
+            FormatError::Invalid(reason) => Item::Unreadable(Box::new(BadRecord {
+                topic: self.decoder.topic.clone(),
+                partition,
+                offset: record.offset,
+                timestamp: record.timestamp,
+                key: None,
+                value: None,
+                headers: Vec::new(),
+                reason,
+            })),
+        }
+    }
 }
 
 impl TopicInput {
@@ -45,66 +146,34 @@ impl TopicInput {
         let index = shared.next_input;
         shared.next_input += 1;
         let is_strict = shared.root.is_provisional && pipeline.source.is_inferred();
+        let is_table = pipeline.source.kind == SourceKind::Table;
         Ok(TopicInput {
             index,
             is_requested: false,
-            table: (pipeline.source.kind == SourceKind::Table).then(|| Table::new(shared.memory.clone())),
-            decoder: Decoder::new(pipeline, is_strict, shared.host)?,
-            is_strict,
-            wanted_keys: shared.root.inputs[index].bounds.keys.clone(),
-            filter,
+            table: is_table.then(|| Table::new(shared.memory.clone(), shared.host.clone())),
+            decoder: Arc::new(InputDecoder {
+                decoder: Decoder::new(pipeline, is_strict, shared.host)?,
+                is_table,
+                is_strict,
+                wanted_keys: shared.root.inputs[index].bounds.keys.clone(),
+                filter,
+            }),
             host: shared.host.clone(),
         })
     }
 
-    /// Returns the row of a stream with its timestamp. A table keeps it.
-    pub fn feed(&mut self, partition: i32, record: &InputRecord<'_>) -> Result<Option<(Row, i64)>> {
-        // Each record is reported once: the first pass decodes all, and later ones only their own keys.
-        let is_repeated = self.table.as_ref().is_some_and(|table| !table.is_first_pass());
-        let decoded = self.decoder.key(record).and_then(|key| {
-            let is_in_pass = self.table.as_ref().is_none_or(|table| table.is_in_pass(&key));
-            let is_wanted = self.wanted_keys.as_ref().is_none_or(|keys| keys.binary_search(&key.0).is_ok());
-            if !is_wanted || is_repeated && !is_in_pass {
-                return Ok(None);
+    /// Returns the row of a stream. A table keeps its rows until its last record.
+    pub fn feed(&mut self, item: Item) -> Result<Option<StreamRow>> {
+        match item {
+            Item::Row(row) => return Ok(Some(row)),
+            Item::Update(key, version) => {
+                self.table.as_mut().expect("only a table has updates").update(key, version)?
             }
-            let row = self.decoder.row(&key, partition, record)?;
-            Ok(is_in_pass.then_some((key, row)))
-        });
-        let (key, (mut row, timestamp)) = match decoded {
-            Ok(Some(decoded)) => decoded,
-            Err(FormatError::Unavailable(reason)) => return Err(Error::unavailable(reason)),
-            Err(FormatError::Invalid(reason)) if self.is_strict => {
-                return Err(Error { kind: ErrorKind::Misfit, ..Error::new(reason) });
+            Item::Unreadable(record) => {
+                report(&*self.host, &UnusableRecord { cause: Cause::Unreadable, record: *record })?
             }
-            Err(FormatError::Invalid(reason)) if !is_repeated => {
-                return self.report(partition, record, reason).map(|()| None);
-            }
-            Ok(None) | Err(FormatError::Invalid(_)) => return Ok(None),
-        };
-        row.take_if(|row| {
-            self.filter
-                .as_ref()
-                .is_some_and(|it| matches!(it.try_eval(row), Ok(Value::Boolean(false) | Value::Null)))
-        });
-        match &mut self.table {
-            None => Ok(row.map(|row| (row, timestamp))),
-            Some(_) if is_null_key(&key.0) => Ok(None),
-            Some(table) => table.update(key, row, timestamp).map(|()| None),
+            Item::Failure(error) => return Err(error),
         }
-    }
-
-    fn report(&self, partition: i32, record: &InputRecord<'_>, reason: String) -> Result<()> {
-        let InputRecord { offset, timestamp, .. } = *record;
-        let record = BadRecord {
-            topic: self.decoder.topic.clone(),
-            partition,
-            offset,
-            timestamp,
-            key: None,
-            value: None,
-            headers: Vec::new(),
-            reason,
-        };
-        report(&*self.host, &UnusableRecord { cause: Cause::Unreadable, record })
+        Ok(None)
     }
 }

@@ -6,17 +6,15 @@ mod groups;
 mod input;
 mod join;
 mod output;
+mod spill;
 mod table;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use headwater_topology::InputRecord;
-
 use super::{Next, ResultRow, explode, out_of_memory};
 use crate::ast::JoinKind;
-use crate::catalog::SourceKind;
 use crate::error::Result;
 use crate::expr::Expr;
 use crate::expr::eval::{Program, eval_all};
@@ -26,15 +24,21 @@ use crate::plan::{Join, Pipeline, Step};
 use crate::planner::{Select, own_conditions};
 use crate::value::{Row, Value};
 use groups::Groups;
-use input::{Shared, TopicInput};
+pub use input::{Decoded, InputDecoder};
+use input::{Item, Shared, StreamRow, TopicInput};
 use join::Lookup;
 use output::Output;
+
+/// [`History::feed`] pauses when the rows of the result take this much memory, or a quarter of what is free.
+const MAX_READY_BYTES: usize = 1 << 20;
 
 pub(super) struct History {
     /// Those that have not ended.
     inputs: VecDeque<Input>,
     ended_inputs: usize,
     stages: Vec<Stage>,
+    /// Whether the first stage is the same condition as the filter of the only input.
+    is_filter_pushed_down: bool,
     output: Output,
 }
 
@@ -63,7 +67,7 @@ struct Memory {
 
 impl Memory {
     fn add(&self, bytes: usize) -> Result<()> {
-        if self.used.fetch_add(bytes, Ordering::Relaxed) + bytes > self.max {
+        if bytes > 0 && self.used.fetch_add(bytes, Ordering::Relaxed) + bytes > self.max {
             Err(out_of_memory(self.max))
         } else {
             Ok(())
@@ -79,7 +83,7 @@ impl Memory {
     }
 }
 
-/// Each source in the order of the inputs. One that is held in memory has the part of WHERE that applies before the joins.
+/// Each source in the order of the inputs, with the part of WHERE that applies before the joins.
 fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
     let joins: Vec<&Join> = pipeline
         .steps
@@ -97,7 +101,7 @@ fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
     let joined = joins
         .iter()
         .map(|join| (&join.right, condition(&join.right, join.left_width, join.kind == JoinKind::Inner)));
-    joined.chain([(pipeline, condition(pipeline, 0, pipeline.source.kind == SourceKind::Table))]).collect()
+    joined.chain([(pipeline, condition(pipeline, 0, true))]).collect()
 }
 
 impl History {
@@ -144,19 +148,45 @@ impl History {
         Ok(History {
             inputs,
             ended_inputs: 0,
+            is_filter_pushed_down: matches!(select.pipeline.steps.first(), Some(Step::Filter(it)) if !it.is_volatile()),
             stages: stages.collect::<Result<_>>()?,
             output: Output::new(select, shared.memory.clone()),
         })
     }
 
-    /// Takes a record of the input that [`History::advance`] has named.
-    pub fn feed(&mut self, partition: i32, record: &InputRecord<'_>) -> Result<()> {
-        match self.inputs.front_mut() {
-            Some(Input::Topic(input)) => {
-                input.feed(partition, record)?.map_or(Ok(()), |(row, timestamp)| self.accept(row, timestamp))
+    /// The decoder of the input that [`History::advance`] has named.
+    pub fn decoder(&self) -> Option<Arc<InputDecoder>> {
+        match self.inputs.front()? {
+            Input::Topic(input) => Some(Arc::clone(&input.decoder)),
+            Input::Subquery(branches) => branches.front()?.decoder(),
+            Input::Unit => None,
+        }
+    }
+
+    /// Takes at least one record if it needs any, and more until its rows should be taken.
+    pub fn feed(&mut self, records: &mut Decoded) -> Result<()> {
+        while !self.has_enough()
+            && let Some(item) = records.0.next()
+        {
+            self.feed_item(item)?;
+            if self.output.ready_bytes >= MAX_READY_BYTES.min(self.output.memory.free() / 4) {
+                break;
             }
+        }
+        Ok(())
+    }
+
+    fn feed_item(&mut self, item: Item) -> Result<()> {
+        match self.inputs.front_mut() {
+            Some(Input::Topic(input)) => match input.feed(item)? {
+                Some(StreamRow { row, timestamp, is_accepted: true }) if self.is_filter_pushed_down => {
+                    pass(&mut self.stages[1..], &mut self.output, row, timestamp)
+                }
+                Some(StreamRow { row, timestamp, .. }) => self.accept(row, timestamp),
+                None => Ok(()),
+            },
             Some(Input::Subquery(branches)) => {
-                branches[0].feed(partition, record)?;
+                branches[0].feed_item(item)?;
                 branches[0].take_rows().into_iter().try_for_each(|row| self.accept_result(row.values))
             }
             Some(Input::Unit) | None => Ok(()),
@@ -207,16 +237,13 @@ impl History {
                 if !std::mem::replace(&mut input.is_requested, true) {
                     return Ok(Next::Read(input.index));
                 }
-                if let Some(table) = &mut input.table {
-                    let batch = table.take_batch()?;
-                    if !batch.is_empty() {
-                        return batch
-                            .into_iter()
-                            .try_for_each(|(row, timestamp)| self.accept(row, timestamp))
-                            .map(|()| Next::Continue);
-                    } else if table.start_next_pass() {
-                        return Ok(Next::Read(input.index));
-                    }
+                if let Some(table) = &mut input.table
+                    && let Some(batch) = table.take_batch()?
+                {
+                    return batch
+                        .into_iter()
+                        .try_for_each(|(row, timestamp)| self.accept(row, timestamp))
+                        .map(|()| Next::Continue);
                 }
             }
         }

@@ -13,6 +13,7 @@ use crate::value::Row;
 pub(super) struct Output {
     pub memory: Memory,
     pub ready: Vec<Row>,
+    pub ready_bytes: usize,
     /// The columns of the result. The values to sort by follow them in each row.
     width: usize,
     order: Vec<Direction>,
@@ -31,6 +32,7 @@ impl Output {
             memory,
             offset,
             ready: Vec::new(),
+            ready_bytes: 0,
             width: select.columns.len(),
             order: select.order.clone(),
             limit: select
@@ -90,13 +92,14 @@ impl Output {
             self.offset -= 1;
             self.memory.release(row_bytes(&row));
         } else {
+            self.ready_bytes += row_bytes(&row);
             self.ready.push(row);
         }
     }
 
     pub fn take(&mut self) -> Vec<ResultRow> {
+        self.memory.release(std::mem::take(&mut self.ready_bytes));
         let rows = self.ready.drain(..).map(|mut values| {
-            self.memory.release(row_bytes(&values));
             values.truncate(self.width);
             ResultRow { values, tombstone: false }
         });

@@ -1,92 +1,105 @@
-//! The last row of each key of a table. If they do not fit into memory, the topic is read once for each range of keys that does.
+//! The last row of each key of a table. Rows that do not fit into memory are spilled as sorted runs, which are merged at the end.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::Memory;
+use super::spill::{Spill, Version};
 use crate::error::{Error, Result};
-use crate::format::internal::{read_row, write_list};
+use crate::format::internal::read_row;
+use crate::host::Host;
 use crate::runtime::decoder::Key;
-use crate::runtime::{out_of_memory, row_bytes};
+use crate::runtime::row_bytes;
 use crate::value::Row;
 
-/// A pass gets at least this part of the query's memory, which limits the number of passes.
-const MIN_SHARE: usize = 8;
 const MAX_BATCH_BYTES: usize = 1 << 20;
+/// The share of a B-tree's nodes that one entry takes.
+const NODE_BYTES: usize = 128;
 
 pub(super) struct Table {
-    /// Serialized, each with its timestamp.
-    rows: BTreeMap<Key, (Box<[u8]>, i64)>,
-    /// The first key of this pass.
-    start: Option<Key>,
-    /// The first key of the next pass. It decreases while the rows are above their budget.
-    end: Option<Key>,
+    rows: BTreeMap<Key, Version>,
+    /// The memory of `rows`.
     bytes: usize,
+    spill: Option<Spill>,
     memory: Memory,
+    host: Arc<dyn Host>,
 }
 
-fn entry_bytes(key: &Key, row: &[u8]) -> usize {
-    const NODE_BYTES: usize = 64;
-    NODE_BYTES + row_bytes(&key.0) + row.len()
+fn key_bytes(key: &Key) -> usize {
+    NODE_BYTES + row_bytes(&key.0)
 }
 
 impl Table {
-    pub fn new(memory: Memory) -> Table {
-        Table { rows: BTreeMap::new(), start: None, end: None, bytes: 0, memory }
+    pub fn new(memory: Memory, host: Arc<dyn Host>) -> Table {
+        Table { rows: BTreeMap::new(), bytes: 0, spill: None, memory, host }
     }
 
-    pub fn is_in_pass(&self, key: &Key) -> bool {
-        self.start.as_ref().is_none_or(|start| key >= start) && self.end.as_ref().is_none_or(|end| key < end)
-    }
-
-    pub fn is_first_pass(&self) -> bool {
-        self.start.is_none()
-    }
-
-    pub fn update(&mut self, key: Key, row: Option<Row>, timestamp: i64) -> Result<()> {
-        if let Some((old, _)) = self.rows.remove(&key) {
-            self.release(&key, &old);
-        }
-        let Some(row) = row else { return Ok(()) };
-        let mut bytes = Vec::new();
-        write_list(&row, &mut bytes);
-        self.bytes += entry_bytes(&key, &bytes);
-        self.memory.add(entry_bytes(&key, &bytes))?;
-        self.rows.insert(key, (bytes.into(), timestamp));
-        // The later stages need room for what they make of the rows.
-        while self.memory.free() < self.bytes / 4
-            && let Some((key, (row, _))) = self.rows.pop_last()
-        {
-            self.release(&key, &row);
-            self.end = Some(key);
-            if self.bytes <= self.memory.max / MIN_SHARE {
-                return Err(out_of_memory(self.memory.max));
+    pub fn update(&mut self, key: Key, version: Version) -> Result<()> {
+        let key_bytes = key_bytes(&key);
+        // A deletion has to be kept only if a run may have an earlier row of its key.
+        let replaced = if version.is_deletion() && self.spill.is_none() {
+            self.rows.remove(&key)
+        } else {
+            let bytes = key_bytes + version.row.len();
+            // The later stages need room for their results.
+            if self.memory.free() < bytes + self.bytes / 4 {
+                self.spill_rows()?;
             }
+            self.bytes += bytes;
+            self.memory.add(bytes)?;
+            self.rows.insert(key, version)
+        };
+        if let Some(old) = replaced {
+            self.release(key_bytes + old.row.len());
         }
         Ok(())
     }
 
-    fn release(&mut self, key: &Key, row: &[u8]) {
-        self.bytes -= entry_bytes(key, row);
-        self.memory.release(entry_bytes(key, row));
-    }
-
-    /// The next rows of this pass, by key; none at its end.
-    pub fn take_batch(&mut self) -> Result<Vec<(Row, i64)>> {
-        let until = self.bytes.saturating_sub((self.memory.free() / 16).clamp(1, MAX_BATCH_BYTES));
-        let mut batch = Vec::new();
-        while self.bytes > until
-            && let Some((key, (row, timestamp))) = self.rows.pop_first()
-        {
-            self.release(&key, &row);
-            batch.push((read_row(&row).map_err(Error::new)?, timestamp));
+    fn spill_rows(&mut self) -> Result<()> {
+        if self.rows.is_empty() {
+            return Ok(());
         }
-        Ok(batch)
+        self.release(self.bytes);
+        let spill = match &mut self.spill {
+            Some(spill) => spill,
+            none => none.insert(Spill::new(&*self.host, self.memory.clone())?),
+        };
+        spill.write_run(std::mem::take(&mut self.rows))
     }
 
-    /// Returns false after the last pass.
-    pub fn start_next_pass(&mut self) -> bool {
-        self.start = self.end.take();
-        self.start.is_some()
+    fn release(&mut self, bytes: usize) {
+        self.bytes -= bytes;
+        self.memory.release(bytes);
+    }
+
+    fn pop_first(&mut self) -> Result<Option<Version>> {
+        if let Some(spill) = &mut self.spill {
+            return spill.pop_first();
+        }
+        let Some((key, version)) = self.rows.pop_first() else { return Ok(None) };
+        self.release(key_bytes(&key) + version.row.len());
+        Ok(Some(version))
+    }
+
+    /// After the last update, the next rows by key, each with its timestamp; `None` at the end.
+    pub fn take_batch(&mut self) -> Result<Option<Vec<(Row, i64)>>> {
+        if self.spill.is_some() {
+            self.spill_rows()?;
+        }
+        let max_bytes = (self.memory.free() / 16).clamp(1, MAX_BATCH_BYTES);
+        let mut bytes = 0;
+        let mut batch = Vec::new();
+        while bytes < max_bytes
+            && let Some(version) = self.pop_first()?
+        {
+            bytes += NODE_BYTES;
+            if !version.is_deletion() {
+                let row = read_row(&version.row).map_err(Error::new)?;
+                bytes += row_bytes(&row);
+                batch.push((row, version.timestamp));
+            }
+        }
+        Ok((bytes > 0).then_some(batch))
     }
 }
 

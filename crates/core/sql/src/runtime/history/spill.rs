@@ -1,0 +1,164 @@
+//! Sorted runs of a table's rows in a temporary file, and their merge.
+//!
+//! A run is a sequence of blocks. A block is its length in eight bytes, and whole entries. The merge holds one block of each run.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
+use std::fmt::Display;
+use std::ops::Range;
+
+use headwater_topology::Window;
+
+use super::Memory;
+use crate::error::{Error, Result};
+use crate::format::internal::{Input, max_size, write_bytes, write_list, write_long};
+use crate::host::{Host, SpillFile};
+use crate::runtime::decoder::Key;
+use crate::value::Value;
+
+const MAX_BLOCK_BYTES: usize = 64 << 10;
+/// The blocks are small enough for this many runs to be merged within the query's memory.
+const MIN_RUNS: usize = 1_024;
+
+/// What one record says about its key.
+#[derive(Default)]
+pub(super) struct Version {
+    /// In the internal format; empty for a deletion.
+    pub row: Box<[u8]>,
+    pub timestamp: i64,
+}
+
+impl Version {
+    pub fn new(row: &[Value], timestamp: i64) -> Version {
+        let mut bytes = Vec::with_capacity(max_size(row) + 2);
+        write_list(row, &mut bytes);
+        Version { row: bytes.into(), timestamp }
+    }
+
+    pub fn is_deletion(&self) -> bool {
+        self.row.is_empty()
+    }
+}
+
+#[derive(Default)]
+struct SortedRun {
+    /// The part of the file that has not been read.
+    remaining: Range<u64>,
+    block: Vec<u8>,
+    /// The position of the next entry in `block`.
+    position: usize,
+    /// The version of the run's key in [`Spill::heads`].
+    head: Version,
+}
+
+pub(super) struct Spill {
+    file: Box<dyn SpillFile>,
+    length: u64,
+    runs: Vec<SortedRun>,
+    /// The first key of each run, with the run's index. Among equal keys the latest run comes first.
+    heads: BinaryHeap<(Reverse<Key>, usize)>,
+    memory: Memory,
+    /// The memory for the largest block of each run.
+    reserved_bytes: usize,
+}
+
+fn failed(cause: impl Display) -> Error {
+    Error::unavailable(format!(
+        "A table does not fit into the query's memory, and its temporary file failed: {cause}"
+    ))
+}
+
+fn write_entry((columns, window): &Key, version: &Version, out: &mut Vec<u8>) {
+    write_list(columns, out);
+    write_long(window.is_some().into(), out);
+    if let Some(Window { start, end }) = *window {
+        write_long(start, out);
+        write_long(end, out);
+    }
+    write_bytes(&version.row, out);
+    write_long(version.timestamp, out);
+}
+
+fn read_entry(input: &mut Input<'_>) -> Result<(Key, Version)> {
+    let columns = input.list(0).map_err(failed)?;
+    let mut long = || input.long().map_err(failed);
+    let window = if long()? == 0 { None } else { Some(Window { start: long()?, end: long()? }) };
+    let row = input.bytes().map_err(failed)?.into();
+    Ok(((columns, window), Version { row, timestamp: input.long().map_err(failed)? }))
+}
+
+impl Spill {
+    pub fn new(host: &dyn Host, memory: Memory) -> Result<Spill> {
+        let file = host.spill_file().map_err(failed)?;
+        Ok(Spill { file, length: 0, runs: Vec::new(), heads: BinaryHeap::new(), memory, reserved_bytes: 0 })
+    }
+
+    /// The rows replace those of their keys in earlier runs.
+    pub fn write_run(&mut self, rows: BTreeMap<Key, Version>) -> Result<()> {
+        let block_bytes = MAX_BLOCK_BYTES.min(self.memory.max / MIN_RUNS);
+        let start = self.length;
+        let mut largest = 0;
+        let mut block = Vec::new();
+        let mut rows = rows.into_iter();
+        while let Some((key, version)) = rows.next() {
+            write_entry(&key, &version, &mut block);
+            if block.len() >= block_bytes || rows.len() == 0 {
+                for bytes in [&(block.len() as u64).to_be_bytes()[..], &block] {
+                    self.file.append(bytes).map_err(failed)?;
+                    self.length += bytes.len() as u64;
+                }
+                largest = largest.max(block.len());
+                block.clear();
+            }
+        }
+        self.reserved_bytes += largest;
+        self.memory.add(largest)?;
+        self.runs.push(SortedRun {
+            remaining: start..self.length,
+            block: Vec::with_capacity(largest),
+            ..SortedRun::default()
+        });
+        self.read_head(self.runs.len() - 1)
+    }
+
+    /// Reads the next entry of a run, if it has one.
+    fn read_head(&mut self, index: usize) -> Result<()> {
+        let run = &mut self.runs[index];
+        if run.position == run.block.len() {
+            if run.remaining.is_empty() {
+                return Ok(());
+            }
+            let mut length = [0; 8];
+            self.file.read_at(run.remaining.start, &mut length).map_err(failed)?;
+            let start = run.remaining.start + length.len() as u64;
+            run.block.resize(u64::from_be_bytes(length) as usize, 0);
+            self.file.read_at(start, &mut run.block).map_err(failed)?;
+            run.remaining.start = start + run.block.len() as u64;
+            run.position = 0;
+        }
+        let mut input = Input(&run.block[run.position..]);
+        let (key, version) = read_entry(&mut input)?;
+        run.position = run.block.len() - input.0.len();
+        run.head = version;
+        self.heads.push((Reverse(key), index));
+        Ok(())
+    }
+
+    /// Removes the smallest key from all runs, and returns its last version.
+    pub fn pop_first(&mut self) -> Result<Option<Version>> {
+        let Some((key, latest)) = self.heads.pop() else { return Ok(None) };
+        while self.heads.peek().is_some_and(|(next, _)| *next == key)
+            && let Some((_, earlier)) = self.heads.pop()
+        {
+            self.read_head(earlier)?;
+        }
+        let version = std::mem::take(&mut self.runs[latest].head);
+        self.read_head(latest).map(|()| Some(version))
+    }
+}
+
+impl Drop for Spill {
+    fn drop(&mut self) {
+        self.memory.release(self.reserved_bytes);
+    }
+}

@@ -1,0 +1,39 @@
+//! The temporary file for a table that does not fit into the memory of a history query.
+
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::Path;
+
+use headwater_sql::SpillFile;
+
+pub(crate) struct TemporaryFile {
+    file: File,
+    length: usize,
+    max_bytes: usize,
+}
+
+impl TemporaryFile {
+    /// The file is unlinked at once, so its space is also freed if the process is killed.
+    pub(crate) fn create(path: &Path, max_bytes: usize) -> io::Result<TemporaryFile> {
+        let file = File::options().read(true).write(true).create_new(true).mode(0o600).open(path)?;
+        std::fs::remove_file(path)?;
+        Ok(TemporaryFile { file, length: 0, max_bytes })
+    }
+}
+
+impl SpillFile for TemporaryFile {
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.length += bytes.len();
+        if self.length > self.max_bytes {
+            let message =
+                format!("it needs more than {} bytes (headwater.sql.query.max.spill.bytes).", self.max_bytes);
+            return Err(io::Error::new(io::ErrorKind::QuotaExceeded, message));
+        }
+        self.file.write_all(bytes)
+    }
+
+    fn read_at(&self, position: u64, buffer: &mut [u8]) -> io::Result<()> {
+        self.file.read_exact_at(buffer, position)
+    }
+}

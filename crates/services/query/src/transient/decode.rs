@@ -1,0 +1,64 @@
+//! Decodes and filters the records of a scan on several threads, and returns them in the scan's order.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use headwater_client::consumer::SharedRecord;
+use headwater_sql::{Decoded, InputDecoder};
+use tokio::task::JoinHandle;
+
+use super::input_record;
+use crate::failure::{Failure, Result};
+use crate::server::cores;
+
+/// One thread merges the partitions and runs the query's other stages, so more decoders would wait for it.
+const MAX_THREADS: usize = 8;
+
+/// Yields the rows of a chunk's first records, and the records whose rows did not fit.
+type Job = JoinHandle<(Decoded, Vec<SharedRecord>)>;
+
+pub(super) struct ParallelDecoder {
+    decoder: Arc<InputDecoder>,
+    jobs: VecDeque<Job>,
+    threads: usize,
+}
+
+impl ParallelDecoder {
+    pub(super) fn new(decoder: Arc<InputDecoder>) -> ParallelDecoder {
+        ParallelDecoder { decoder, jobs: VecDeque::new(), threads: cores().min(MAX_THREADS) }
+    }
+
+    /// Whether [`ParallelDecoder::pop`] has to be called before more records are added, or would not wait.
+    pub(super) fn is_due(&self) -> bool {
+        self.jobs.len() >= self.threads || self.jobs.front().is_some_and(Job::is_finished)
+    }
+
+    pub(super) fn push(&mut self, records: Vec<SharedRecord>) {
+        self.jobs.extend(self.spawn(records));
+    }
+
+    /// The oldest records; `None` if all have been taken.
+    pub(super) async fn pop(&mut self) -> Result<Option<Decoded>> {
+        let Some(job) = self.jobs.pop_front() else { return Ok(None) };
+        let (decoded, rest) =
+            job.await.map_err(|error| Failure::unavailable(format!("Decoding has failed: {error}")))?;
+        if let Some(job) = self.spawn(rest) {
+            self.jobs.push_front(job);
+        }
+        Ok(Some(decoded))
+    }
+
+    fn spawn(&self, mut records: Vec<SharedRecord>) -> Option<Job> {
+        if records.is_empty() {
+            return None;
+        }
+        let decoder = Arc::clone(&self.decoder);
+        Some(tokio::task::spawn_blocking(move || {
+            let mut inputs = records.iter().map(|it| (it.partition(), input_record(it)));
+            let decoded = decoder.decode(&mut inputs);
+            let taken = records.len() - inputs.len();
+            records.drain(..taken);
+            (decoded, records)
+        }))
+    }
+}

@@ -1,0 +1,78 @@
+//! The order of a scan, and records that are deleted before it reads them.
+
+use headwater_client::shared::SharedProducer;
+use headwater_client::{PartitionIndex, Record, TopicPartition};
+use headwater_serdes::block_on;
+use serde_json::json;
+
+use crate::support::*;
+
+#[test]
+fn records_that_several_threads_decode_keep_the_order_of_their_timestamps() {
+    const COUNT: i64 = 9_000;
+    let it = Fixture::start(&[("s", 3)]);
+    let start = recent_ms();
+    it.produce(
+        (0..COUNT).map(|n| Record { timestamp: Some(start + n), ..record("s", n / 7 % 3, json!({"v": n})) }),
+    );
+    // The rows are so wide that a chunk of records is decoded in several steps.
+    let columns: String = (0..40).map(|n| format!(", c{n} INT")).collect();
+    it.run(&format!("CREATE STREAM s (v INT{columns}) WITH (kafka_topic='s', value_format='JSON');"));
+    let expected: Vec<_> = (0..COUNT).filter(|n| n % 10 > 0).map(|n| format!("[{n}]")).collect();
+    assert!(it.rows("SELECT v FROM s WHERE v % 10 > 0;") == expected.join(" "));
+}
+
+#[test]
+fn an_unreadable_record_after_the_limit_has_no_effect() {
+    let it = Fixture::with_settings(&[("orders", 4)], &[("headwater.sql.errors.policy", "fail")]);
+    it.produce([order("a", 1), Record::new("orders", "not JSON").with_key("a")]);
+    it.run(ORDERS);
+    assert_eq!(it.rows("SELECT count FROM orders LIMIT 1;"), "[1]");
+    assert!(it.rows("SELECT count FROM orders;").contains("not JSON"));
+}
+
+#[test]
+fn print_and_push_queries_report_deleted_records() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.run("CREATE STREAM s (v INT) WITH (kafka_topic='s', value_format='JSON');");
+    let client = it.server.client();
+    let print = client.post("/query", "PRINT 's' LIMIT 1;");
+    let strict = json!({"ksql": "PRINT 's' LIMIT 1;", "streamsProperties": {"ksql.errors.policy": "fail"}});
+    let strict = client.send("POST", "/query", strict.to_string());
+    let _push = client.post("/query-stream", "SELECT v FROM s EMIT CHANGES;");
+    // The open transaction keeps the queries from reading its record until that is deleted.
+    let mut producer =
+        block_on(SharedProducer::builder(it.broker.bootstrap_servers()).build_transactional("t")).unwrap();
+    let transaction = block_on(producer.begin()).unwrap();
+    block_on(transaction.send(record("s", 0, json!({"v": 1})))).unwrap();
+    let before = vec![(TopicPartition { topic: "s".to_owned(), partition: PartitionIndex(0) }, 1)];
+    block_on(admin(&it.broker).run(async move |admin| admin.delete_records(before).await))
+        .unwrap()
+        .remove(0)
+        .1
+        .unwrap();
+    block_on(transaction.commit()).unwrap();
+    it.produce([record("s", 0, json!({"v": 2}))]);
+
+    let [print, strict] = [print.text(), strict.text()];
+    assert!(
+        print.starts_with("Warning: ") && print.contains("deleted") && print.contains(r#"{"v":2}"#),
+        "{print}"
+    );
+    assert!(strict.contains("deleted") && !strict.contains(r#"{"v":2}"#), "{strict}");
+    eventually(json!(1), || it.run("SHOW QUERIES;")[0]["queries"][0]["skippedRecords"].clone());
+}
+
+#[test]
+fn a_persistent_query_reads_the_processing_log() {
+    let it = Fixture::start(&[("orders", 4)]);
+    assert_eq!(
+        it.run("DESCRIBE KSQL_PROCESSING_LOG;")[0]["sourceDescription"]["topic"],
+        "default_ksql_processing_log"
+    );
+    it.run(&format!("{ORDERS} CREATE STREAM errors AS SELECT message->deserializationError->topic FROM KSQL_PROCESSING_LOG;"));
+    it.produce([Record::new("orders", "not JSON")]);
+    it.rows("SELECT * FROM orders;");
+    it.await_rows("SELECT * FROM errors;", r#"["orders"]"#);
+    assert_eq!(it.query("ERRORS")["sources"], json!(["KSQL_PROCESSING_LOG"]));
+}
