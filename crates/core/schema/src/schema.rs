@@ -168,6 +168,11 @@ impl Schema {
         })
     }
 
+    /// The root type of an Avro schema.
+    pub fn avro_type(&self) -> Option<crate::AvroType<'_>> {
+        if let Model::Avro(schema) = &self.0.model { Some(schema.root_type()) } else { None }
+    }
+
     /// The fields and an example record; for Protobuf, those of the first message.
     pub fn outline(&self) -> Result<crate::Outline, SchemaError> {
         match &self.0.model {

@@ -232,12 +232,7 @@ impl RegistryConverter {
     fn reader(&self, registered: &ResolvedSchema, codec: &RecordCodec) -> Result<Reader> {
         let parsed = registered.parsed();
         Ok(match self.format {
-            SchemaType::Avro => {
-                let resolved = parsed
-                    .formatted("resolved")
-                    .ok_or_else(|| ConnectError::data("It is too large with its references"))?;
-                Reader::Avro(avro::Reader::new(&resolved, &self.options)?)
-            }
+            SchemaType::Avro => Reader::Avro(avro::Reader::new(parsed, &self.options)?),
             SchemaType::Protobuf => Reader::Protobuf(protobuf::Reader::new(codec, &self.options)?),
             SchemaType::Json => Reader::Json(json_schema::Reader::new(
                 parsed.canonical(),

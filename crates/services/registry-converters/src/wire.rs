@@ -1,32 +1,12 @@
-//! What the binary encodings of Avro and Protobuf have in common.
+//! The checks and errors that the Avro and Protobuf converters have in common.
 
 use headwater_connect_data::{BigDecimal, ConnectError, Logical, Result, Schema, Value, decimal_to_bytes};
+use headwater_schema::binary::DecodeError;
 
 use crate::settings::Options;
 
-pub(crate) fn write_varint(out: &mut Vec<u8>, mut bits: u64) {
-    while bits >= 0x80 {
-        out.push(bits as u8 | 0x80);
-        bits >>= 7;
-    }
-    out.push(bits as u8);
-}
-
-pub(crate) fn read_varint(rest: &mut &[u8]) -> Result<u64> {
-    let length = rest.iter().take(10).position(|byte| *byte < 0x80).ok_or_else(malformed)? + 1;
-    Ok(take(rest, length)?.iter().rev().fold(0, |bits, byte| bits << 7 | u64::from(byte & 0x7f)))
-}
-
-pub(crate) fn from_zigzag(bits: u64) -> i64 {
-    (bits >> 1) as i64 ^ -((bits & 1) as i64)
-}
-
-pub(crate) fn take<'a>(rest: &mut &'a [u8], length: usize) -> Result<&'a [u8]> {
-    rest.split_off(..length).ok_or_else(malformed)
-}
-
-pub(crate) fn take_array<const N: usize>(rest: &mut &[u8]) -> Result<[u8; N]> {
-    take(rest, N)?.try_into().map_err(|_| malformed())
+pub(crate) fn undecodable(error: DecodeError) -> ConnectError {
+    ConnectError::data(error.to_string())
 }
 
 /// Records are validated before they are read, with messages that say more.

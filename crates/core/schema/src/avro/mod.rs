@@ -10,6 +10,7 @@ mod print;
 pub(crate) mod records;
 mod tags;
 mod validate;
+pub(crate) mod view;
 
 use std::collections::{BTreeMap, BTreeSet};
 

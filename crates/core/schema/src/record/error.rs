@@ -49,7 +49,21 @@ impl std::error::Error for RecordError {}
 
 /// An error on its way out of a walk, which collects the path.
 #[derive(Debug)]
-pub(crate) struct Stop(Box<Details>);
+pub struct Stop(Box<Details>);
+
+impl fmt::Display for Stop {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "The record is invalid: {}.", self.0.problem)
+    }
+}
+
+impl std::error::Error for Stop {}
+
+impl From<Stop> for String {
+    fn from(error: Stop) -> String {
+        error.to_string()
+    }
+}
 
 #[derive(Debug)]
 struct Details {
@@ -71,38 +85,38 @@ pub(crate) type Walked<T = ()> = Result<T, Stop>;
 
 impl Stop {
     #[cold]
-    pub fn in_field(mut self, name: &str) -> Self {
+    pub(crate) fn in_field(mut self, name: &str) -> Self {
         self.0.path.push(format!(".{name:.200}"));
         self
     }
 
     /// In an item of an array, or in the value of a map's key.
     #[cold]
-    pub fn in_item(mut self, index: impl fmt::Display) -> Self {
+    pub(crate) fn in_item(mut self, index: impl fmt::Display) -> Self {
         self.0.path.push(format!("[{index:.200}]"));
         self
     }
 
-    pub fn at(mut self, offset: usize) -> Self {
+    pub(crate) fn at(mut self, offset: usize) -> Self {
         self.0.offset = Some(offset);
         self
     }
 
-    pub fn is_limit(&self) -> bool {
+    pub(crate) fn is_limit(&self) -> bool {
         self.0.cause == Cause::Limit
     }
 
     /// Whether the value does not fit, so that another alternative may be tried.
-    pub fn is_mismatch(&self) -> bool {
+    pub(crate) fn is_mismatch(&self) -> bool {
         self.0.cause == Cause::Mismatch
     }
 
     /// The levels between the value that does not fit and the value that the walk has returned to.
-    pub fn depth(&self) -> usize {
+    pub(crate) fn depth(&self) -> usize {
         self.0.path.len()
     }
 
-    pub fn finish(self, kind: impl Into<Option<SchemaType>>) -> RecordError {
+    pub(crate) fn finish(self, kind: impl Into<Option<SchemaType>>) -> RecordError {
         let Details { problem, path, offset, cause } = *self.0;
         let field: String = path.into_iter().rev().collect();
         let field = field.strip_prefix('.').unwrap_or(&field).to_owned();

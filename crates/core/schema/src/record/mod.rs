@@ -2,7 +2,7 @@
 
 pub(crate) mod cell;
 mod edit;
-mod error;
+pub(crate) mod error;
 mod framing;
 pub(crate) mod rows;
 pub(crate) mod time;
@@ -11,6 +11,8 @@ use std::fmt::{self, Write};
 use std::sync::Arc;
 
 use crate::avro::{self, AvroSchema};
+use crate::binary::{self, Strictness};
+pub(crate) use crate::binary::{from_zigzag, to_zigzag, write_varint};
 use crate::json::records::Validator;
 use crate::limits::{MAX_DEPTH, MAX_JSON_VALUES, MAX_RECORD_BYTES};
 use crate::protobuf::records::{self as protobuf, MessageId, Messages};
@@ -147,6 +149,11 @@ impl RecordCodec {
         if let Model::Protobuf(messages, _) = &self.model { Some(protobuf::describe(messages)) } else { None }
     }
 
+    /// Whether a field of one of [`Self::protobuf_messages`] is declared as a group.
+    pub fn is_protobuf_group(&self, message: usize, field_number: u64) -> bool {
+        matches!(&self.model, Model::Protobuf(messages, _) if messages.is_group(message, field_number))
+    }
+
     /// Why keywords of a JSON Schema cannot be applied, such as an unsupported pattern. A record that reaches one is refused.
     pub fn unusable_keywords(&self) -> Vec<&str> {
         if let Model::Json(validator) = &self.model { validator.unusable_keywords() } else { Vec::new() }
@@ -276,40 +283,12 @@ impl Write for JsonWriter<'_> {
     }
 }
 
-/// Appends a number in groups of seven bits, the lowest first.
-pub(crate) fn write_varint(out: &mut Vec<u8>, mut bits: u64) {
-    while bits >= 0x80 {
-        out.push(bits as u8 | 0x80);
-        bits >>= 7;
-    }
-    out.push(bits as u8);
-}
-
 pub(crate) fn read_varint(rest: &mut &[u8]) -> Walked<u64> {
-    let mut bits = 0;
-    for shift in (0..64).step_by(7) {
-        let byte = *rest.split_off_first().ok_or_else(|| stop("it ends in or before a number"))?;
-        if shift == 63 && byte > 1 {
-            break;
-        }
-        bits |= u64::from(byte & 0x7f) << shift;
-        if byte < 0x80 {
-            return Ok(bits);
-        }
-    }
-    Err(stop("a number has more than 64 bits"))
+    binary::read_varint(rest, Strictness::Strict)
 }
 
 pub(crate) fn take<'a>(rest: &mut &'a [u8], length: usize) -> Walked<&'a [u8]> {
     let available = rest.len();
     rest.split_off(..length)
         .ok_or_else(|| stop(format_args!("it ends {} bytes too early", length - available)))
-}
-
-pub(crate) fn to_zigzag(number: i64) -> u64 {
-    (number << 1 ^ number >> 63) as u64
-}
-
-pub(crate) fn from_zigzag(bits: u64) -> i64 {
-    (bits >> 1) as i64 ^ -((bits & 1) as i64)
 }

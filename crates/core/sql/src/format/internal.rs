@@ -4,6 +4,8 @@
 
 use bigdecimal::BigDecimal;
 use bigdecimal::num_bigint::BigInt;
+use headwater_schema::binary::avro::{write_bytes, write_long};
+use headwater_schema::binary::{Strictness, from_zigzag, read_varint};
 use headwater_topology::{Field, Format, FormatError};
 
 use crate::value::{Row, Value};
@@ -48,33 +50,8 @@ pub(crate) fn max_size(values: &[Value]) -> usize {
     values.iter().map(size).sum()
 }
 
-pub(crate) fn write_varint(mut bits: u64, out: &mut Vec<u8>) {
-    while bits >= 0x80 {
-        out.push(bits as u8 | 0x80);
-        bits >>= 7;
-    }
-    out.push(bits as u8);
-}
-
-pub(crate) fn zigzag(number: i64) -> u64 {
-    (number << 1 ^ number >> 63) as u64
-}
-
-pub(crate) fn from_zigzag(bits: u64) -> i64 {
-    (bits >> 1) as i64 ^ -((bits & 1) as i64)
-}
-
-pub(crate) fn write_long(number: i64, out: &mut Vec<u8>) {
-    write_varint(zigzag(number), out);
-}
-
-pub(crate) fn write_bytes(bytes: &[u8], out: &mut Vec<u8>) {
-    write_long(bytes.len() as i64, out);
-    out.extend_from_slice(bytes);
-}
-
 pub(crate) fn write_list(values: &[Value], out: &mut Vec<u8>) {
-    write_long(values.len() as i64, out);
+    write_long(out, values.len() as i64);
     values.iter().for_each(|value| write_value(value, out));
 }
 
@@ -99,21 +76,21 @@ pub(crate) fn write_value(value: &Value, out: &mut Vec<u8>) {
         Value::Double(number) => out.extend(number.to_be_bytes()),
         Value::Decimal(number) => {
             let (digits, scale) = number.as_bigint_and_scale();
-            write_long(scale, out);
-            write_bytes(&digits.to_signed_bytes_be(), out);
+            write_long(out, scale);
+            write_bytes(out, &digits.to_signed_bytes_be());
         }
-        Value::String(text) => write_bytes(text.as_bytes(), out),
-        Value::Bytes(bytes) => write_bytes(bytes, out),
+        Value::String(text) => write_bytes(out, text.as_bytes()),
+        Value::Bytes(bytes) => write_bytes(out, bytes),
         Value::Array(values) | Value::Struct(values) => write_list(values, out),
         Value::Map(entries) => {
-            write_long(2 * entries.len() as i64, out);
+            write_long(out, 2 * entries.len() as i64);
             entries.iter().flat_map(|(key, value)| [key, value]).for_each(|part| write_value(part, out));
         }
-        _ => value.as_i64().into_iter().for_each(|number| write_long(number, out)),
+        _ => value.as_i64().into_iter().for_each(|number| write_long(out, number)),
     }
 }
 
-/// Bytes that are read from the front, also by the binary formats of topics.
+/// Bytes that are read from the front.
 pub(crate) struct Input<'a>(pub &'a [u8]);
 
 impl<'a> Input<'a> {
@@ -128,20 +105,8 @@ impl<'a> Input<'a> {
         Ok(self.take(N)?.try_into().expect("N bytes"))
     }
 
-    pub fn varint(&mut self) -> Result<u64, String> {
-        let mut bits = 0;
-        for shift in (0..64).step_by(7) {
-            let [byte] = self.array()?;
-            bits |= u64::from(byte & 0x7f) << shift;
-            if byte < 0x80 {
-                return Ok(bits);
-            }
-        }
-        Err("A number has more than 64 bits.".to_owned())
-    }
-
     pub fn long(&mut self) -> Result<i64, String> {
-        self.varint().map(from_zigzag)
+        Ok(from_zigzag(read_varint(&mut self.0, Strictness::Lenient)?))
     }
 
     pub fn bytes(&mut self) -> Result<&'a [u8], String> {

@@ -20,15 +20,15 @@ pub(super) enum Model {
 impl WriterSchema {
     pub fn new(schema: &Schema) -> Result<WriterSchema, String> {
         Ok(WriterSchema(match schema.kind() {
-            SchemaType::Avro => Model::Avro(avro::Layout::parse(
-                &schema.formatted("resolved").ok_or("The schema is too large.")?,
-            )?),
+            SchemaType::Avro => {
+                Model::Avro(avro::Layout::new(schema.avro_type().expect("it is an Avro schema")))
+            }
             SchemaType::Json => {
                 Model::Json(serde_json::from_str(schema.canonical()).map_err(|error| error.to_string())?)
             }
             SchemaType::Protobuf => {
                 let codec = schema.codec().map_err(|error| error.to_string())?;
-                Model::Protobuf(protobuf::Layout::new(codec.protobuf_messages().unwrap_or_default()), codec)
+                Model::Protobuf(protobuf::Layout::new(&codec), codec)
             }
         }))
     }

@@ -80,7 +80,9 @@ impl RowReader {
             // A record of JSON_SR can be read without its schema.
             Format::Json | Format::JsonSr => self.read_json(without_prefix(bytes)),
             _ => match self.own_schema.as_ref().map(|(schema, id)| (&schema.0, *id)) {
-                Some((Model::Protobuf(layout, _), id)) => layout.read(id, bytes, &self.columns, 0),
+                Some((Model::Protobuf(layout, _), id)) => {
+                    layout.read(id, bytes, &self.columns, &self.wanted, 0)
+                }
                 _ => return self.read_framed(field, bytes),
             },
         };
@@ -124,7 +126,8 @@ impl RowReader {
         let row = match &schema.0 {
             Model::Avro(layout) => {
                 let payload = if header.is_some() { bytes } else { without_prefix(bytes) };
-                layout.read(payload, &self.record_type).map(|value| self.row_of(value))
+                let wanted = if self.spec.unwrapped { &[] } else { &self.wanted[..] };
+                layout.read(payload, &self.record_type, wanted).map(|value| self.row_of(value))
             }
             Model::Protobuf(layout, codec) => {
                 let (codec, payload) = codec.open(&frame).map_err(|error| invalid(&error))?;
@@ -132,7 +135,7 @@ impl RowReader {
                     .record_name()
                     .and_then(|name| layout.message(name))
                     .expect("the layout has the codec's messages");
-                layout.read(id, payload, &self.columns, 0)
+                layout.read(id, payload, &self.columns, &self.wanted, 0)
             }
             Model::Json(_) => self.read_json(without_prefix(bytes)),
         };

@@ -1,4 +1,4 @@
-//! The binary formats against the codecs of `headwater_schema`, which share no code with them, and on damaged records.
+//! The binary formats against the JSON mapping of `headwater_schema`, and on damaged records.
 
 use headwater_schema::{Frame, JsonOptions, RecordCodec, SchemaId};
 use headwater_sql::{Host, RecordReader};
@@ -130,5 +130,27 @@ fn damaged_records_are_read_or_refused() {
             refused += usize::from(read.unwrap_or_else(|_| panic!("{format}, seed {seed}")).is_err());
         }
         assert!(refused > 0, "{format}");
+    }
+}
+
+#[test]
+fn protobuf_groups_are_read_and_written() {
+    // The second text is what a registry stores for the descriptor of the first.
+    for (declaration, written) in [
+        ("repeated group Line = 1 { optional int32 n = 2; }", [0x0b, 0x10, 8, 0x0c]),
+        ("repeated Line line = 1; message Line { optional int32 n = 2; }", [0x0a, 2, 0x10, 8]),
+    ] {
+        let mut session = Session::new();
+        session.run(&format!("schema s-value PROTOBUF message R {{ {declaration} }}"));
+        session.run("CREATE STREAM s WITH (KAFKA_TOPIC='s', VALUE_FORMAT='PROTOBUF', PARTITIONS=1);");
+        session.run("INSERT INTO s VALUES (ARRAY[STRUCT(n := 8)]);");
+        assert_eq!(value(&session)[6..], written);
+        // Two lines, with an unknown group between them.
+        let value = Some(vec![0, 0, 0, 0, 1, 0, 0x0b, 0x10, 7, 0x0c, 0x4b, 0x4c, 0x0b, 0x0c]);
+        session
+            .world
+            .produce("s", RawRecord { key: None, value, timestamp: 0, headers: Vec::new() })
+            .expect("no query");
+        assert_eq!(session.run("SELECT * FROM s;")[1..], [r#"[{"N":8}]"#, r#"[{"N":7},{"N":null}]"#]);
     }
 }

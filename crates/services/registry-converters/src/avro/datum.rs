@@ -1,6 +1,7 @@
 //! Avro's binary encoding without a registry, for container files. Unlike in a Kafka record, top-level bytes have a length.
 
-use headwater_connect_data::{ConfigDef, Properties, Result, Schema, SchemaAndValue, Value};
+use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result, Schema, SchemaAndValue, Value};
+use headwater_schema::SchemaType;
 
 use super::{Reader, write};
 use crate::settings::Options;
@@ -49,7 +50,9 @@ pub struct AvroDatumReader(Reader);
 
 impl AvroDatumReader {
     pub fn new(schema_text: &str) -> Result<Self> {
-        Reader::new(schema_text, &options(true)?).map(Self)
+        let schema = headwater_schema::Schema::parse(SchemaType::Avro, schema_text, &[])
+            .map_err(|error| ConnectError::data(error.to_string()))?;
+        Reader::new(&schema, &options(true)?).map(Self)
     }
 
     /// Reads the first value of `rest`, and advances past it.

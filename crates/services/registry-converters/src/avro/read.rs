@@ -3,15 +3,13 @@
 use headwater_connect_data::{
     ConnectError, Logical, Result, Schema, SchemaAndValue, SchemaType, Struct, Value, decimal_from_bytes,
 };
+use headwater_schema::binary::{Strictness, avro};
 
-use super::read_schema::{Layout, Mapper, Node, Place, full_name};
+use super::read_schema::{Layout, Mapper, Node, Place};
 use super::{ANYTHING, ANYTHING_FIELDS};
-use crate::document;
 use crate::settings::Options;
-use crate::wire::{from_zigzag, malformed, out_of_range, read_varint, take, take_array};
+use crate::wire::{out_of_range, undecodable};
 
-/// Some values take no bytes, so a short record could describe any number of them.
-const MAX_VALUES_BEYOND_LENGTH: usize = 1_000_000;
 const MAX_ANYTHING_DEPTH: usize = 100;
 
 /// Reads the records of one schema.
@@ -21,10 +19,10 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    pub fn new(text: &str, options: &Options) -> Result<Self> {
-        let json = document::parse(text)?;
-        let has_schema = full_name(&json, "").is_none_or(|name| name != ANYTHING);
-        Ok(Self { root: has_schema.then(|| Mapper::new(options).node(&json, Place::default())).transpose()? })
+    pub fn new(schema: &headwater_schema::Schema, options: &Options) -> Result<Self> {
+        let root = schema.avro_type().expect("the caller has checked the format");
+        let has_schema = root.full_name() != Some(ANYTHING);
+        Ok(Self { root: has_schema.then(|| Mapper::new(options).node(root, Place::default())).transpose()? })
     }
 
     pub fn read(&self, mut record: &[u8]) -> Result<SchemaAndValue> {
@@ -39,12 +37,12 @@ impl Reader {
 
     /// Reads the first value of `rest`, and advances past it.
     pub(super) fn read_datum(&self, rest: &mut &[u8]) -> Result<SchemaAndValue> {
-        let mut input = Input { rest, values_left: rest.len() + MAX_VALUES_BEYOND_LENGTH };
+        let mut input = Input(avro::Reader::new(rest, Strictness::Lenient));
         let data = match &self.root {
             None => SchemaAndValue::schemaless(input.anything(0)?),
             Some(root) => SchemaAndValue::new(root.schema.clone(), input.value(root)?),
         };
-        *rest = input.rest;
+        *rest = input.0.rest();
         Ok(data)
     }
 }
@@ -69,50 +67,26 @@ pub(super) fn from_bytes(bytes: &[u8], schema: &Schema) -> Value {
     }
 }
 
-struct Input<'a> {
-    rest: &'a [u8],
-    values_left: usize,
-}
+struct Input<'a>(avro::Reader<'a>);
 
-impl<'a> Input<'a> {
-    fn long(&mut self) -> Result<i64> {
-        read_varint(&mut self.rest).map(from_zigzag)
-    }
-
-    fn bytes(&mut self) -> Result<&'a [u8]> {
-        let length = self.long()?.try_into().map_err(|_| malformed())?;
-        take(&mut self.rest, length)
-    }
-
-    fn choice<'c, T>(&mut self, choices: &'c [T]) -> Result<&'c T> {
-        usize::try_from(self.long()?).ok().and_then(|index| choices.get(index)).ok_or_else(malformed)
-    }
-
-    /// A negative count is followed by the block's size.
+impl Input<'_> {
     fn blocks<T>(&mut self, mut read: impl FnMut(&mut Self) -> Result<T>) -> Result<Vec<T>> {
         let mut items = Vec::new();
-        while let count @ (..=-1 | 1..) = self.long()? {
-            if count < 0 {
-                self.long()?;
-            }
-            for _ in 0..count.unsigned_abs() {
-                items.push(read(self)?);
-            }
+        let mut blocks = avro::Blocks::default();
+        while self.0.next_item(&mut blocks).map_err(undecodable)? {
+            items.push(read(self)?);
         }
         Ok(items)
     }
 
     fn value(&mut self, node: &Node) -> Result<Value> {
-        self.values_left = self
-            .values_left
-            .checked_sub(1)
-            .ok_or_else(|| ConnectError::data("The record has too many values without bytes"))?;
+        self.0.enter().map_err(undecodable)?;
         let schema = &node.schema;
-        Ok(match &node.layout {
+        let value = match &node.layout {
             Layout::Null => Value::Null,
             Layout::Scalar => self.scalar(schema)?,
-            Layout::Fixed(size) => from_bytes(take(&mut self.rest, *size)?, schema),
-            Layout::Enum(symbols) => self.choice(symbols)?.clone().into(),
+            Layout::Fixed(size) => from_bytes(self.0.fixed(*size).map_err(undecodable)?, schema),
+            Layout::Enum(symbols) => self.0.symbol(symbols).map_err(undecodable)?.clone().into(),
             Layout::Array(item) => Value::Array(self.blocks(|input| input.value(item))?),
             Layout::Map(entry) => {
                 Value::map(self.blocks(|input| Ok((input.value(&entry[0])?, input.value(&entry[1])?)))?)
@@ -125,10 +99,10 @@ impl<'a> Input<'a> {
                 value.into()
             }
             Layout::Nullable(branches) => {
-                let branch = self.choice(branches)?;
+                let branch = self.0.branch(branches).map_err(undecodable)?;
                 self.value(branch)?
             }
-            Layout::Union(branches) => match self.choice(branches)? {
+            Layout::Union(branches) => match self.0.branch(branches).map_err(undecodable)? {
                 (None, _) => Value::Null,
                 (Some(index), branch) => {
                     let mut value = Struct::new(schema.clone());
@@ -136,18 +110,21 @@ impl<'a> Input<'a> {
                     value.into()
                 }
             },
-        })
+        };
+        self.0.leave();
+        Ok(value)
     }
 
     fn scalar(&mut self, schema: &Schema) -> Result<Value> {
-        Ok(match schema.schema_type() {
-            SchemaType::Boolean => (take_array(&mut self.rest)? != [0]).into(),
-            SchemaType::Float32 => f32::from_le_bytes(take_array(&mut self.rest)?).into(),
-            SchemaType::Float64 => f64::from_le_bytes(take_array(&mut self.rest)?).into(),
-            SchemaType::String => Value::String(String::from_utf8_lossy(self.bytes()?).into()),
-            SchemaType::Bytes => from_bytes(self.bytes()?, schema),
-            _ => from_long(self.long()?, schema)?,
-        })
+        let value = match schema.schema_type() {
+            SchemaType::Boolean => self.0.boolean().map(Value::from),
+            SchemaType::Float32 => self.0.float().map(Value::from),
+            SchemaType::Float64 => self.0.double().map(Value::from),
+            SchemaType::String => self.0.string().map(|text| Value::String(text.into())),
+            SchemaType::Bytes => self.0.bytes().map(|bytes| from_bytes(bytes, schema)),
+            _ => return from_long(self.0.long().map_err(undecodable)?, schema),
+        };
+        value.map_err(undecodable)
     }
 
     fn anything(&mut self, depth: usize) -> Result<Value> {
@@ -158,7 +135,7 @@ impl<'a> Input<'a> {
         }
         let mut value = Value::Null;
         for field in 0..ANYTHING_FIELDS {
-            value = match (self.long()?, SCALARS.get(field)) {
+            value = match (self.0.long().map_err(undecodable)?, SCALARS.get(field)) {
                 (0, _) => value,
                 (_, Some(scalar)) => self.scalar(&Schema::required(*scalar))?,
                 _ if field == SCALARS.len() => Value::Array(self.blocks(|input| input.anything(depth + 1))?),

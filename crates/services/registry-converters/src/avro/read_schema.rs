@@ -1,13 +1,13 @@
 //! From an Avro schema to a Connect schema, and to the layout of its records.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_connect_data::{ConnectError, Field, Result, Schema, SchemaBuilder, SchemaType, Struct, Value};
+use headwater_schema::{AvroShape, AvroType};
 
 use super::read::{from_bytes, from_long};
 use super::{DEFAULT_NAME, DEFAULT_PRECISION, PRECISION};
-use crate::document::{self, Expansion, integer, items, members, text};
+use crate::document::{self, Expansion, integer, members, text};
 use crate::names::last_part;
 use crate::settings::Options;
 
@@ -35,65 +35,37 @@ pub(super) enum Layout {
     Union(Vec<(Option<usize>, Node)>),
 }
 
-/// Works on the text that a registry stores, with its references resolved.
 pub(super) struct Mapper<'a> {
     options: &'a Options,
-    /// The definitions so far, with the namespaces around them.
-    named: HashMap<String, (&'a Value, String)>,
     expansion: Expansion,
 }
 
 /// Where a type is used.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Place<'a> {
-    namespace: &'a str,
     is_optional: bool,
     default: Option<&'a Value>,
 }
 
-pub(super) fn full_name(definition: &Value, enclosing: &str) -> Option<String> {
-    Some(qualify(text(definition, "name")?, text(definition, "namespace").unwrap_or(enclosing)))
-}
-
-fn qualify(name: &str, namespace: &str) -> String {
-    if name.contains('.') || namespace.is_empty() { name.to_owned() } else { format!("{namespace}.{name}") }
-}
-
-fn type_name(json: &Value) -> &str {
-    json.as_str().or_else(|| text(json, "type")).unwrap_or_default()
-}
-
 impl<'a> Mapper<'a> {
     pub fn new(options: &'a Options) -> Self {
-        Self { options, named: HashMap::new(), expansion: Expansion::default() }
+        Self { options, expansion: Expansion::default() }
     }
 
-    /// The definition that a name refers to and the namespace around it; for any other type, itself.
-    fn resolve(&self, json: &'a Value, namespace: &str) -> (&'a Value, String) {
-        let found = json
-            .as_str()
-            .and_then(|name| self.named.get(&qualify(name, namespace)).or_else(|| self.named.get(name)));
-        found.cloned().unwrap_or_else(|| (json, namespace.to_owned()))
-    }
-
-    pub fn node(&mut self, json: &'a Value, place: Place<'_>) -> Result<Node> {
-        if let Value::Array(branches) = json {
-            return self.union(branches, place);
+    pub fn node(&mut self, avro: AvroType<'_>, place: Place<'_>) -> Result<Node> {
+        let shape = avro.shape();
+        if let AvroShape::Union(branches) = shape {
+            return self.union(&branches, place);
         }
-        let (json, enclosing) = self.resolve(json, place.namespace);
-        let name = full_name(json, &enclosing)
-            .filter(|_| matches!(type_name(json), "record" | "error" | "enum" | "fixed"));
-        self.named.extend(name.clone().map(|name| (name, (json, enclosing.clone()))));
-        self.expansion.enter(name.as_deref().unwrap_or_default())?;
-        let namespace = name
-            .as_deref()
-            .map_or(&*enclosing, |name| name.rsplit_once('.').map_or("", |(namespace, _)| namespace));
-        let (builder, layout) = self.shape(json, name.as_deref(), Place { namespace, ..Place::default() })?;
+        let json = &document::parse(&avro.properties())?;
+        let name = avro.full_name();
+        self.expansion.enter(name.unwrap_or_default())?;
+        let (builder, layout) = self.shape(shape, json, name)?;
         self.expansion.leave();
 
         let is_logical = text(json, "logicalType") == Some("decimal");
         let name = text(json, "connect.name")
-            .or(name.as_deref().filter(|_| !is_logical))
+            .or(name.filter(|_| !is_logical))
             .filter(|name| !name.starts_with(DEFAULT_NAME));
         let builder =
             name.into_iter().fold(document::read_connect_metadata(builder, json), SchemaBuilder::name);
@@ -108,31 +80,30 @@ impl<'a> Mapper<'a> {
         })
     }
 
+    /// `json` has the type's properties.
     fn shape(
         &mut self,
-        json: &'a Value,
+        shape: AvroShape<'_>,
+        json: &Value,
         name: Option<&str>,
-        inside: Place<'_>,
     ) -> Result<(SchemaBuilder, Layout)> {
-        let member = |name| json.get(name).unwrap_or(&Value::Null);
         let scalar = |schema_type| (SchemaBuilder::new(schema_type), Layout::Scalar);
-        let size = integer(json, "size").unwrap_or_default().unsigned_abs() as usize;
-        Ok(match (type_name(json), text(json, "logicalType").or(text(json, "connect.type"))) {
-            ("null", _) => (SchemaBuilder::new(SchemaType::String), Layout::Null),
-            ("boolean", _) => scalar(SchemaType::Boolean),
-            ("int", Some("date")) => (SchemaBuilder::date(), Layout::Scalar),
-            ("int", Some("time-millis")) => (SchemaBuilder::time(), Layout::Scalar),
-            ("int", Some("int8")) => scalar(SchemaType::Int8),
-            ("int", Some("int16")) => scalar(SchemaType::Int16),
-            ("int", _) => scalar(SchemaType::Int32),
-            ("long", Some("timestamp-millis")) => (SchemaBuilder::timestamp(), Layout::Scalar),
-            ("long", _) => scalar(SchemaType::Int64),
-            ("float", _) => scalar(SchemaType::Float32),
-            ("double", _) => scalar(SchemaType::Float64),
-            ("string", _) => scalar(SchemaType::String),
-            ("bytes", Some("decimal")) => (decimal(json), Layout::Scalar),
-            ("bytes", _) => scalar(SchemaType::Bytes),
-            ("fixed", logical) => {
+        Ok(match (shape, text(json, "logicalType").or(text(json, "connect.type"))) {
+            (AvroShape::Null, _) => (SchemaBuilder::new(SchemaType::String), Layout::Null),
+            (AvroShape::Boolean, _) => scalar(SchemaType::Boolean),
+            (AvroShape::Int, Some("date")) => (SchemaBuilder::date(), Layout::Scalar),
+            (AvroShape::Int, Some("time-millis")) => (SchemaBuilder::time(), Layout::Scalar),
+            (AvroShape::Int, Some("int8")) => scalar(SchemaType::Int8),
+            (AvroShape::Int, Some("int16")) => scalar(SchemaType::Int16),
+            (AvroShape::Int, _) => scalar(SchemaType::Int32),
+            (AvroShape::Long, Some("timestamp-millis")) => (SchemaBuilder::timestamp(), Layout::Scalar),
+            (AvroShape::Long, _) => scalar(SchemaType::Int64),
+            (AvroShape::Float, _) => scalar(SchemaType::Float32),
+            (AvroShape::Double, _) => scalar(SchemaType::Float64),
+            (AvroShape::String, _) => scalar(SchemaType::String),
+            (AvroShape::Bytes, Some("decimal")) => (decimal(json), Layout::Scalar),
+            (AvroShape::Bytes, _) => scalar(SchemaType::Bytes),
+            (AvroShape::Fixed(size), logical) => {
                 let builder = if logical == Some("decimal") {
                     decimal(json)
                 } else {
@@ -140,39 +111,38 @@ impl<'a> Mapper<'a> {
                 };
                 (builder.parameter("connect.fixed.size", size.to_string()), Layout::Fixed(size))
             }
-            ("enum", _) => {
-                let symbols =
-                    items(json.get("symbols")).iter().filter_map(Value::as_str).map(Arc::from).collect();
+            (AvroShape::Enum(symbols), _) => {
+                let symbols = symbols.iter().map(|it| it.as_str().into()).collect();
                 (
                     SchemaBuilder::new(SchemaType::String).parameter(ENUM, name.unwrap_or_default()),
                     Layout::Enum(symbols),
                 )
             }
-            ("array", _) => self.array(member("items"), inside)?,
-            ("map", _) => map(
+            (AvroShape::Array(items), _) => self.array(items)?,
+            (AvroShape::Map(values), _) => map(
                 Node { schema: Schema::string(), layout: Layout::Scalar },
-                self.node(member("values"), inside)?,
+                self.node(values, Place::default())?,
             ),
-            ("record" | "error", _) => {
-                let (mut builder, mut nodes) = (SchemaBuilder::structure(), Vec::new());
-                for field in items(json.get("fields")) {
-                    let node = self.node(
-                        field.get("type").unwrap_or(&Value::Null),
-                        Place { default: field.get("default"), ..inside },
-                    )?;
-                    builder = builder.field(text(field, "name").unwrap_or_default(), node.schema.clone());
+            (AvroShape::Record(fields), _) => {
+                let mut builder = SchemaBuilder::structure();
+                let mut nodes = Vec::new();
+                for field in fields {
+                    let default = field.default.as_deref().map(document::parse).transpose()?;
+                    let node =
+                        self.node(field.field_type, Place { default: default.as_ref(), is_optional: false })?;
+                    builder = builder.field(field.name, node.schema.clone());
                     nodes.push(node);
                 }
                 (builder, Layout::Record(nodes))
             }
-            (other, _) => return Err(ConnectError::data(format!("The type \"{other}\" is not defined"))),
+            (AvroShape::Union(_), _) => unreachable!("`node` maps unions"),
         })
     }
 
-    fn array(&mut self, item: &'a Value, inside: Place<'_>) -> Result<(SchemaBuilder, Layout)> {
-        let node = self.node(item, inside)?;
+    fn array(&mut self, item: AvroType<'_>) -> Result<(SchemaBuilder, Layout)> {
+        let node = self.node(item, Place::default())?;
         let is_entry = node.schema.name() == Some("io.confluent.connect.avro.MapEntry")
-            || text(self.resolve(item, inside.namespace).0, "connect.internal.type") == Some("MapEntry");
+            || item.text_property("connect.internal.type") == Some("MapEntry");
         Ok(match node.layout {
             Layout::Record(fields) if is_entry => {
                 let [keys, values] = fields
@@ -184,23 +154,18 @@ impl<'a> Mapper<'a> {
         })
     }
 
-    fn union(&mut self, branches: &'a [Value], place: Place<'_>) -> Result<Node> {
-        let has_null = branches.iter().any(|branch| type_name(branch) == "null");
+    fn union(&mut self, branches: &[AvroType<'_>], place: Place<'_>) -> Result<Node> {
+        let has_null = branches.iter().any(|branch| branch.branch_name() == "null");
         let is_simple = branches.len() == 1 + usize::from(has_null);
-        let inside = Place {
-            namespace: place.namespace,
-            is_optional: place.is_optional || has_null || !is_simple,
-            default: None,
-        };
-        let nodes = branches.iter().map(|branch| self.node(branch, inside)).collect::<Result<Vec<_>>>()?;
+        let inside = Place { is_optional: place.is_optional || has_null || !is_simple, default: None };
+        let nodes = branches.iter().map(|branch| self.node(*branch, inside)).collect::<Result<Vec<_>>>()?;
         if let Some(only) = nodes.iter().find(|node| is_simple && !matches!(node.layout, Layout::Null)) {
             return Ok(Node { schema: only.schema.clone(), layout: Layout::Nullable(nodes) });
         }
         let (mut fields, mut indexed) = (Vec::new(), Vec::new());
         for (branch, node) in branches.iter().zip(nodes) {
-            let (definition, enclosing) = self.resolve(branch, place.namespace);
-            let name = full_name(definition, &enclosing).unwrap_or_else(|| type_name(definition).to_owned());
-            let name = if self.options.uses_full_names { &name } else { last_part(&name) };
+            let name = branch.branch_name();
+            let name = if self.options.uses_full_names { name } else { last_part(name) };
             let index = (!matches!(node.layout, Layout::Null)).then_some(fields.len());
             fields.extend(index.map(|_| Field { name: name.into(), schema: node.schema.clone() }));
             indexed.push((index, node));

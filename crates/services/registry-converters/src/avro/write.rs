@@ -1,12 +1,13 @@
 //! From Connect to Avro.
 
 use headwater_connect_data::{ConnectError, Logical, Result, Schema, SchemaType, Value};
+use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 
 use super::{ANYTHING, ANYTHING_FIELDS, DEFAULT_NAME, DEFAULT_PRECISION, PRECISION};
 use crate::document::{self, Object};
 use crate::names;
 use crate::settings::Options;
-use crate::wire::{checked, in_field, unscaled, write_varint};
+use crate::wire::{checked, in_field, unscaled};
 
 pub(crate) fn schema_text(schema: Option<&Schema>, options: &Options) -> Result<String> {
     let mut types = Types { options, records: Vec::new() };
@@ -194,28 +195,6 @@ pub(crate) fn write(
         Value::Decimal(decimal) if !schema.is_optional() => out.extend(unscaled(decimal, schema)?),
         _ => write_value(out, schema, value, options)?,
     }
-    Ok(())
-}
-
-fn write_long(out: &mut Vec<u8>, number: i64) {
-    write_varint(out, (number << 1 ^ number >> 63) as u64);
-}
-
-fn write_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
-    write_long(out, bytes.len() as i64);
-    out.extend_from_slice(bytes);
-}
-
-fn write_block<T>(
-    out: &mut Vec<u8>,
-    items: &[T],
-    mut write_item: impl FnMut(&mut Vec<u8>, &T) -> Result<()>,
-) -> Result<()> {
-    if !items.is_empty() {
-        write_long(out, items.len() as i64);
-        items.iter().try_for_each(|item| write_item(out, item))?;
-    }
-    out.push(0);
     Ok(())
 }
 

@@ -12,9 +12,3 @@ const DATE: &str = "google.type.Date";
 const TIME: &str = "google.type.TimeOfDay";
 const TIMESTAMP: &str = "google.protobuf.Timestamp";
 const PRECISION: &str = "connect.decimal.precision";
-
-/// Wire types.
-const VARINT: u64 = 0;
-const FIXED_64: u64 = 1;
-const DELIMITED: u64 = 2;
-const FIXED_32: u64 = 5;

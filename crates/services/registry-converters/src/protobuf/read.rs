@@ -4,28 +4,20 @@ use headwater_connect_data::java::days_of;
 use headwater_connect_data::{
     Logical, Result, Schema, SchemaAndValue, SchemaType, Struct, Value, decimal_from_bytes,
 };
+use headwater_schema::binary::protobuf::{self, Occurrence, Raw, WireType};
+use headwater_schema::binary::{Strictness, from_zigzag};
 use headwater_schema::{ProtobufLabel, ProtobufType, RecordCodec};
 
 use super::read_schema::{Layout, Mapper, Node, Slot};
-use super::{DELIMITED, FIXED_32, FIXED_64, VARINT};
 use crate::document::Expansion;
 use crate::settings::Options;
-use crate::wire::{from_zigzag, malformed, out_of_range, read_varint, take, take_array};
+use crate::wire::{malformed, out_of_range, undecodable};
 
 /// Bounds the digits that a decimal can expand to.
 const MAX_SCALE: u32 = 20_000;
 
 /// Reads the records of one message.
 pub(crate) struct Reader(Node);
-
-/// One occurrence of a field. The default is the default value of every type.
-#[derive(Clone, Copy, Default)]
-struct Raw<'a> {
-    number: u64,
-    wire_type: u64,
-    bits: u64,
-    bytes: &'a [u8],
-}
 
 impl Reader {
     pub fn new(codec: &RecordCodec, options: &Options) -> Result<Self> {
@@ -40,48 +32,38 @@ impl Reader {
     pub fn read(&self, record: &[u8]) -> Result<SchemaAndValue> {
         Ok(SchemaAndValue::new(
             self.0.schema.clone(),
-            value(&self.0, &[Raw { bytes: record, ..Raw::default() }])?,
+            value(&self.0, &[untagged(Raw { bytes: record, bits: 0 })])?,
         ))
     }
 }
 
-fn read_raw<'a>(rest: &mut &'a [u8], number: u64, wire_type: u64) -> Result<Raw<'a>> {
-    let bits = match wire_type {
-        VARINT | DELIMITED => read_varint(rest)?,
-        FIXED_32 => u32::from_le_bytes(take_array(rest)?).into(),
-        FIXED_64 => u64::from_le_bytes(take_array(rest)?),
-        _ => return Err(malformed()),
-    };
-    Ok(Raw {
-        number,
-        wire_type,
-        bits,
-        bytes: take(rest, if wire_type == DELIMITED { bits as usize } else { 0 })?,
-    })
+/// A whole record, an item of a packed field, or the content of a wrapper.
+fn untagged(value: Raw<'_>) -> Occurrence<'_> {
+    Occurrence { number: 0, wire_type: WireType::Delimited, value }
 }
 
 /// The fields of a message in their order on the wire. The occurrences of a message are merged.
-fn fields<'a>(occurrences: &[Raw<'a>]) -> Result<Vec<Raw<'a>>> {
+fn fields<'a>(occurrences: &[Occurrence<'a>]) -> Result<Vec<Occurrence<'a>>> {
     let mut fields = Vec::new();
-    for mut rest in occurrences.iter().map(|raw| raw.bytes) {
-        while !rest.is_empty() {
-            let tag = read_varint(&mut rest)?;
-            fields.push(read_raw(&mut rest, tag >> 3, tag & 7)?);
+    for occurrence in occurrences {
+        let mut reader = protobuf::Reader::new(occurrence.value.bytes, Strictness::Strict);
+        while let Some(field) = reader.next_field().map_err(undecodable)? {
+            fields.push(field);
         }
     }
     Ok(fields)
 }
 
-fn last<'a>(fields: &[Raw<'a>], number: u64) -> Raw<'a> {
-    fields.iter().rfind(|raw| raw.number == number).copied().unwrap_or_default()
+fn last<'a>(fields: &[Occurrence<'a>], number: u64) -> Raw<'a> {
+    fields.iter().rfind(|raw| raw.number == number).map(|it| it.value).unwrap_or_default()
 }
 
-fn value(node: &Node, occurrences: &[Raw<'_>]) -> Result<Value> {
+fn value(node: &Node, occurrences: &[Occurrence<'_>]) -> Result<Value> {
     match &node.layout {
         Layout::Scalar(field_type) => {
-            scalar(field_type, &node.schema, occurrences.last().copied().unwrap_or_default())
+            scalar(field_type, &node.schema, occurrences.last().map(|it| it.value).unwrap_or_default())
         }
-        Layout::Wrapper(inner) => value(inner, &[last(&fields(occurrences)?, 1)]),
+        Layout::Wrapper(inner) => value(inner, &[untagged(last(&fields(occurrences)?, 1))]),
         Layout::Logical => {
             logical(&node.schema, &fields(occurrences)?).ok_or_else(|| out_of_range(&node.schema))
         }
@@ -89,7 +71,7 @@ fn value(node: &Node, occurrences: &[Raw<'_>]) -> Result<Value> {
     }
 }
 
-fn message(schema: &Schema, slots: &[Slot], mut fields: Vec<Raw<'_>>) -> Result<Struct> {
+fn message(schema: &Schema, slots: &[Slot], mut fields: Vec<Occurrence<'_>>) -> Result<Struct> {
     // Of the members of a oneof, the last on the wire counts.
     let oneof_of = |number| slots[slots.binary_search_by_key(&number, |slot| slot.number).ok()?].oneof;
     let chosen: std::collections::BTreeMap<usize, u64> =
@@ -112,12 +94,12 @@ fn message(schema: &Schema, slots: &[Slot], mut fields: Vec<Raw<'_>>) -> Result<
     Ok(result)
 }
 
-fn field(slot: &Slot, occurrences: &[Raw<'_>]) -> Result<Value> {
+fn field(slot: &Slot, occurrences: &[Occurrence<'_>]) -> Result<Value> {
     match slot.label {
         ProtobufLabel::Optional if occurrences.is_empty() => Ok(Value::Null),
         ProtobufLabel::Optional | ProtobufLabel::Implicit => value(&slot.node, occurrences),
         ProtobufLabel::Map => {
-            let entry = |raw: &Raw<'_>| match value(&slot.node, &[*raw])? {
+            let entry = |raw: &Occurrence<'_>| match value(&slot.node, &[*raw])? {
                 Value::Struct(entry) => {
                     <[Value; 2]>::try_from(entry.into_values()).map(Into::into).map_err(|_| malformed())
                 }
@@ -128,14 +110,15 @@ fn field(slot: &Slot, occurrences: &[Raw<'_>]) -> Result<Value> {
         ProtobufLabel::Repeated => {
             let mut items = Vec::new();
             for raw in occurrences {
-                let Some(wire_type) = packed_wire_type(&slot.node).filter(|_| raw.wire_type == DELIMITED)
+                let Some(wire_type) =
+                    packed_wire_type(&slot.node).filter(|_| raw.wire_type == WireType::Delimited)
                 else {
                     items.push(value(&slot.node, &[*raw])?);
                     continue;
                 };
-                let mut rest = raw.bytes;
-                while !rest.is_empty() {
-                    items.push(value(&slot.node, &[read_raw(&mut rest, raw.number, wire_type)?])?);
+                let mut reader = protobuf::Reader::new(raw.value.bytes, Strictness::Strict);
+                while let Some(item) = reader.next_packed(wire_type).map_err(undecodable)? {
+                    items.push(value(&slot.node, &[untagged(item)])?);
                 }
             }
             Ok(items.into())
@@ -143,16 +126,9 @@ fn field(slot: &Slot, occurrences: &[Raw<'_>]) -> Result<Value> {
     }
 }
 
-fn packed_wire_type(node: &Node) -> Option<u64> {
-    match node.layout {
-        Layout::Scalar(ProtobufType::String | ProtobufType::Bytes)
-        | Layout::Wrapper(_)
-        | Layout::Logical
-        | Layout::Message(_) => None,
-        Layout::Scalar(ProtobufType::Float | ProtobufType::Fixed { is_64_bits: false, .. }) => Some(FIXED_32),
-        Layout::Scalar(ProtobufType::Double | ProtobufType::Fixed { .. }) => Some(FIXED_64),
-        Layout::Scalar(_) => Some(VARINT),
-    }
+fn packed_wire_type(node: &Node) -> Option<WireType> {
+    let Layout::Scalar(field_type) = &node.layout else { return None };
+    Some(field_type.wire_type()).filter(|it| *it != WireType::Delimited)
 }
 
 fn scalar(field_type: &ProtobufType, schema: &Schema, raw: Raw<'_>) -> Result<Value> {
@@ -179,7 +155,7 @@ fn scalar(field_type: &ProtobufType, schema: &Schema, raw: Raw<'_>) -> Result<Va
     })
 }
 
-fn logical(schema: &Schema, fields: &[Raw<'_>]) -> Option<Value> {
+fn logical(schema: &Schema, fields: &[Occurrence<'_>]) -> Option<Value> {
     let int32 = |number| i64::from(last(fields, number).bits as i32);
     Some(match schema.logical()? {
         Logical::Date => Value::Date(days_of(int32(1), int32(2), int32(3)).try_into().ok()?),

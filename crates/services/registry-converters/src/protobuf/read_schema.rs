@@ -182,10 +182,7 @@ impl Mapper<'_> {
             ProtobufType::String | ProtobufType::Enum(_) => SchemaType::String,
             ProtobufType::Bytes => SchemaType::Bytes,
             ProtobufType::Other => {
-                return Err(ConnectError::data(format!(
-                    "The field {} is a group or has an undefined type",
-                    field.name
-                )));
+                return Err(ConnectError::data(format!("The field {} has an undefined type", field.name)));
             }
             ProtobufType::Message(index) => {
                 let message = &self.messages[index];

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use headwater_connect_data::java::date_of;
 use headwater_connect_data::{ConnectError, Field, Logical, Result, Schema, SchemaType, Value};
+use headwater_schema::binary::protobuf::{WireType, write_bits, write_delimited, write_tag};
 
-use super::{DATE, DECIMAL, DELIMITED, FIXED_32, FIXED_64, PRECISION, TIME, TIMESTAMP, VARINT};
+use super::{DATE, DECIMAL, PRECISION, TIME, TIMESTAMP};
 use crate::names::{self, last_part};
 use crate::settings::Options;
-use crate::wire::{checked, in_field, unscaled, write_varint};
+use crate::wire::{checked, in_field, unscaled};
 
 /// The scalar type and Google's wrapper for it.
 fn scalar_names(schema_type: SchemaType) -> Option<(&'static str, &'static str)> {
@@ -174,21 +175,6 @@ pub(crate) fn write(out: &mut Vec<u8>, schema: &Schema, value: &Value, options: 
     }
 }
 
-/// The content is written first, and its length is moved in front of it.
-fn write_delimited(
-    out: &mut Vec<u8>,
-    number: u64,
-    content: impl FnOnce(&mut Vec<u8>) -> Result<()>,
-) -> Result<()> {
-    write_varint(out, number << 3 | DELIMITED);
-    let start = out.len();
-    content(out)?;
-    let length = out.len() - start;
-    write_varint(out, length as u64);
-    out[start..].rotate_left(length);
-    Ok(())
-}
-
 fn write_field(
     out: &mut Vec<u8>,
     number: u64,
@@ -242,7 +228,9 @@ fn write_repeated(
             .try_for_each(|value| write_single(out, number, schema, item(value)?, true, options));
     }
     write_delimited(out, number, |out| {
-        values.iter().try_for_each(|value| item(value).map(|value| write_bits(out, bits(value))))
+        values.iter().try_for_each(|value| {
+            item(value).map(bits).map(|(wire_type, bits)| write_bits(out, wire_type, bits))
+        })
     })
 }
 
@@ -289,32 +277,24 @@ fn write_single(
 }
 
 /// The wire type and the bits of a number or boolean.
-fn bits(value: &Value) -> (u64, u64) {
+fn bits(value: &Value) -> (WireType, u64) {
     match value {
-        Value::Float32(number) => (FIXED_32, number.to_bits().into()),
-        Value::Float64(number) => (FIXED_64, number.to_bits()),
-        Value::Boolean(value) => (VARINT, (*value).into()),
-        other => (VARINT, other.as_i64().unwrap_or_default() as u64),
-    }
-}
-
-fn write_bits(out: &mut Vec<u8>, (wire_type, bits): (u64, u64)) {
-    match wire_type {
-        FIXED_32 => out.extend((bits as u32).to_le_bytes()),
-        FIXED_64 => out.extend(bits.to_le_bytes()),
-        _ => write_varint(out, bits),
+        Value::Float32(number) => (WireType::Fixed32, number.to_bits().into()),
+        Value::Float64(number) => (WireType::Fixed64, number.to_bits()),
+        Value::Boolean(value) => (WireType::Varint, (*value).into()),
+        other => (WireType::Varint, other.as_i64().unwrap_or_default() as u64),
     }
 }
 
 fn write_scalar(out: &mut Vec<u8>, number: u64, value: &Value, has_presence: bool) {
     let ((wire_type, bits), content): (_, &[u8]) = match value {
-        Value::String(text) => ((DELIMITED, text.len() as u64), text.as_bytes()),
-        Value::Bytes(bytes) => ((DELIMITED, bytes.len() as u64), bytes),
+        Value::String(text) => ((WireType::Delimited, text.len() as u64), text.as_bytes()),
+        Value::Bytes(bytes) => ((WireType::Delimited, bytes.len() as u64), bytes),
         other => (bits(other), &[]),
     };
     if has_presence || bits != 0 {
-        write_varint(out, number << 3 | wire_type);
-        write_bits(out, (wire_type, bits));
+        write_tag(out, number, wire_type);
+        write_bits(out, wire_type, bits);
         out.extend_from_slice(content);
     }
 }

@@ -1,5 +1,5 @@
-//! The converters against a real registry. Records are checked and made by `headwater-schema`'s codecs, which share no code with the
-//! converters and are themselves compared with Confluent's serializers.
+//! The converters against a real registry. Records are checked and made by `headwater-schema`'s codecs, which are themselves
+//! compared with Confluent's serializers.
 
 #![allow(clippy::unwrap_used)]
 

@@ -101,6 +101,24 @@ fn protobuf() {
 }
 
 #[test]
+fn protobuf_groups() {
+    let registry = Registry::start();
+    // The second text is what a registry stores for the descriptor of the first.
+    let declarations = [
+        "repeated group Line = 1 { optional int32 count = 2; }",
+        "repeated Line line = 1; message Line { optional int32 count = 2; }",
+    ];
+    for (subject, declaration) in ["text", "descriptor"].into_iter().zip(declarations) {
+        let text = SchemaText::new(SchemaType::Protobuf, format!("message Order {{ {declaration} }}"));
+        let id = block_on(registry.client.register(subject, &text, false)).unwrap().id;
+        // Two lines, with an unknown group between them.
+        let bytes = [0, 0, 0, 0, id as u8, 0, 0x0b, 0x10, 7, 0x0c, 0x4b, 0x4c, 0x0b, 0x0c];
+        let data = read(&mut registry.converter("Protobuf", &[]), &bytes).unwrap();
+        assert_eq!(as_json(&data), r#"{"line":[{"count":7},{"count":null}]}"#);
+    }
+}
+
+#[test]
 fn json_schema() {
     let registry = Registry::start();
     let schema = registry.with_reference(

@@ -1,12 +1,15 @@
 //! One walk over a record in Avro's binary encoding, which validates it or writes it as JSON without building a tree.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use super::logical::Logical;
 use super::needs_name;
 use crate::avro::{AvroSchema, Node, NodeId, Primitive, Record, Shape};
-use crate::limits::{Budget, Exhausted, MAX_DEPTH, RECORD_BASE_VALUES, RECORD_VALUES_PER_BYTE};
-use crate::record::{AvroStyle, JsonWriter, Walked, above_limit, from_zigzag, read_varint, stop, take};
+use crate::binary::Strictness;
+use crate::binary::avro::{Blocks, Reader};
+use crate::limits::Budget;
+use crate::record::{AvroStyle, JsonWriter, Walked, stop};
 use crate::value::number::{java_double, java_float};
 use crate::value::{JsonString, Value, parse_record};
 
@@ -97,7 +100,10 @@ impl Output for Json<'_> {
 fn walk(schema: &AvroSchema, record: &[u8], output: impl Output) -> Walked {
     walk_with(schema, record, output, |walker| {
         if schema.is_raw_bytes() {
-            walker.bytes(&schema.nodes[schema.root], record.len())
+            walker
+                .reader
+                .fixed(record.len())
+                .and_then(|bytes| walker.bytes(&schema.nodes[schema.root], bytes))
         } else {
             walker.value(schema.root)
         }
@@ -111,29 +117,23 @@ pub(super) fn walk_with<'a, O: Output>(
     output: O,
     read: impl FnOnce(&mut Walker<'a, O>) -> Walked,
 ) -> Walked {
-    let values = RECORD_BASE_VALUES.saturating_add(record.len().saturating_mul(RECORD_VALUES_PER_BYTE));
-    let mut walker = Walker { schema, rest: record, output, budget: Budget::new(values) };
-    let result = read(&mut walker).and_then(|()| match walker.rest.len() {
+    let mut walker = Walker { schema, reader: Reader::new(record, Strictness::Strict), output };
+    let result = read(&mut walker).and_then(|()| match walker.reader.rest().len() {
         0 => Ok(()),
         extra => Err(stop(format_args!("{extra} bytes follow the end of the value"))),
     });
-    result.map_err(|stop| stop.at(record.len() - walker.rest.len()))
+    result.map_err(|stop| stop.at(record.len() - walker.reader.rest().len()))
 }
 
 pub(super) struct Walker<'a, O> {
     schema: &'a AvroSchema,
-    pub rest: &'a [u8],
+    pub reader: Reader<'a>,
     output: O,
-    pub budget: Budget,
 }
 
 impl<'a, O: Output> Walker<'a, O> {
     pub fn value(&mut self, id: NodeId) -> Walked {
-        self.budget.descend().map_err(|Exhausted| {
-            above_limit(format_args!(
-                "it is nested more than {MAX_DEPTH} levels deep, or has too many values for its size"
-            ))
-        })?;
+        self.reader.enter()?;
         let node = &self.schema.nodes[id];
         match &node.shape {
             Shape::Primitive(primitive) => self.primitive(node, *primitive)?,
@@ -148,37 +148,26 @@ impl<'a, O: Output> Walker<'a, O> {
                 walker.value(*values).map_err(|stop| stop.in_item(key))
             })?,
             Shape::Enum { symbols, .. } => {
-                let symbol = self.choice(symbols, "symbols of the enum")?;
+                let symbol = self.reader.symbol(symbols)?;
                 self.output.put(|| JsonString(symbol))?;
             }
-            Shape::Fixed(size) => self.bytes(node, *size)?,
+            Shape::Fixed(size) => self.reader.fixed(*size).and_then(|bytes| self.bytes(node, bytes))?,
         }
-        self.budget.ascend();
+        self.reader.leave();
         Ok(())
     }
 
     fn primitive(&mut self, node: &Node, primitive: Primitive) -> Walked {
         match primitive {
             Primitive::Null => self.output.put(|| "null"),
-            Primitive::Boolean => match self.array()? {
-                [byte @ (0 | 1)] => self.output.put(|| byte == 1),
-                [byte] => Err(stop(format_args!("{byte} is not a boolean"))),
-            },
-            Primitive::Int => {
-                let number = self.long()?;
-                let number =
-                    i32::try_from(number).map_err(|_| stop(format_args!("{number} does not fit an int")))?;
-                self.integer(node, number.into())
-            }
-            Primitive::Long => self.long().and_then(|number| self.integer(node, number)),
-            Primitive::Float => {
-                let number = f32::from_le_bytes(self.array()?);
-                self.output.put(|| java_float(number))
-            }
+            Primitive::Boolean => self.reader.boolean().and_then(|value| self.output.put(|| value)),
+            Primitive::Int => self.reader.int().and_then(|number| self.integer(node, number.into())),
+            Primitive::Long => self.reader.long().and_then(|number| self.integer(node, number)),
+            Primitive::Float => self.reader.float().and_then(|number| self.output.put(|| java_float(number))),
             Primitive::Double => {
-                self.array().and_then(|bytes| self.output.put(|| java_double(f64::from_le_bytes(bytes))))
+                self.reader.double().and_then(|number| self.output.put(|| java_double(number)))
             }
-            Primitive::Bytes => self.length().and_then(|length| self.bytes(node, length)),
+            Primitive::Bytes => self.reader.bytes().and_then(|bytes| self.bytes(node, bytes)),
             Primitive::String => self.string().map(drop),
         }
     }
@@ -195,7 +184,7 @@ impl<'a, O: Output> Walker<'a, O> {
     }
 
     fn union(&mut self, branches: &[NodeId]) -> Walked {
-        let id = *self.choice(branches, "branches of the union")?;
+        let id = *self.reader.branch(branches)?;
         let branch = &self.schema.nodes[id];
         if self.output.style().is_none() || matches!(branch.shape, Shape::Primitive(Primitive::Null)) {
             return self.value(id);
@@ -211,38 +200,23 @@ impl<'a, O: Output> Walker<'a, O> {
         self.output.put(|| '}')
     }
 
-    /// The items of an array or a map. A block with a negative count also states its size.
+    /// The items of an array or a map.
     fn blocks(&mut self, [open, close]: [char; 2], item: impl Fn(&mut Self, u64) -> Walked) -> Walked {
         self.output.put(|| open)?;
         let mut index = 0;
-        loop {
-            let count = self.long()?;
-            if count == 0 {
-                return self.output.put(|| close);
-            }
-            let size = if count < 0 { Some(self.length()?) } else { None };
-            let before = self.rest.len();
-            for _ in 0..count.unsigned_abs() {
-                self.output.put(|| if index > 0 { "," } else { "" })?;
-                item(self, index)?;
-                index += 1;
-            }
-            if size.is_some_and(|size| size != before - self.rest.len()) {
-                return Err(stop("the size of a block differs from that of its items"));
-            }
+        let mut blocks = Blocks::default();
+        while self.reader.next_item(&mut blocks)? {
+            self.output.put(|| if index > 0 { "," } else { "" })?;
+            item(self, index)?;
+            index += 1;
         }
+        self.output.put(|| close)
     }
 
-    pub fn choice<'c, T>(&mut self, choices: &'c [T], what: &str) -> Walked<&'c T> {
-        let index = self.long()?;
-        let choice = usize::try_from(index).ok().and_then(|index| choices.get(index));
-        choice.ok_or_else(|| stop(format_args!("the index {index} is outside the {} {what}", choices.len())))
-    }
-
-    pub fn string(&mut self) -> Walked<&'a str> {
-        let length = self.length()?;
-        let text = str::from_utf8(self.take(length)?).map_err(|_| stop("a string is not UTF-8"))?;
-        self.output.put(|| JsonString(text)).map(|()| text)
+    pub fn string(&mut self) -> Walked<Cow<'a, str>> {
+        let text = self.reader.string()?;
+        self.output.put(|| JsonString(&text))?;
+        Ok(text)
     }
 
     /// The logical type of a node, if the output shows logical types.
@@ -257,29 +231,10 @@ impl<'a, O: Output> Walker<'a, O> {
         }
     }
 
-    fn bytes(&mut self, node: &Node, length: usize) -> Walked {
-        let bytes = self.take(length)?;
+    fn bytes(&mut self, node: &Node, bytes: &[u8]) -> Walked {
         match self.logical(node).and_then(|logical| logical.print_decimal(bytes)) {
             Some(digits) => self.output.put(|| digits),
             None => self.output.put(|| Value::String(bytes.iter().copied().map(char::from).collect())),
         }
-    }
-
-    fn length(&mut self) -> Walked<usize> {
-        let length = self.long()?;
-        usize::try_from(length).map_err(|_| stop(format_args!("the length {length} is negative")))
-    }
-
-    /// A zigzag varint.
-    pub fn long(&mut self) -> Walked<i64> {
-        read_varint(&mut self.rest).map(from_zigzag)
-    }
-
-    pub fn array<const N: usize>(&mut self) -> Walked<[u8; N]> {
-        Ok(self.take(N)?.try_into().expect("the slice has N bytes"))
-    }
-
-    fn take(&mut self, length: usize) -> Walked<&'a [u8]> {
-        take(&mut self.rest, length)
     }
 }

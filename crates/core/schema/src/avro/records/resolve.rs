@@ -6,14 +6,14 @@ use super::read::{Discard, Walker, walk_with};
 use super::write::encode_absent;
 use crate::avro::compatibility::reads;
 use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
+use crate::binary::avro::{write_bytes, write_long};
 use crate::error::Quoted;
-use crate::record::{Stop, Walked, check_length, stop, to_zigzag, too_complex, write_varint};
+use crate::record::{Stop, Walked, check_length, stop, too_complex};
 
 pub fn resolve(reader: &AvroSchema, writer: &AvroSchema, record: &[u8], out: &mut Vec<u8>) -> Walked {
     let (start, mut with_length) = (out.len(), Vec::new());
     if writer.is_raw_bytes() {
-        write_varint(&mut with_length, to_zigzag(record.len() as i64));
-        with_length.extend_from_slice(record);
+        write_bytes(&mut with_length, record);
     }
     walk_with(writer, if writer.is_raw_bytes() { &with_length } else { record }, Discard, |input| {
         Resolver { reader, writer, input, start, out }.value(reader.root, writer.root)
@@ -54,11 +54,11 @@ fn matches(reader: &Node, writer: &Node) -> bool {
 
 impl Resolver<'_, '_> {
     fn value(&mut self, reader_id: NodeId, writer_id: NodeId) -> Walked {
-        self.input.budget.descend().map_err(too_complex)?;
+        self.input.reader.budget.descend().map_err(too_complex)?;
         let (reader, writer) = (&self.reader.nodes[reader_id], &self.writer.nodes[writer_id]);
         match (&reader.shape, &writer.shape) {
             (_, Shape::Union(branches)) => {
-                let branch = *self.input.choice(branches, "branches of the union")?;
+                let branch = *self.input.reader.branch(branches)?;
                 self.value(reader_id, branch)?;
             }
             (Shape::Union(branches), _) => {
@@ -75,7 +75,7 @@ impl Resolver<'_, '_> {
             (Shape::Array(ours), Shape::Array(theirs)) => self.blocks(false, *ours, *theirs)?,
             (Shape::Map(ours), Shape::Map(theirs)) => self.blocks(true, *ours, *theirs)?,
             (Shape::Enum { symbols: known, default }, Shape::Enum { symbols, .. }) => {
-                let symbol = self.input.choice(symbols, "symbols of the enum")?;
+                let symbol = self.input.reader.symbol(symbols)?;
                 let position = |wanted: &String| known.iter().position(|it| it == wanted);
                 let index = position(symbol).or_else(|| position(default.as_ref()?));
                 let unknown = || {
@@ -91,18 +91,16 @@ impl Resolver<'_, '_> {
             }
             _ => return Err(unreadable(reader, writer)),
         }
-        self.input.budget.ascend();
+        self.input.reader.budget.ascend();
         check_length(self.out.len() - self.start)
     }
 
     fn primitive(&mut self, reader: Primitive, writer: Primitive, writer_id: NodeId) -> Walked {
         use Primitive::{Double, Float, Int, Long};
         match (reader, writer) {
-            (Float, Int | Long) => self.out.extend((self.input.long()? as f32).to_le_bytes()),
-            (Double, Int | Long) => self.out.extend((self.input.long()? as f64).to_le_bytes()),
-            (Double, Float) => {
-                self.out.extend(f64::from(f32::from_le_bytes(self.input.array()?)).to_le_bytes())
-            }
+            (Float, Int | Long) => self.out.extend((self.input.reader.long()? as f32).to_le_bytes()),
+            (Double, Int | Long) => self.out.extend((self.input.reader.long()? as f64).to_le_bytes()),
+            (Double, Float) => self.out.extend(f64::from(self.input.reader.float()?).to_le_bytes()),
             (Primitive::String, _) => self.copy(|it| it.string().map(drop))?,
             _ => self.copy(|it| it.value(writer_id))?,
         }
@@ -149,10 +147,10 @@ impl Resolver<'_, '_> {
     fn blocks(&mut self, has_keys: bool, reader: NodeId, writer: NodeId) -> Walked {
         let mut index = 0_u64;
         loop {
-            let count = self.input.long()?;
+            let count = self.input.reader.long()?;
             if count < 0 {
                 // The size of the block, which changes.
-                self.input.long()?;
+                self.input.reader.long()?;
             }
             self.long(count.wrapping_abs());
             if count == 0 {
@@ -170,13 +168,13 @@ impl Resolver<'_, '_> {
 
     /// Copies the bytes that `read` consumes.
     fn copy(&mut self, read: impl FnOnce(&mut Walker<'_, Discard>) -> Walked) -> Walked {
-        let before = self.input.rest;
+        let before = self.input.reader.rest();
         read(self.input)?;
-        self.out.extend_from_slice(&before[..before.len() - self.input.rest.len()]);
+        self.out.extend_from_slice(&before[..before.len() - self.input.reader.rest().len()]);
         Ok(())
     }
 
     fn long(&mut self, number: i64) {
-        write_varint(self.out, to_zigzag(number));
+        write_long(self.out, number);
     }
 }

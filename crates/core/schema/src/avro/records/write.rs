@@ -5,11 +5,11 @@
 
 use super::logical::Logical;
 use crate::avro::{AvroSchema, Field, Node, NodeId, Primitive, Record, Shape};
+use crate::binary::avro::{write_bytes, write_long};
 use crate::error::Quoted;
 use crate::limits::{Budget, MAX_RECORD_STEPS};
 use crate::record::{
-    AvroStyle, Stop, Walked, ambiguous, check_length, mismatch, missing_field, to_zigzag, too_complex,
-    unknown_field, write_varint,
+    AvroStyle, Stop, Walked, ambiguous, check_length, mismatch, missing_field, too_complex, unknown_field,
 };
 use crate::value::decimal::Decimal;
 use crate::value::number::as_float;
@@ -86,12 +86,11 @@ impl Encoder<'_> {
     }
 
     fn long(&mut self, number: i64) {
-        write_varint(self.out, to_zigzag(number));
+        write_long(self.out, number);
     }
 
     fn with_length(&mut self, bytes: &[u8]) {
-        self.long(bytes.len() as i64);
-        self.out.extend_from_slice(bytes);
+        write_bytes(self.out, bytes);
     }
 
     fn scalar(&mut self, node: &Node, value: &Value) -> Walked {

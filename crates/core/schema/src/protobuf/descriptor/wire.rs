@@ -1,6 +1,6 @@
 //! The Protobuf wire format, as far as descriptors use it.
 
-use crate::record::write_varint;
+use crate::binary::{self, Strictness, write_varint};
 
 /// The bytes are not a Protobuf message.
 #[derive(Debug)]
@@ -14,15 +14,7 @@ pub struct Fields<'a> {
 }
 
 fn read_varint(bytes: &mut &[u8]) -> Result<u64, Malformed> {
-    let mut value = 0;
-    for shift in (0..64).step_by(7) {
-        let byte = *bytes.split_off_first().ok_or(Malformed)?;
-        value |= u64::from(byte & 0x7f) << shift;
-        if byte < 0x80 {
-            return Ok(value);
-        }
-    }
-    Err(Malformed)
+    binary::read_varint(bytes, Strictness::Lenient).map_err(|_| Malformed)
 }
 
 fn read_bytes<'a>(bytes: &mut &'a [u8], length: u64) -> Result<&'a [u8], Malformed> {

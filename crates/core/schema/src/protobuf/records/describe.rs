@@ -53,9 +53,9 @@ pub enum ProtobufType {
     Bytes,
     /// The first name of each number.
     Enum(Vec<(i32, String)>),
-    /// A position among the messages.
+    /// A message or a group: a position among the messages.
     Message(usize),
-    /// A group, or a type that is not defined.
+    /// A type that is not defined.
     Other,
 }
 
@@ -80,8 +80,8 @@ fn field(messages: &Messages, message: &Message, field: &Field) -> ProtobufField
         Kind::String { .. } => ProtobufType::String,
         Kind::Bytes => ProtobufType::Bytes,
         Kind::Enum(id) => ProtobufType::Enum(messages.enums[id].names.clone().into_iter().collect()),
-        Kind::Message(id) => ProtobufType::Message(id),
-        Kind::Group(_) | Kind::Undefined(_) => ProtobufType::Other,
+        Kind::Message(id) | Kind::Group(id) => ProtobufType::Message(id),
+        Kind::Undefined(_) => ProtobufType::Other,
     };
     let label = match field.cardinality {
         Cardinality::Implicit => ProtobufLabel::Implicit,

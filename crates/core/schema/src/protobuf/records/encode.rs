@@ -6,7 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 
 use super::special::{self, Special};
-use super::wire::{WireType, write_bits, write_delimited, write_tag};
+use super::wire::{WireType, write_bits, write_delimited, write_group, write_tag};
 use super::{Cardinality, Enum, Field, Integer, Kind, Message, MessageId, Messages, deeper, undefined};
 use crate::error::Quoted;
 use crate::record::{Walked, mismatch, missing_field, stop, unknown_field};
@@ -137,11 +137,7 @@ impl Encoder<'_> {
             Kind::Message(id) => {
                 write_delimited(out, field.number, |out| self.message(*id, value, out, depth))?
             }
-            Kind::Group(id) => {
-                write_tag(out, field.number, WireType::StartGroup);
-                self.message(*id, value, out, depth)?;
-                write_tag(out, field.number, WireType::EndGroup);
-            }
+            Kind::Group(id) => write_group(out, field.number, |out| self.message(*id, value, out, depth))?,
             Kind::String { .. } | Kind::Bytes if is_implicit && value.as_str() == Some("") => {}
             Kind::String { .. } => {
                 write_bytes(

@@ -22,6 +22,7 @@ use crate::record::rows::{FieldInfo, Fields, Types};
 use crate::record::{Stop, Walked, above_limit, stop};
 use special::Special;
 
+pub(crate) use super::ast::MAX_FIELD_NUMBER;
 pub(crate) use check::validate;
 pub(crate) use compile::compile;
 pub(crate) use describe::describe;
@@ -167,6 +168,11 @@ impl Messages {
         })
     }
 
+    pub fn is_group(&self, id: MessageId, number: u64) -> bool {
+        let field = self.messages.get(id).and_then(|message| message.fields.get(message.position(number)?));
+        field.is_some_and(|field| matches!(field.kind, Kind::Group(_)))
+    }
+
     pub fn indexes(&self, id: MessageId) -> Vec<usize> {
         let places =
             std::iter::successors(self.messages[id].place, |(parent, _)| self.messages[(*parent)?].place);
@@ -233,7 +239,7 @@ impl Fields for Messages {
 }
 
 /// The depth of a message inside one at `depth`.
-fn deeper(depth: usize) -> Walked<usize> {
+pub(crate) fn deeper(depth: usize) -> Walked<usize> {
     if depth >= MAX_MESSAGE_DEPTH {
         return Err(above_limit(format_args!(
             "its messages are nested more than {MAX_MESSAGE_DEPTH} levels deep"

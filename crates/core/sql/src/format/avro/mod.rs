@@ -1,10 +1,9 @@
-//! The format AVRO: schemas as a graph of nodes, their SQL types, and the schemas that are derived from types.
+//! The format AVRO: the SQL types of a schema's types, and the schemas that are derived from types.
 
 mod read;
 mod write;
 
-use std::collections::BTreeMap;
-
+use headwater_schema::{AvroShape, AvroType};
 use serde_json::Value as Json;
 
 use super::registry::Expansion;
@@ -47,73 +46,8 @@ struct Member {
 }
 
 impl Layout {
-    /// From a valid schema whose references have been resolved.
-    pub fn parse(text: &str) -> Result<Layout, String> {
-        let schema: Json = serde_json::from_str(text).map_err(|error| error.to_string())?;
-        let mut layout = Layout { nodes: Vec::new(), root: 0 };
-        layout.root = layout.add(&schema, "", &mut BTreeMap::new())?;
-        Ok(layout)
-    }
-
-    fn add(
-        &mut self,
-        schema: &Json,
-        namespace: &str,
-        named: &mut BTreeMap<String, usize>,
-    ) -> Result<usize, String> {
-        let id = self.nodes.len();
-        let kind = schema.as_str().or(schema["type"].as_str()).unwrap_or("union");
-        if let Some(known) = named.get(&format!("{namespace}.{kind}")).or(named.get(kind)) {
-            return Ok(*known);
-        }
-        self.nodes.push(Node::Null);
-        let name = schema["name"].as_str().unwrap_or_default();
-        let (namespace, name) =
-            name.rsplit_once('.').unwrap_or((schema["namespace"].as_str().unwrap_or(namespace), name));
-        if !name.is_empty() {
-            named.insert(format!("{namespace}.{name}").trim_start_matches('.').to_owned(), id);
-        }
-        let list = |json: &Json| json.as_array().cloned().unwrap_or_default();
-        self.nodes[id] = match kind {
-            "array" => Node::Array(self.add(&schema["items"], namespace, named)?),
-            "map" => Node::Map(self.add(&schema["values"], namespace, named)?),
-            "enum" => Node::Enum(
-                list(&schema["symbols"]).iter().filter_map(Json::as_str).map(str::to_owned).collect(),
-            ),
-            "union" => {
-                let mut branches = Vec::new();
-                for branch in schema.as_array().into_iter().flatten() {
-                    let name = branch
-                        .as_str()
-                        .or(branch["name"].as_str())
-                        .or(branch["type"].as_str())
-                        .unwrap_or_default();
-                    branches.push((
-                        name.rsplit('.').next().unwrap_or(name).to_owned(),
-                        self.add(branch, namespace, named)?,
-                    ));
-                }
-                Node::Union(branches)
-            }
-            "record" | "error" => {
-                let mut members = Vec::new();
-                for field in schema["fields"].as_array().into_iter().flatten() {
-                    let (name, node) = (
-                        field["name"].as_str().unwrap_or_default(),
-                        self.add(&field["type"], namespace, named)?,
-                    );
-                    members.push(Member {
-                        name: name.to_owned(),
-                        node,
-                        default: field.get("default").map(Json::to_string),
-                    });
-                }
-                let is_entry = name == "MapEntry" || schema["connect.internal.type"] == "MapEntry";
-                Node::Record { is_map_entry: is_entry && members.len() == 2, members }
-            }
-            _ => scalar(kind, schema)?,
-        };
-        Ok(id)
+    pub fn new(root: AvroType<'_>) -> Layout {
+        Layout { nodes: root.all_types().map(node).collect(), root: root.index() }
     }
 
     /// The branches of a union other than null.
@@ -162,30 +96,52 @@ impl Layout {
     }
 }
 
-fn scalar(kind: &str, schema: &Json) -> Result<Node, String> {
-    let logical = schema["logicalType"].as_str().unwrap_or_default().trim_start_matches("local-");
+fn simple_name(avro: AvroType<'_>) -> &str {
+    avro.branch_name().rsplit('.').next().unwrap_or_default()
+}
+
+fn node(avro: AvroType<'_>) -> Node {
+    let logical = avro.text_property("logicalType").unwrap_or_default().trim_start_matches("local-");
     let (logical, unit) = logical.split_once('-').unwrap_or((logical, ""));
     let unit =
         [("micros", 1_000), ("nanos", 1_000_000)].iter().find(|(name, _)| *name == unit).map_or(1, |it| it.1);
-    let number = |name: &str| schema[name].as_u64().and_then(|number| u32::try_from(number).ok());
-    let size = number("size").filter(|_| kind == "fixed").map(|size| size as usize);
-    Ok(match (kind, logical) {
-        ("null", _) => Node::Null,
-        ("boolean", _) => Node::Boolean,
-        ("int", "date") => Node::Integer(Type::Date, 1),
-        ("int" | "long", "time") => Node::Integer(Type::Time, unit),
-        ("long", "timestamp") => Node::Integer(Type::Timestamp, unit),
-        ("int", _) => Node::Integer(Type::Integer, 1),
-        ("long", _) => Node::Integer(Type::BigInt, 1),
-        ("float", _) => Node::Float,
-        ("double", _) => Node::Double,
-        ("string", _) => Node::String,
-        ("bytes" | "fixed", "decimal") => {
-            Node::Bytes(Type::decimal(number("precision").unwrap_or(64), number("scale").unwrap_or(0)), size)
+    let bytes = || match logical {
+        "decimal" => Type::decimal(
+            avro.integer_property("precision").unwrap_or(64),
+            avro.integer_property("scale").unwrap_or(0),
+        ),
+        _ => Type::Bytes,
+    };
+    match (avro.shape(), logical) {
+        (AvroShape::Null, _) => Node::Null,
+        (AvroShape::Boolean, _) => Node::Boolean,
+        (AvroShape::Int, "date") => Node::Integer(Type::Date, 1),
+        (AvroShape::Int | AvroShape::Long, "time") => Node::Integer(Type::Time, unit),
+        (AvroShape::Long, "timestamp") => Node::Integer(Type::Timestamp, unit),
+        (AvroShape::Int, _) => Node::Integer(Type::Integer, 1),
+        (AvroShape::Long, _) => Node::Integer(Type::BigInt, 1),
+        (AvroShape::Float, _) => Node::Float,
+        (AvroShape::Double, _) => Node::Double,
+        (AvroShape::String, _) => Node::String,
+        (AvroShape::Bytes, _) => Node::Bytes(bytes(), None),
+        (AvroShape::Fixed(size), _) => Node::Bytes(bytes(), Some(size)),
+        (AvroShape::Enum(symbols), _) => Node::Enum(symbols.to_vec()),
+        (AvroShape::Array(items), _) => Node::Array(items.index()),
+        (AvroShape::Map(values), _) => Node::Map(values.index()),
+        (AvroShape::Union(branches), _) => {
+            Node::Union(branches.into_iter().map(|it| (simple_name(it).to_owned(), it.index())).collect())
         }
-        ("bytes" | "fixed", _) => Node::Bytes(Type::Bytes, size),
-        _ => return Err(format!("The Avro type {kind} is not defined.")),
-    })
+        (AvroShape::Record(fields), _) => {
+            let is_entry = simple_name(avro) == "MapEntry"
+                || avro.text_property("connect.internal.type") == Some("MapEntry");
+            let members = fields.into_iter().map(|it| Member {
+                name: it.name.to_owned(),
+                node: it.field_type.index(),
+                default: it.default,
+            });
+            Node::Record { is_map_entry: is_entry && members.len() == 2, members: members.collect() }
+        }
+    }
 }
 
 /// The schema that Kafka Connect would make: every field may be null, and a map is a list of entries because its keys may be.

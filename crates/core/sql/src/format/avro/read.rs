@@ -1,33 +1,38 @@
-//! Reads Avro's binary encoding.
+//! From Avro records to values.
 
 use std::collections::BTreeMap;
 
+use headwater_schema::binary::{Strictness, avro};
+
 use super::{Layout, Member, Node};
-use crate::format::internal::{self, Input};
+use crate::format::internal;
 use crate::format::{adapt, find_field, from_number, in_field, mismatch};
 use crate::functions::Outcome;
-use crate::limits::MAX_ELEMENTS;
 use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 
 struct Reader<'a> {
     layout: &'a Layout,
-    input: Input<'a>,
-    /// The values that may still follow. A null takes no bytes, so the length of the record does not limit them.
-    budget: usize,
+    input: avro::Reader<'a>,
+    /// Whether the current column is only checked, so that its strings need not be copied.
+    is_unwanted: bool,
 }
 
 impl Layout {
-    pub fn read(&self, bytes: &[u8], ty: &Type) -> Outcome {
+    /// A field of the root record whose entry in `wanted` is false gets an unspecified value.
+    pub fn read(&self, bytes: &[u8], ty: &Type, wanted: &[bool]) -> Outcome {
         // Confluent's serializers write bare bytes without their length.
         if let Node::Bytes(own, None) = &self.nodes[self.root] {
             return adapt(from_bytes(bytes, own)?, ty);
         }
-        Reader { layout: self, input: Input(bytes), budget: MAX_ELEMENTS + 4 * bytes.len() }.value(
-            self.root,
-            Some(ty),
-            0,
-        )
+        let mut reader =
+            Reader { layout: self, input: avro::Reader::new(bytes, Strictness::Lenient), is_unwanted: false };
+        match (&self.nodes[self.root], ty) {
+            (Node::Record { members, .. }, Type::Struct(fields)) => {
+                Ok(Value::Struct(reader.record(members, fields, wanted)?.into()))
+            }
+            _ => reader.value(self.root, Some(ty)),
+        }
     }
 }
 
@@ -41,55 +46,60 @@ fn from_bytes(bytes: &[u8], ty: &Type) -> Outcome {
 
 impl Reader<'_> {
     /// Without a type the value is skipped.
-    fn value(&mut self, id: usize, ty: Option<&Type>, depth: usize) -> Outcome {
-        self.budget = self.budget.checked_sub(1).ok_or("The record has too many values.")?;
-        let (layout, input) = (self.layout, &mut self.input);
-        let value = match &layout.nodes[id] {
+    fn value(&mut self, id: usize, ty: Option<&Type>) -> Outcome {
+        self.input.enter()?;
+        let layout = self.layout;
+        let value = self.content(&layout.nodes[id], ty);
+        self.input.leave();
+        value
+    }
+
+    fn content(&mut self, node: &Node, ty: Option<&Type>) -> Outcome {
+        let input = &mut self.input;
+        let value = match node {
             Node::Null => Value::Null,
-            Node::Boolean => (input.array()? != [0]).into(),
+            Node::Boolean => input.boolean()?.into(),
             Node::Integer(own, unit) => from_number(input.long()?.div_euclid(*unit), own)?,
-            Node::Float => f64::from(f32::from_le_bytes(input.array()?)).into(),
-            Node::Double => f64::from_le_bytes(input.array()?).into(),
-            Node::String if ty.is_none() => input.bytes().map(|_| Value::Null)?,
-            Node::String => internal::text(input.bytes()?),
-            Node::Bytes(own, Some(size)) => from_bytes(input.take(*size)?, own)?,
-            Node::Bytes(own, None) => from_bytes(input.bytes()?, own)?,
-            Node::Enum(symbols) => {
-                (**symbols.get(input.long()? as usize).ok_or("An enum has no such symbol.")?).into()
+            Node::Float => f64::from(input.float()?).into(),
+            Node::Double => input.double()?.into(),
+            Node::String if ty.is_none_or(|ty| self.is_unwanted && *ty == Type::String) => {
+                input.bytes().map(|_| Value::Null)?
             }
-            node => return self.nested(node, ty, Input::deeper(depth)?),
+            Node::String => (*input.string()?).into(),
+            Node::Bytes(own, Some(size)) => from_bytes(input.fixed(*size)?, own)?,
+            Node::Bytes(own, None) => from_bytes(input.bytes()?, own)?,
+            Node::Enum(symbols) => input.symbol(symbols)?.as_str().into(),
+            node => return self.nested(node, ty),
         };
         ty.map_or(Ok(Value::Null), |ty| adapt(value, ty))
     }
 
-    fn nested(&mut self, node: &Node, ty: Option<&Type>, depth: usize) -> Outcome {
+    fn nested(&mut self, node: &Node, ty: Option<&Type>) -> Outcome {
         let (mut items, mut entries) = (Vec::new(), BTreeMap::new());
         match (node, ty) {
-            (Node::Union(branches), _) => return self.union(branches, ty, depth),
+            (Node::Union(branches), _) => return self.union(branches, ty),
             (Node::Record { members, .. }, Some(Type::Struct(fields))) => {
-                return Ok(Value::Struct(self.record(members, fields, depth)?.into()));
+                return Ok(Value::Struct(self.record(members, fields, &[])?.into()));
             }
-            (Node::Record { members, .. }, None) => drop(self.record(members, &[], depth)?),
-            (Node::Array(item), None) => self.blocks(|it| it.value(*item, None, depth).map(drop))?,
+            (Node::Record { members, .. }, None) => drop(self.record(members, &[], &[])?),
+            (Node::Array(item), None) => self.blocks(|it| it.value(*item, None).map(drop))?,
             (Node::Array(item), Some(Type::Array(ty))) => {
-                self.blocks(|it| it.value(*item, Some(ty), depth).map(|value| items.push(value)))?;
+                self.blocks(|it| it.value(*item, Some(ty)).map(|value| items.push(value)))?;
                 return Ok(items.into());
             }
             (Node::Array(item), Some(whole @ Type::Map(key_type, value_type))) => {
                 let [key, value] = self.layout.entry(*item).ok_or_else(|| mismatch("an array", whole))?;
                 self.blocks(|it| {
-                    entries.insert(
-                        it.value(key, Some(key_type), depth)?,
-                        it.value(value, Some(value_type), depth)?,
-                    );
+                    entries.insert(it.value(key, Some(key_type))?, it.value(value, Some(value_type))?);
                     Ok(())
                 })?;
             }
-            (Node::Map(value), None) => {
-                self.blocks(|it| it.input.bytes().and_then(|_| it.value(*value, None, depth)).map(drop))?
-            }
+            (Node::Map(value), None) => self.blocks(|it| {
+                it.input.bytes()?;
+                it.value(*value, None).map(drop)
+            })?,
             (Node::Map(value), Some(Type::Map(_, ty))) => self.blocks(|it| {
-                entries.insert(internal::text(it.input.bytes()?), it.value(*value, Some(ty), depth)?);
+                entries.insert(Value::from(&*it.input.string()?), it.value(*value, Some(ty))?);
                 Ok(())
             })?,
             (_, ty) => {
@@ -99,25 +109,28 @@ impl Reader<'_> {
         Ok(if ty.is_some() { Value::Map(entries.into()) } else { Value::Null })
     }
 
-    fn union(&mut self, branches: &[(String, usize)], ty: Option<&Type>, depth: usize) -> Outcome {
-        let (name, node) = branches.get(self.input.long()? as usize).ok_or("A union has no such branch.")?;
+    fn union(&mut self, branches: &[(String, usize)], ty: Option<&Type>) -> Outcome {
+        let (name, node) = self.input.branch(branches)?;
         if let Some(Type::Struct(fields)) = ty
             && self.layout.branches(branches).nth(1).is_some()
             && let Some(index) = find_field(fields, name, 0)
         {
             let mut row = vec![Value::Null; fields.len()];
-            row[index] = self.value(*node, Some(&fields[index].ty), depth)?;
+            row[index] = self.value(*node, Some(&fields[index].ty))?;
             return Ok(Value::Struct(row.into()));
         }
-        self.value(*node, ty, depth)
+        self.value(*node, ty)
     }
 
-    fn record(&mut self, members: &[Member], fields: &[Field], depth: usize) -> Result<Row, String> {
+    fn record(&mut self, members: &[Member], fields: &[Field], wanted: &[bool]) -> Result<Row, String> {
         let (mut row, mut hint) = (vec![Value::Null; fields.len()], 0);
         for member in members {
             let index = find_field(fields, &member.name, hint);
+            if let Some(is_wanted) = index.and_then(|index| wanted.get(index)) {
+                self.is_unwanted = !is_wanted;
+            }
             let value = self
-                .value(member.node, index.map(|index| &fields[index].ty), depth)
+                .value(member.node, index.map(|index| &fields[index].ty))
                 .map_err(in_field(&member.name))?;
             if let Some(index) = index {
                 (row[index], hint) = (value, index + 1);
@@ -127,14 +140,10 @@ impl Reader<'_> {
     }
 
     fn blocks(&mut self, mut item: impl FnMut(&mut Self) -> Result<(), String>) -> Result<(), String> {
-        loop {
-            let count = match self.input.long()? {
-                0 => return Ok(()),
-                // A negative count is followed by the size of the block.
-                count @ ..0 => self.input.long().map(|_| count.unsigned_abs())?,
-                count => count as u64,
-            };
-            (0..count).try_for_each(|_| item(self))?;
+        let mut blocks = avro::Blocks::default();
+        while self.input.next_item(&mut blocks)? {
+            item(self)?;
         }
+        Ok(())
     }
 }

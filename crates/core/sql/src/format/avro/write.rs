@@ -1,9 +1,9 @@
-//! Writes Avro's binary encoding.
+//! From values to Avro records.
 
 use bigdecimal::RoundingMode;
+use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 
 use super::{Layout, Member, Node};
-use crate::format::internal::{write_bytes, write_long};
 use crate::format::registry::Expansion;
 use crate::format::{find_field, in_field, read_json};
 use crate::types::{Field, Type};
@@ -28,34 +28,34 @@ impl Layout {
             (Node::Integer(own, unit), ..) => {
                 let number = value.as_i64().and_then(|number| number.checked_mul(*unit));
                 write_long(
+                    out,
                     number
                         .filter(|it| *own != Type::Integer || i32::try_from(*it).is_ok())
                         .ok_or_else(misfit)?,
-                    out,
                 );
             }
             (Node::Float, ..) => out.extend((value.as_f64().ok_or_else(misfit)? as f32).to_le_bytes()),
             (Node::Double, ..) => out.extend(value.as_f64().ok_or_else(misfit)?.to_le_bytes()),
-            (Node::String, Value::String(text), _) => write_bytes(text.as_bytes(), out),
-            (Node::Bytes(own, None), ..) => write_bytes(&to_bytes(value, own, None).ok_or_else(misfit)?, out),
+            (Node::String, Value::String(text), _) => write_bytes(out, text.as_bytes()),
+            (Node::Bytes(own, None), ..) => write_bytes(out, &to_bytes(value, own, None).ok_or_else(misfit)?),
             (Node::Bytes(own, size), ..) => out.extend(to_bytes(value, own, *size).ok_or_else(misfit)?),
             (Node::Enum(symbols), Value::String(text), _) => {
                 let index = symbols.iter().position(|symbol| **symbol == **text);
-                write_long(index.ok_or_else(|| format!("The enum has no symbol {text}."))? as i64, out);
+                write_long(out, index.ok_or_else(|| format!("The enum has no symbol {text}."))? as i64);
             }
             (Node::Array(item), Value::Array(items), Type::Array(ty)) => {
-                write_block(items.iter(), out, |value, out| self.write_node(*item, value, ty, out))?;
+                write_block(out, items.iter(), |out, value| self.write_node(*item, value, ty, out))?;
             }
             (Node::Array(item), Value::Map(entries), Type::Map(key_type, value_type)) => {
                 let [key_node, value_node] = self.entry(*item).ok_or_else(misfit)?;
-                write_block(entries.iter(), out, |(key, value), out| {
+                write_block(out, entries.iter(), |out, (key, value)| {
                     self.write_node(key_node, key, key_type, out)?;
                     self.write_node(value_node, value, value_type, out)
                 })?;
             }
             (Node::Map(node), Value::Map(entries), Type::Map(_, ty)) => {
-                write_block(entries.iter(), out, |(key, value), out| {
-                    write_bytes(key.as_str().ok_or("A key of a map is NULL.")?.as_bytes(), out);
+                write_block(out, entries.iter(), |out, (key, value)| {
+                    write_bytes(out, key.as_str().ok_or("A key of a map is NULL.")?.as_bytes());
                     self.write_node(*node, value, ty, out)
                 })?
             }
@@ -109,7 +109,7 @@ impl Layout {
                 _ => (value, ty),
             };
             if value.is_null() == matches!(self.nodes[*node], Node::Null) {
-                write_long(index as i64, out);
+                write_long(out, index as i64);
                 match self.write_node(*node, value, ty, out) {
                     Ok(()) => return Ok(()),
                     Err(error) => failure = Some(error),
@@ -142,17 +142,4 @@ fn to_bytes(value: &Value, own: &Type, size: Option<usize>) -> Option<Vec<u8>> {
         _ => return None,
     };
     size.is_none_or(|size| size == bytes.len()).then_some(bytes)
-}
-
-fn write_block<T>(
-    mut items: impl ExactSizeIterator<Item = T>,
-    out: &mut Vec<u8>,
-    write: impl Fn(T, &mut Vec<u8>) -> Result<(), String>,
-) -> Result<(), String> {
-    if items.len() > 0 {
-        write_long(items.len() as i64, out);
-    }
-    items.try_for_each(|item| write(item, out))?;
-    out.push(0);
-    Ok(())
 }

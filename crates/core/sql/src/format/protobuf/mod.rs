@@ -5,20 +5,16 @@ mod write;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType};
+use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType, RecordCodec};
 
 use super::ProtobufNulls;
 use super::registry::{Expansion, check_field_name};
 use crate::types::{Field, Type};
 
-const VARINT: u64 = 0;
-const FIXED_64: u64 = 1;
-const DELIMITED: u64 = 2;
-const FIXED_32: u64 = 5;
-
 pub(super) struct Layout {
     messages: Vec<(ProtobufMessage, Role)>,
     by_name: BTreeMap<String, usize>,
+    codec: RecordCodec,
 }
 
 /// What a message represents.
@@ -60,11 +56,12 @@ impl Role {
 }
 
 impl Layout {
-    pub fn new(messages: Vec<ProtobufMessage>) -> Layout {
+    pub fn new(codec: &RecordCodec) -> Layout {
+        let messages = codec.protobuf_messages().unwrap_or_default();
         let by_name =
             messages.iter().enumerate().map(|(id, message)| (message.full_name.clone(), id)).collect();
         let roles: Vec<Role> = messages.iter().map(Role::of).collect();
-        Layout { messages: messages.into_iter().zip(roles).collect(), by_name }
+        Layout { messages: messages.into_iter().zip(roles).collect(), by_name, codec: codec.clone() }
     }
 
     pub fn message(&self, full_name: &str) -> Option<usize> {
@@ -125,18 +122,6 @@ fn scalar_type(ty: &ProtobufType) -> Option<Type> {
         ProtobufType::Bytes => Type::Bytes,
         ProtobufType::Message(_) | ProtobufType::Other => return None,
     })
-}
-
-fn wire_type(ty: &ProtobufType) -> u64 {
-    match ty {
-        ProtobufType::Varint { .. }
-        | ProtobufType::Zigzag { .. }
-        | ProtobufType::Bool
-        | ProtobufType::Enum(_) => VARINT,
-        ProtobufType::Fixed { is_64_bits: true, .. } | ProtobufType::Double => FIXED_64,
-        ProtobufType::Fixed { .. } | ProtobufType::Float => FIXED_32,
-        _ => DELIMITED,
-    }
 }
 
 /// The schema that Kafka Connect would make, with the names `ConnectDefault1` and so on.

@@ -1,41 +1,40 @@
-//! Reads Protobuf's wire format.
+//! From Protobuf records to values.
 
 use std::sync::Arc;
 
+use headwater_schema::binary::protobuf::{Occurrence, Raw, Reader, WireType};
+use headwater_schema::binary::{Strictness, from_zigzag};
 use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufType};
 
-use super::{DELIMITED, FIXED_32, FIXED_64, Layout, Role, VARINT, wire_type};
-use crate::format::internal::{self, Input, from_zigzag};
+use super::{Layout, Role};
+use crate::format::internal::{self, Input};
 use crate::format::{adapt, find_field, from_number, in_field, mismatch};
 use crate::functions::Outcome;
 use crate::temporal;
 use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 
-/// A value on the wire. The default is the default value of every type.
-#[derive(Clone, Copy, Default)]
-struct Raw<'a> {
-    bits: u64,
-    bytes: &'a [u8],
-}
-
-fn read_raw<'a>(input: &mut Input<'a>, wire_type: u64) -> Result<Raw<'a>, String> {
-    let bits = match wire_type {
-        VARINT | DELIMITED => input.varint()?,
-        FIXED_64 => u64::from_le_bytes(input.array()?),
-        FIXED_32 => u32::from_le_bytes(input.array()?).into(),
-        _ => return Err(format!("A field has the unsupported wire type {wire_type}.")),
-    };
-    Ok(Raw { bits, bytes: if wire_type == DELIMITED { input.take(bits as usize)? } else { &[] } })
-}
-
 impl Layout {
-    pub fn read(&self, id: usize, bytes: &[u8], fields: &[Field], depth: usize) -> Result<Row, String> {
+    /// A string whose entry in `wanted` is false is left NULL.
+    pub fn read(
+        &self,
+        id: usize,
+        bytes: &[u8],
+        fields: &[Field],
+        wanted: &[bool],
+        depth: usize,
+    ) -> Result<Row, String> {
         let (declared, mut hint) = (&self.messages[id].0.fields, 0);
-        let targets = declared
-            .iter()
-            .map(|field| find_field(fields, &field.name, hint).inspect(|index| hint = index + 1));
-        let targets: Vec<_> = targets.map(|index| index.map(|index| (index, &fields[index].ty))).collect();
+        let target = |field: &ProtobufField| {
+            let index = find_field(fields, &field.name, hint)?;
+            hint = index + 1;
+            let ty = &fields[index].ty;
+            let is_skipped = wanted.get(index) == Some(&false)
+                && *ty == Type::String
+                && field.field_type == ProtobufType::String;
+            (!is_skipped).then_some((index, ty))
+        };
+        let targets: Vec<_> = declared.iter().map(target).collect();
         let mut row = vec![Value::Null; fields.len()];
         self.read_into(id, bytes, &targets, &mut row, depth).map(|()| row)
     }
@@ -49,16 +48,15 @@ impl Layout {
         row: &mut [Value],
         depth: usize,
     ) -> Result<(), String> {
-        let (declared, mut input, depth) = (&self.messages[id].0.fields, Input(bytes), Input::deeper(depth)?);
-        while !input.0.is_empty() {
-            let tag = input.varint()?;
-            let raw = read_raw(&mut input, tag & 7)?;
-            if let Ok(position) = declared.binary_search_by_key(&(tag >> 3), |field| field.number)
+        let declared = &self.messages[id].0.fields;
+        let depth = Input::deeper(depth)?;
+        let mut reader = Reader::new(bytes, Strictness::Lenient);
+        while let Some(occurrence) = reader.next_field()? {
+            if let Ok(position) = declared.binary_search_by_key(&occurrence.number, |field| field.number)
                 && let Some((index, ty)) = targets[position]
             {
                 let field = &declared[position];
-                self.merge(field, (tag & 7, raw), ty, &mut row[index], depth)
-                    .map_err(in_field(&field.name))?;
+                self.merge(field, occurrence, ty, &mut row[index], depth).map_err(in_field(&field.name))?;
             }
         }
         for (field, (index, ty)) in
@@ -82,15 +80,17 @@ impl Layout {
     fn merge(
         &self,
         field: &ProtobufField,
-        (wire, raw): (u64, Raw<'_>),
+        Occurrence { wire_type, value: raw, .. }: Occurrence<'_>,
         ty: &Type,
         value: &mut Value,
         depth: usize,
     ) -> Result<(), String> {
         let (own, is_repeated) =
             (&field.field_type, matches!(field.label, ProtobufLabel::Repeated | ProtobufLabel::Map));
-        let is_packed = is_repeated && wire == DELIMITED && wire_type(own) != DELIMITED;
-        if wire != wire_type(own) && !is_packed {
+        let is_packed = is_repeated && wire_type == WireType::Delimited && own.wire_type() != wire_type;
+        // The stored text of a descriptor shows its groups as plain messages.
+        let is_group = wire_type == WireType::StartGroup && matches!(own, ProtobufType::Message(_));
+        if wire_type != own.wire_type() && !is_packed && !is_group {
             return Err("The field has another wire type than its schema says.".to_owned());
         }
         if is_repeated && value.is_null() {
@@ -113,14 +113,9 @@ impl Layout {
                 Arc::make_mut(entries).insert(key, value);
             }
             (_, Type::Array(item), Value::Array(items)) if is_packed => {
-                let mut input = Input(raw.bytes);
-                while !input.0.is_empty() {
-                    Arc::make_mut(items).push(self.single(
-                        own,
-                        read_raw(&mut input, wire_type(own))?,
-                        item,
-                        depth,
-                    )?);
+                let mut reader = Reader::new(raw.bytes, Strictness::Lenient);
+                while let Some(raw) = reader.next_packed(own.wire_type())? {
+                    Arc::make_mut(items).push(self.single(own, raw, item, depth)?);
                 }
             }
             (_, Type::Array(item), Value::Array(items)) => {
@@ -157,7 +152,7 @@ impl Layout {
         let role = self.messages[id].1;
         match (role, ty) {
             (_, Type::Struct(fields)) => {
-                return Ok(Value::Struct(self.read(id, bytes, fields, depth)?.into()));
+                return Ok(Value::Struct(self.read(id, bytes, fields, &[], depth)?.into()));
             }
             (Role::Struct | Role::Entry, _) => return Err(mismatch("a message", ty)),
             (Role::Wrapper, _) => {
@@ -168,11 +163,12 @@ impl Layout {
             }
             _ => {}
         }
-        let (mut parts, mut input) = ([Raw::default(); 5], Input(bytes));
-        while !input.0.is_empty() {
-            let tag = input.varint()?;
-            parts[Some(tag as usize >> 3).filter(|number| *number < 5).unwrap_or(0)] =
-                read_raw(&mut input, tag & 7)?;
+        let mut parts = [Raw::default(); 5];
+        let mut reader = Reader::new(bytes, Strictness::Lenient);
+        while let Some(Occurrence { number, value, .. }) = reader.next_field()? {
+            if let Some(part) = parts.get_mut(number as usize) {
+                *part = value;
+            }
         }
         let [_, a, b, c, d] = parts.map(|part| i64::from(part.bits as i32));
         let value = match role {

@@ -1,26 +1,18 @@
-//! Writes Protobuf's wire format.
+//! From values to Protobuf records.
 
+use headwater_schema::binary::protobuf::{
+    WireType, write_bits, write_bytes, write_delimited, write_group, write_tag,
+};
+use headwater_schema::binary::to_zigzag;
 use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufType};
 
-use super::{DELIMITED, FIXED_32, FIXED_64, Layout, Role, VARINT, wire_type};
-use crate::format::internal::{write_varint, zigzag};
+use super::{Layout, Role};
 use crate::format::{find_field, in_field};
 use crate::temporal;
 use crate::types::{Field, Type};
 use crate::value::Value;
 
 type Written = Result<(), String>;
-
-/// Writes a length-delimited field, whose content `write` appends.
-fn delimited(number: u64, out: &mut Vec<u8>, write: impl FnOnce(&mut Vec<u8>) -> Written) -> Written {
-    write_varint(number << 3 | DELIMITED, out);
-    let start = out.len();
-    write(out)?;
-    let length = out.len() - start;
-    write_varint(length as u64, out);
-    out[start..].rotate_left(length);
-    Ok(())
-}
 
 fn misfit(value: &Value, ty: &Type) -> String {
     if value.is_null() {
@@ -40,7 +32,7 @@ fn bits(own: &ProtobufType, value: &Value) -> Option<u64> {
             value.as_i64().filter(fits).map(|number| number as u64)
         }
         ProtobufType::Zigzag { is_64_bits } => {
-            value.as_i64().filter(|it| is_64_bits || i32::try_from(*it).is_ok()).map(zigzag)
+            value.as_i64().filter(|it| is_64_bits || i32::try_from(*it).is_ok()).map(to_zigzag)
         }
         ProtobufType::Float => value.as_f64().map(|number| (number as f32).to_bits().into()),
         ProtobufType::Double => value.as_f64().map(f64::to_bits),
@@ -52,27 +44,28 @@ fn bits(own: &ProtobufType, value: &Value) -> Option<u64> {
     }
 }
 
-fn write_bits(wire: u64, bits: u64, out: &mut Vec<u8>) {
-    match wire {
-        FIXED_64 => out.extend(bits.to_le_bytes()),
-        FIXED_32 => out.extend((bits as u32).to_le_bytes()),
-        _ => write_varint(bits, out),
-    }
-}
-
 impl Layout {
     pub fn write(&self, id: usize, values: &[Value], fields: &[Field], out: &mut Vec<u8>) -> Written {
         for (position, field) in self.messages[id].0.fields.iter().enumerate() {
             if let Some(index) = find_field(fields, &field.name, position) {
-                self.write_field(field, &values[index], &fields[index].ty, out)
+                self.write_field(id, field, &values[index], &fields[index].ty, out)
                     .map_err(in_field(&field.name))?;
             }
         }
         Ok(())
     }
 
-    fn write_field(&self, field: &ProtobufField, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Written {
-        let (own, wire) = (&field.field_type, wire_type(&field.field_type));
+    /// `owner` is the message that has the field.
+    fn write_field(
+        &self,
+        owner: usize,
+        field: &ProtobufField,
+        value: &Value,
+        ty: &Type,
+        out: &mut Vec<u8>,
+    ) -> Written {
+        let own = &field.field_type;
+        let wire = own.wire_type();
         match (field.label, value, ty, own) {
             (_, Value::Null, ..) => Ok(()),
             (ProtobufLabel::Implicit, ..) if bits(own, value) == Some(0) => Ok(()),
@@ -80,57 +73,78 @@ impl Layout {
                 Ok(())
             }
             (ProtobufLabel::Implicit | ProtobufLabel::Optional, ..) => {
-                self.write_single(field, value, ty, out)
+                self.write_single(owner, field, value, ty, out)
             }
             (_, Value::Map(entries), Type::Map(key_type, value_type), ProtobufType::Message(id))
                 if self.messages[*id].1 == Role::Entry =>
             {
                 let parts = &self.messages[*id].0.fields;
                 entries.iter().try_for_each(|(key, value)| {
-                    delimited(field.number, out, |out| {
-                        self.write_field(&parts[0], key, key_type, out)?;
-                        self.write_field(&parts[1], value, value_type, out)
+                    self.write_message(owner, field, out, |out| {
+                        self.write_field(*id, &parts[0], key, key_type, out)?;
+                        self.write_field(*id, &parts[1], value, value_type, out)
                     })
                 })
             }
-            (_, Value::Array(items), Type::Array(item), _) if wire == DELIMITED || items.is_empty() => {
-                items.iter().try_for_each(|value| self.write_single(field, value, item, out))
+            (_, Value::Array(items), Type::Array(item), _)
+                if wire == WireType::Delimited || items.is_empty() =>
+            {
+                items.iter().try_for_each(|value| self.write_single(owner, field, value, item, out))
             }
-            (_, Value::Array(items), Type::Array(item), _) => delimited(field.number, out, |out| {
+            (_, Value::Array(items), Type::Array(item), _) => write_delimited(out, field.number, |out| {
                 items.iter().try_for_each(|it| {
-                    bits(own, it).map(|bits| write_bits(wire, bits, out)).ok_or_else(|| misfit(it, item))
+                    bits(own, it).map(|bits| write_bits(out, wire, bits)).ok_or_else(|| misfit(it, item))
                 })
             }),
             _ => Err(misfit(value, ty)),
         }
     }
 
-    fn write_single(&self, field: &ProtobufField, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Written {
+    fn write_single(
+        &self,
+        owner: usize,
+        field: &ProtobufField,
+        value: &Value,
+        ty: &Type,
+        out: &mut Vec<u8>,
+    ) -> Written {
         let bytes = match (&field.field_type, value) {
             (_, Value::Null) => return Err(misfit(value, ty)),
             (ProtobufType::String, Value::String(text)) => text.as_bytes(),
             (ProtobufType::Bytes, Value::Bytes(bytes)) => bytes,
             (ProtobufType::Message(id), _) => {
-                return delimited(field.number, out, |out| self.write_nested(*id, value, ty, out));
+                return self.write_message(owner, field, out, |out| self.write_nested(*id, value, ty, out));
             }
             (own, _) => {
-                write_varint(field.number << 3 | wire_type(own), out);
+                write_tag(out, field.number, own.wire_type());
                 return bits(own, value)
-                    .map(|bits| write_bits(wire_type(own), bits, out))
+                    .map(|bits| write_bits(out, own.wire_type(), bits))
                     .ok_or_else(|| misfit(value, ty));
             }
         };
-        write_varint(field.number << 3 | DELIMITED, out);
-        write_varint(bytes.len() as u64, out);
-        out.extend_from_slice(bytes);
+        write_bytes(out, field.number, bytes);
         Ok(())
+    }
+
+    fn write_message(
+        &self,
+        owner: usize,
+        field: &ProtobufField,
+        out: &mut Vec<u8>,
+        content: impl FnOnce(&mut Vec<u8>) -> Written,
+    ) -> Written {
+        if self.codec.is_protobuf_group(owner, field.number) {
+            write_group(out, field.number, content)
+        } else {
+            write_delimited(out, field.number, content)
+        }
     }
 
     fn write_nested(&self, id: usize, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Written {
         let (message, role) = &self.messages[id];
         let numbers: [i64; 4] = match (role, value, ty) {
             (_, Value::Struct(values), Type::Struct(fields)) => return self.write(id, values, fields, out),
-            (Role::Wrapper, ..) => return self.write_field(&message.fields[0], value, ty, out),
+            (Role::Wrapper, ..) => return self.write_field(id, &message.fields[0], value, ty, out),
             (Role::Timestamp, Value::Timestamp(ms), _) => {
                 [ms.div_euclid(1_000), ms.rem_euclid(1_000) * 1_000_000, 0, 0]
             }
@@ -143,14 +157,20 @@ impl Layout {
             }
             (Role::Decimal, Value::Decimal(number), _) => {
                 let (digits, scale) = number.as_bigint_and_scale();
-                self.write_field(&message.fields[0], &digits.to_signed_bytes_be().into(), &Type::Bytes, out)?;
+                self.write_field(
+                    id,
+                    &message.fields[0],
+                    &digits.to_signed_bytes_be().into(),
+                    &Type::Bytes,
+                    out,
+                )?;
                 [0, number.digits() as i64, scale, 0]
             }
             _ => return Err(misfit(value, ty)),
         };
         for (number, field) in numbers.into_iter().zip(1..).filter(|(number, _)| *number != 0) {
-            write_varint(field << 3 | VARINT, out);
-            write_varint(number as u64, out);
+            write_tag(out, field, WireType::Varint);
+            write_bits(out, WireType::Varint, number as u64);
         }
         Ok(())
     }

@@ -7,11 +7,12 @@ use std::collections::{BTreeMap, BinaryHeap};
 use std::fmt::Display;
 use std::ops::Range;
 
+use headwater_schema::binary::avro::{write_bytes, write_long};
 use headwater_topology::Window;
 
 use super::Memory;
 use crate::error::{Error, Result};
-use crate::format::internal::{Input, max_size, write_bytes, write_list, write_long};
+use crate::format::internal::{Input, max_size, write_list};
 use crate::host::{Host, SpillFile};
 use crate::runtime::decoder::Key;
 use crate::value::Value;
@@ -70,13 +71,13 @@ fn failed(cause: impl Display) -> Error {
 
 fn write_entry((columns, window): &Key, version: &Version, out: &mut Vec<u8>) {
     write_list(columns, out);
-    write_long(window.is_some().into(), out);
+    write_long(out, window.is_some().into());
     if let Some(Window { start, end }) = *window {
-        write_long(start, out);
-        write_long(end, out);
+        write_long(out, start);
+        write_long(out, end);
     }
-    write_bytes(&version.row, out);
-    write_long(version.timestamp, out);
+    write_bytes(out, &version.row);
+    write_long(out, version.timestamp);
 }
 
 fn read_entry(input: &mut Input<'_>) -> Result<(Key, Version)> {
