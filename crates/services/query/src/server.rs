@@ -28,7 +28,7 @@ const MAX_DEFAULT_THREADS: usize = 12;
 pub(crate) struct Server {
     pub context: Context,
     pub service_id: String,
-    catalog: OnceCell<CatalogLog>,
+    pub catalog: OnceCell<CatalogLog>,
     pool: OnceCell<Pool>,
     pub persistent: persistent::Instances,
     pub transient: transient::Active,
