@@ -55,14 +55,16 @@ pub(crate) fn is_session(path: &str) -> bool {
     matches!(path, "/api/session" | "/api/session/oidc" | "/api/session/oidc/callback")
 }
 
-/// Reads, produced records, and requests that their handler or another service records.
+/// Reads, produced records, and requests that their handler or SQL records. The registry and Connect may be other programs.
 pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
     matches!(
         Vec::from_iter(path.split('/').skip(2)).as_slice(),
         ["session" | "topic-stats" | "saved"]
             | ["group", "reset-preview" | "offsets"]
-            | ["topics", _, "check" | "dead-letters" | "records"]
-            | ["sql" | "registry" | "connect", ..]
+            | ["topics", _, "check" | "dead-letters" | "records" | "reassignment-preview"]
+            | ["sql", ..]
+            | ["registry", "compatibility", ..]
+            | ["connect", "connector-plugins", ..]
     )
 }
 
