@@ -3,18 +3,23 @@
 use super::Row;
 
 pub(super) const LAYERS: &[Row] = &[
-    Row { folder: "crates/types/base", ours: &[], others: &[] },
+    Row { folder: "crates/types/java", ours: &[], others: &[] },
+    Row { folder: "crates/types/base", ours: &["java"], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
     Row {
         folder: "crates/types/records",
         ours: &["base"],
-        others: &["crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
+        others: &["twox-hash", "crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
     },
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
     Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &[] },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
     // The metadata log is truncated by the same rule as any partition.
-    Row { folder: "crates/core/raft", ours: &["base", "protocol", "records", "replica"], others: &[] },
+    Row {
+        folder: "crates/core/raft",
+        ours: &["base", "protocol", "records", "replica"],
+        others: &["serde_json"],
+    },
     Row { folder: "crates/core/metadata", ours: &["base", "protocol"], others: &["imbl"] },
     // Authentication primitives: hashes and constant-time comparison. A separate crate, so that users of our client compile no server
     // code.
@@ -23,10 +28,11 @@ pub(super) const LAYERS: &[Row] = &[
         ours: &["base"],
         others: &["base64", "hmac", "pbkdf2", "serde_json", "sha2", "subtle"],
     },
+    Row { folder: "crates/core/audit", ours: &["base", "protocol"], others: &["serde", "serde_json"] },
     // Regular expressions map certificate names to users.
     Row {
         folder: "crates/core/security",
-        ours: &["base", "login", "metadata"],
+        ours: &["java", "base", "audit", "login", "metadata"],
         others: &["hmac", "regex", "sha2", "subtle"],
     },
     // The controller enforces mutation quotas, and the broker all others.
@@ -34,7 +40,7 @@ pub(super) const LAYERS: &[Row] = &[
     // The controller stores only the keys that verify a SCRAM proof, not the salted password.
     Row {
         folder: "crates/core/controller",
-        ours: &["base", "protocol", "metadata", "security", "quota"],
+        ours: &["java", "base", "protocol", "metadata", "security", "quota"],
         others: &["imbl"],
     },
     Row { folder: "crates/core/coordinator", ours: &["base", "protocol", "metadata"], others: &[] },
@@ -42,7 +48,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/core/group",
         ours: &["base", "protocol", "metadata", "coordinator"],
-        others: &["imbl", "regex"],
+        others: &["twox-hash", "imbl", "regex"],
     },
     // Lists of transactions are filtered by a regular expression.
     Row {
@@ -62,28 +68,39 @@ pub(super) const LAYERS: &[Row] = &[
     // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular expressions.
     Row {
         folder: "crates/core/schema",
-        ours: &[],
+        ours: &["java"],
         others: &["base64", "md-5", "regex", "regex-syntax", "serde_json"],
     },
     // Files come as CSV or JSON, in UTF-8 or UTF-16.
     Row {
         folder: "crates/core/import",
         ours: &["schema"],
-        others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json"],
+        others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json", "sha2"],
     },
     // The records of `_schemas` are JSON.
     Row { folder: "crates/core/subjects", ours: &["schema"], others: &["imbl", "serde", "serde_json"] },
     // Decimals, regular expressions and the JSON parser come from libraries.
     Row {
         folder: "crates/core/connect-data",
-        ours: &[],
+        ours: &["java"],
         others: &["base64", "bigdecimal", "regex", "serde", "serde_json"],
     },
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
         folder: "crates/core/sql",
-        ours: &["schema", "topology"],
-        others: &["base64", "bigdecimal", "jiff", "md-5", "regex", "serde", "serde_json", "sqlparser"],
+        ours: &["java", "schema", "topology"],
+        others: &[
+            "base64",
+            "bigdecimal",
+            "hashbrown",
+            "jiff",
+            "md-5",
+            "regex",
+            "rustc-hash",
+            "serde",
+            "serde_json",
+            "sqlparser",
+        ],
     },
     Row { folder: "crates/shell/macros", ours: &[], others: &["proc-macro2", "quote", "syn"] },
     Row {
@@ -116,6 +133,7 @@ pub(super) const LAYERS: &[Row] = &[
             "p521",
             "pbkdf2",
             "rc2",
+            "rsa",
             "rustls",
             "rustls-webpki",
             "sha1",
@@ -133,6 +151,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/shell/broker",
         ours: &[
+            "java",
             "base",
             "protocol",
             "records",
@@ -140,6 +159,7 @@ pub(super) const LAYERS: &[Row] = &[
             "raft",
             "replica",
             "metadata",
+            "audit",
             "security",
             "quota",
             "controller",
@@ -161,6 +181,7 @@ pub(super) const LAYERS: &[Row] = &[
         others: &["futures-core", "regex", "serde", "serde_json", "tracing"],
     },
     Row { folder: "crates/shell/health", ours: &["base", "client"], others: &["futures-util"] },
+    Row { folder: "crates/services/platform", ours: &[], others: &["serde", "serde_json"] },
     Row { folder: "crates/services/listener", ours: &["client"], others: &["tokio", "tracing"] },
     Row {
         folder: "crates/services/failure-store",
@@ -185,13 +206,14 @@ pub(super) const LAYERS: &[Row] = &[
     // HTTP is axum on hyper. `rustix` passes listening sockets from a node to its child process. `ring` makes session tokens.
     Row {
         folder: "crates/services/host",
-        ours: &["macros", "base", "login", "runtime", "tls", "client", "http"],
+        ours: &["macros", "base", "audit", "login", "runtime", "tls", "oauth", "client", "platform", "http"],
         others: &[
             "axum",
             "base64",
             "http-body-util",
             "hyper",
             "hyper-util",
+            "percent-encoding",
             "ring",
             "rustix",
             "serde",
@@ -256,6 +278,7 @@ pub(super) const LAYERS: &[Row] = &[
             "security",
             "client",
             "health",
+            "protocol",
             "host",
             "serdes",
             "redrive",
@@ -267,10 +290,12 @@ pub(super) const LAYERS: &[Row] = &[
             "csv",
             "flate2",
             "futures-core",
+            "percent-encoding",
             "rmpv",
             "rust-embed",
             "serde",
             "serde_json",
+            "sha2",
             "tokio",
             "tracing",
         ],
@@ -313,7 +338,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/change-events",
-        ours: &["connect-data", "connector-api"],
+        ours: &["java", "connect-data", "connector-api"],
         others: &["base64", "md-5", "regex", "ring", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {
@@ -469,7 +494,7 @@ pub(super) const LAYERS: &[Row] = &[
     },
     Row {
         folder: "crates/services/query",
-        ours: &["schema", "sql", "client", "host", "serdes", "streams", "http"],
+        ours: &["base", "schema", "sql", "client", "host", "serdes", "streams", "http"],
         others: &[
             "axum",
             "base64",
@@ -486,6 +511,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/testing/sim",
         ours: &[
+            "java",
             "base",
             "protocol",
             "records",
@@ -505,8 +531,8 @@ pub(super) const LAYERS: &[Row] = &[
     // out terminal columns and depends only on Unicode tables.
     Row {
         folder: "crates/apps/tools",
-        ours: &["base", "protocol", "records", "log", "login", "group", "runtime", "client"],
-        others: &["comfy-table", "tracing"],
+        ours: &["java", "base", "protocol", "records", "log", "login", "group", "runtime", "client"],
+        others: &["jiff", "comfy-table", "tracing"],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.
     Row {
@@ -532,6 +558,7 @@ pub(super) const LAYERS: &[Row] = &[
             "broker",
             "client",
             "health",
+            "platform",
             "redrive",
             "connect",
             "operations",
@@ -554,6 +581,7 @@ pub(super) const LAYERS: &[Row] = &[
             "clap",
             "clap_complete",
             "clap_mangen",
+            "serde",
             "serde_json",
             "tracing",
             "tracing-subscriber",

@@ -31,9 +31,10 @@ export const stopBrowser = () => browser.close()
 
 /** What no page may do, whichever check is running. */
 let faults = []
+const OWN_HOSTS = ['127.0.0.1', process.env.ISSUER && new URL(process.env.ISSUER).hostname]
 page.on('pageerror', error => faults.push(`uncaught ${error.message}`))
 page.on('console', message => /Content Security Policy/.test(message.text()) && faults.push(message.text()))
-page.on('request', request => new URL(request.url()).hostname === '127.0.0.1' || faults.push(`request to ${request.url()}`))
+page.on('request', request => OWN_HOSTS.includes(new URL(request.url()).hostname) || faults.push(`request to ${request.url()}`))
 
 export const checks = []
 export const check = (name, run) => checks.push({ name, run })
@@ -128,7 +129,7 @@ async function audit(name) {
     faults.push(`${name} is wider than the window`)
 }
 
-/** Checks the page as it is with axe-core. With SHOTS it saves pictures in both themes and at 700 px. */
+/** Checks the page as it is with axe-core. With SHOTS it saves pictures in both themes and at 420 px. */
 export async function inspect(name) {
   await page.locator('.skeleton').first().waitFor({ state: 'detached' })
   await audit(name)
@@ -136,10 +137,12 @@ export async function inspect(name) {
   await page.screenshot({ path: `${SHOTS}/${name}-light.png` })
   for (const [variant, colorScheme, viewport] of [
     ['dark', 'dark', VIEWPORT],
-    ['narrow', 'light', { width: 700, height: 900 }],
+    ['narrow', 'light', { width: 420, height: 900 }],
   ]) {
     await page.emulateMedia({ colorScheme })
     await page.setViewportSize(viewport)
+    // Charts and graphs follow the window's size one frame later.
+    await page.evaluate(() => new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))))
     await page.screenshot({ path: `${SHOTS}/${name}-${variant}.png` })
   }
   await page.setViewportSize(VIEWPORT)

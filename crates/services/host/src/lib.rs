@@ -1,7 +1,7 @@
 //! Hosts the services (Schema Registry and others) in a process beside the broker.
 //!
 //! A service is a row, [`Service`], whose `start` turns a [`Context`] into an axum `Router`. The host owns the rest: the tokio
-//! runtime, named tasks and their shutdown, settings, HTTP, TLS, authentication, request limits, `/health` and `/metrics`.
+//! runtime, named tasks and their shutdown, settings, HTTP, TLS, authentication, request limits, `/health`, `/metrics` and `/platform`.
 //!
 //! ```no_run
 //! use axum::routing::get;
@@ -30,23 +30,29 @@
 //!   (except on its [`Service::open_paths`]), and whose whole body has arrived within the limits of size and nesting.
 //! - A panic in a handler is a 500 response, a panic in a named task a failed task. Neither ends the process.
 //! - No connection to a broker exists before a service uses one, except for the metadata requests that find stored work.
+//!   A request for `/platform` or `/metrics` counts as a use.
 //! - Callers' credentials stay in memory, for a limited time. They are never logged or written.
 //! - A streaming response ends when its credentials or its session do.
 //!
 //! What it does not know: any service, and the broker other than through the client.
 
+pub mod audit;
 mod authentication;
+mod base_path;
 mod caller;
 mod clients;
 mod config;
 mod context;
+mod cookies;
 mod error;
 mod host;
 mod http;
 mod listener;
 mod metrics;
+mod oidc;
 mod peers;
 mod process;
+mod reports;
 mod service;
 mod sessions;
 mod settings;
@@ -57,6 +63,8 @@ mod tls;
 pub use axum;
 pub use headwater_base::AclOperation;
 pub use headwater_base::config::definition;
+pub use headwater_platform as platform;
+pub use headwater_runtime::host_name;
 pub use headwater_runtime::metrics::text as metrics_text;
 pub use tokio_util::sync::CancellationToken;
 
@@ -68,6 +76,7 @@ pub use context::Context;
 pub use error::{HttpError, StartError};
 pub use host::Host;
 pub use listener::Listeners;
+pub use oidc::{SignOn, SignOnResponse};
 pub use peers::Peers;
 pub use process::{Supervisor, run_child, run_until_signal};
 pub use service::Service;

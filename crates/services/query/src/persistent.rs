@@ -1,5 +1,6 @@
 //! Runs the catalog's queries. Every server runs an instance of each, and the query's streams group spreads the partitions.
 
+pub(crate) mod bad_records;
 mod creation;
 mod launch;
 pub(crate) mod offsets;
@@ -8,6 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{CancellationToken, TaskResult};
 use headwater_sql::{PersistentQuery, TableStore};
@@ -20,7 +22,7 @@ use tokio::time::Instant;
 use crate::catalog::State;
 use crate::server::{Server, lock};
 use crate::session_timeout;
-pub(crate) use creation::{complete, guarantee};
+pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
 use launch::{QueryError, start};
 pub(crate) use offsets::commit_start_offsets;
 
@@ -35,6 +37,7 @@ pub(crate) struct Instance {
     /// Why it last failed, until it runs again.
     pub error: Option<String>,
     unusable_records: BTreeMap<Cause, u64>,
+    pub bad_records: bad_records::BadRecordHistory,
 }
 
 /// The instances by their application, from before their start until they have stopped.
@@ -146,7 +149,7 @@ async fn supervise(
     stop: CancellationToken,
 ) {
     stop.run_until_cancelled(session_timeout::shorten(&server, &application)).await;
-    let mut pause = *BACKOFF.start();
+    let mut delays = Delays::new(*BACKOFF.start(), *BACKOFF.end()).with_jitter(crate::engine::random());
     loop {
         let began = Instant::now();
         let Err(error) = run(&server, &application, &query, &stop).await else { return };
@@ -164,11 +167,10 @@ async fn supervise(
         if error.is_permanent {
             return;
         }
-        pause = if began.elapsed() > *BACKOFF.end() { *BACKOFF.start() } else { pause };
+        let pause = delays.after_run(began.elapsed());
         if stop.run_until_cancelled(tokio::time::sleep(pause)).await.is_none() {
             return;
         }
-        pause = (pause * 2).min(*BACKOFF.end());
     }
 }
 

@@ -103,6 +103,8 @@ settings! {
         part_size: usize = int("s3.part.size").default(25 << 20).at_least(5 << 20).low();
         /// Whether commits use If-None-Match, which fences a task that has lost its partitions.
         has_conditional_writes: bool = boolean("enable.conditional.writes").default(true).low();
+        /// Whether a missing file of the last commit is written again. Enable it if no other program moves or deletes new files.
+        rewrites_missing_files: bool = boolean("s3.rewrite.missing.files").default(false).low();
         /// Whether files have the tags startOffset, endOffset and recordCount.
         has_tags: bool = boolean("s3.object.tagging").default(false).low();
         /// Further tags, as key:value.
@@ -136,6 +138,7 @@ pub(super) struct Settings {
     pub offset_width: usize,
     pub part_size: usize,
     pub has_conditional_writes: bool,
+    pub rewrites_missing_files: bool,
     /// The user's own tags; none without tagging.
     pub tags: Option<Vec<(String, String)>>,
 }
@@ -169,6 +172,7 @@ impl Settings {
             offset_width: config.offset_width,
             part_size: config.part_size,
             has_conditional_writes: config.has_conditional_writes,
+            rewrites_missing_files: config.rewrites_missing_files,
             tags: config.has_tags.then(|| tags(&config.tags)).transpose()?,
         })
     }
