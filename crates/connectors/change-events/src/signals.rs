@@ -109,7 +109,7 @@ impl SnapshotQueue {
     /// Gives up the first table, with a warning.
     pub fn abandon(&mut self, error: &ConnectError, context: &Context) {
         if let Some(request) = self.requests.front() {
-            context.warn(format!("The incremental snapshot of {} was abandoned: {error}", request.table));
+            context.warn_of_gap(format!("The incremental snapshot of {} was abandoned: {error}", request.table));
         }
         self.advance(None, context);
     }

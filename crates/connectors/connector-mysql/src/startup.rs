@@ -73,7 +73,7 @@ async fn resumable(
     match missing(connection, session, &offset).await? {
         None => Ok(Some(offset)),
         Some(reason) if is_in_snapshot || mode == SnapshotMode::WhenNeeded => {
-            session.context.warn(format!("The stream cannot continue, so a new snapshot is taken. Deletes in the gap have no events. {reason}"));
+            session.context.warn_of_gap(format!("The stream cannot continue, so a new snapshot is taken. Deletes in the gap have no events. {reason}"));
             Ok(None)
         }
         Some(reason) => Err(ConnectError::fatal(format!(

@@ -68,7 +68,7 @@ pub fn decide(
         settings.common.config.boolean("slot.drop.on.stop")
     };
     if accepts_loss || matches!(mode, SnapshotMode::Always | SnapshotMode::WhenNeeded) {
-        context.warn(format!("{gap}. The task does not continue from its offset {end}, so its topics may keep rows that no longer exist or lack changes."));
+        context.warn_of_gap(format!("{gap}. The task does not continue from its offset {end}, so its topics may keep rows that no longer exist or lack changes."));
     }
     match mode {
         SnapshotMode::Always => Ok(from_slot(true)),

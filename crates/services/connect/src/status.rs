@@ -36,7 +36,6 @@ struct Live {
     secrets: Secrets,
     /// The topics that were used since the last round.
     topics: BTreeSet<Arc<str>>,
-    logged_warnings: usize,
     awaits_config: bool,
 }
 
@@ -104,13 +103,13 @@ impl LiveStatus {
     }
 
     pub(crate) fn snapshot(&self, worker: &Worker) -> Status {
-        let (mut report, mut live) = (self.context.report(), self.lock());
+        let mut report = self.context.report();
+        let live = self.lock();
         let mut warnings: Vec<_> =
             report.warnings.iter().map(|warning| live.secrets.scrub(warning)).collect();
-        for warning in warnings.iter().skip(live.logged_warnings) {
-            tracing::warn!(subject = %self.subject, "{warning}");
+        for warning in self.context.take_unlogged_warnings() {
+            tracing::warn!(subject = %self.subject, "{}", live.secrets.scrub(&warning));
         }
-        live.logged_warnings = live.logged_warnings.max(warnings.len());
         if live.awaits_config && live.state == RunState::Paused {
             warnings.push(AWAITS_CONFIG.to_owned());
         }

@@ -7,9 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use headwater_connect_data::{ConnectError, Result};
 
 use crate::files::FileAccess;
-
-/// The most warnings that a task's status keeps.
-const MAX_WARNINGS: usize = 20;
+use crate::warnings::{Kind, Warnings};
 
 /// How far a long job, such as a snapshot, has come.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +38,7 @@ pub struct Context {
     task: u32,
     files: Arc<FileAccess>,
     report: Arc<Mutex<Report>>,
+    warnings: Arc<Mutex<Warnings>>,
     retrying: Arc<Mutex<Option<ConnectError>>>,
 }
 
@@ -52,6 +51,7 @@ impl Context {
             task,
             files: Arc::new(files),
             report: Arc::default(),
+            warnings: Arc::default(),
             retrying: Arc::default(),
         }
     }
@@ -94,10 +94,18 @@ impl Context {
 
     /// Has the worker log a sentence once and show it in the task's status.
     pub fn warn(&self, message: impl Into<String>) {
-        let (message, mut report) = (message.into(), self.lock());
-        if report.warnings.len() < MAX_WARNINGS && !report.warnings.contains(&message) {
-            report.warnings.push(message);
-        }
+        self.warnings().add(Kind::Other, message.into());
+    }
+
+    /// As [`Self::warn`], for data that the destination may lack. The status shows these warnings first, and others never displace them.
+    pub fn warn_of_gap(&self, message: impl Into<String>) {
+        self.warnings().add(Kind::Gap, message.into());
+    }
+
+    /// For the worker: the warnings since the last call, including those that the status has no room for.
+    #[must_use]
+    pub fn take_unlogged_warnings(&self) -> Vec<String> {
+        self.warnings().take_unlogged()
     }
 
     /// Reports an outage that the task retries by itself; `None` after the failed step has succeeded. The worker shows it in the
@@ -115,7 +123,12 @@ impl Context {
     /// What was reported so far.
     #[must_use]
     pub fn report(&self) -> Report {
-        self.lock().clone()
+        let warnings = self.warnings().shown();
+        Report { warnings, ..self.lock().clone() }
+    }
+
+    fn warnings(&self) -> MutexGuard<'_, Warnings> {
+        self.warnings.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn lock(&self) -> MutexGuard<'_, Report> {

@@ -28,6 +28,7 @@ pub mod reporter;
 mod sink;
 mod source;
 pub mod suite;
+mod warnings;
 
 pub use async_trait::async_trait;
 pub use headwater_connect_data::{ConnectError, Properties, Result};

@@ -181,10 +181,10 @@ impl Changes {
                 if session.settings.captures(id)
                     && matches!(alterations[..], [.., Alteration::UnloggedRows]) =>
             {
-                session.context.warn(format!("A tablespace or partition of {id} was truncated, dropped or exchanged. Its rows have no events."));
+                session.context.warn_of_gap(format!("A tablespace or partition of {id} was truncated, dropped or exchanged. Its rows have no events."));
             }
             Statement::ChangeRows if session.settings.captures(&TableId::of_database(&query.database)) => {
-                session.context.warn("A session whose binlog_format is not ROW has changed rows. Those changes have no events.");
+                session.context.warn_of_gap("A session whose binlog_format is not ROW has changed rows. Those changes have no events.");
             }
             _ => {}
         }
@@ -210,7 +210,7 @@ impl Changes {
     fn truncate(&mut self, id: &TableId, schemas: &Schemas, batch: &mut Batch) -> Result<()> {
         let common = &self.session.settings.common;
         if common.skips('t') && !common.config.is_set("skipped.operations") {
-            self.session.context.warn(format!(
+            self.session.context.warn_of_gap(format!(
                 "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."
             ));
         }

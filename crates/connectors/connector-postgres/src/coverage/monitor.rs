@@ -14,9 +14,6 @@ use crate::task::Session;
 
 const HISTORY: &str = "headwater_tables";
 
-/// Each change of a list of tables is a new warning, and the status must keep room for those about gaps.
-const MAX_WARNINGS: usize = 12;
-
 /// A change of the history. One offset must store it with the snapshots, and only then may the task fail.
 #[derive(Default)]
 pub struct Outcome {
@@ -29,8 +26,6 @@ pub struct Monitor {
     text: Option<String>,
     timer: Timer,
     pending: Option<Outcome>,
-    /// Those of the last check, so that each is logged once.
-    warnings: Vec<String>,
 }
 
 impl Monitor {
@@ -42,7 +37,6 @@ impl Monitor {
             text: text.map(str::to_owned),
             timer: Timer::new(settings.common.duration("status.update.interval.ms")),
             pending: None,
-            warnings: Vec::new(),
         }
     }
 
@@ -59,7 +53,7 @@ impl Monitor {
             self.history.observe(&setup);
             self.store(context);
         }
-        self.report(&setup, context)
+        Self::report(&setup, context)
     }
 
     /// Checks the publication if that is due.
@@ -83,7 +77,7 @@ impl Monitor {
         let mut gaps = observe(&mut setup);
         let applied = setup.apply(&mut session.catalog, occasion, &session.context).await;
         gaps.extend(observe(&mut setup));
-        let result = applied.and_then(|()| self.report(&setup, &session.context));
+        let result = applied.and_then(|()| Self::report(&setup, &session.context));
         if self.history == before && gaps.is_empty() {
             return result;
         }
@@ -94,18 +88,12 @@ impl Monitor {
         Ok(())
     }
 
-    fn report(&mut self, setup: &Setup<'_>, context: &Context) -> Result<()> {
-        let previous = std::mem::take(&mut self.warnings);
+    fn report(setup: &Setup<'_>, context: &Context) -> Result<()> {
         for problem in setup.publication.iter().flat_map(|publication| problems(setup, publication)) {
             if !problem.is_warning {
                 return Err(ConnectError::fatal(problem.message));
             }
-            if context.report().warnings.len() < MAX_WARNINGS {
-                context.warn(problem.message.as_str());
-            } else if !previous.contains(&problem.message) {
-                tracing::warn!(connector = context.connector_name(), "{}", problem.message);
-            }
-            self.warnings.push(problem.message);
+            context.warn(problem.message);
         }
         Ok(())
     }
@@ -117,14 +105,6 @@ impl Monitor {
                 "With more than {MAX_STORED_TABLES} captured tables, a table that is replaced or published again while the task is not running is not noticed."
             ));
         }
-    }
-}
-
-/// Only logs the message if the status has no room for it.
-fn warn_of_gap(context: &Context, message: String) {
-    context.warn(message.as_str());
-    if !context.report().warnings.contains(&message) {
-        tracing::warn!(connector = context.connector_name(), "{message}");
     }
 }
 
@@ -154,15 +134,13 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
     };
     if !outcome.snapshots.is_empty() {
         let names: Vec<_> = outcome.snapshots.iter().map(|request| request.table.clone()).collect();
-        warn_of_gap(
-            &session.context,
+        session.context.warn_of_gap(
             missing(&names)
                 + " An incremental snapshot reads it again. Rows that were removed have no delete events.",
         );
     }
     if !unread.is_empty() {
-        warn_of_gap(
-            &session.context,
+        session.context.warn_of_gap(
             format!(
                 "Earlier rows of added or replaced tables have no events until an execute-snapshot signal names them: {}.",
                 list(&unread)

@@ -213,7 +213,7 @@ impl Changes {
         if session.settings.common.skips('t') && !session.settings.common.config.is_set("skipped.operations")
         {
             let id = &captured.table.id;
-            session.context.warn(format!(
+            session.context.warn_of_gap(format!(
                 "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."
             ));
         }

@@ -219,14 +219,14 @@ impl Running<'_, '_> {
         self.discontinued.push(partition.clone());
         // The usual cause is an offset that a user has set.
         if kind == DiscontinuityKind::BeyondEnd {
-            context.warn(format!("{discontinuity}. The task applies auto.offset.reset."));
+            context.warn_of_gap(format!("{discontinuity}. The task applies auto.offset.reset."));
             return self
                 .consumer
                 .run(async move |consumer| consumer.reset_position(&partition))
                 .await
                 .map_err(connect_error);
         }
-        context.warn(format!("{discontinuity}. The task continues at offset {}.", resume_at.offset));
+        context.warn_of_gap(format!("{discontinuity}. The task continues at offset {}.", resume_at.offset));
         self.consumer.resume_after(discontinuity).await.map_err(connect_error)
     }
 
