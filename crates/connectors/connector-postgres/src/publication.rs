@@ -38,6 +38,7 @@ pub struct Publication {
 pub struct Member {
     pub oid: u32,
     pub has_column_list: bool,
+    pub has_row_filter: bool,
 }
 
 pub struct Delivery<'a> {
@@ -74,12 +75,14 @@ impl Publication {
             ..Self::default()
         };
         let sql = format!(
-            "SELECT prrelid, oid, to_jsonb(r) ->> 'prattrs' IS NOT NULL FROM pg_publication_rel r WHERE prpubid = {oid}"
+            "SELECT prrelid, oid, to_jsonb(r) ->> 'prattrs' IS NOT NULL, to_jsonb(r) ->> 'prqual' IS NOT NULL
+             FROM pg_publication_rel r WHERE prpubid = {oid}"
         );
         for row in catalog.connection.query(&sql).await? {
-            publication
-                .tables
-                .insert(row.parse(0)?, Member { oid: row.parse(1)?, has_column_list: row.flag(2) });
+            publication.tables.insert(
+                row.parse(0)?,
+                Member { oid: row.parse(1)?, has_column_list: row.flag(2), has_row_filter: row.flag(3) },
+            );
         }
         if catalog.connection.major_version() >= 15 {
             let sql = format!(
@@ -109,6 +112,12 @@ impl Publication {
     /// Whether the table's rows and changes belong to the topic of a captured ancestor.
     pub fn is_part_of_captured(&self, table: &TableEntry, settings: &Settings) -> bool {
         self.delivery(table).is_some_and(|it| *it.table != table.id && settings.captures(it.table))
+    }
+
+    /// Whether the table has a row filter that does not apply, because its schema is published too.
+    pub fn lifts_row_filter(&self, id: &TableId) -> bool {
+        self.schemas.contains_key(&*id.schema)
+            && self.tables.get(&id.oid).is_some_and(|member| member.has_row_filter)
     }
 
     /// Whether the connector adds its captured tables.

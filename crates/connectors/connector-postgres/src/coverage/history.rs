@@ -83,8 +83,12 @@ impl History {
             let name = name_hash(table);
             let known = previous.remove(&name);
             let is_new = table.id.oid > self.newest_table;
+            // A changed row filter or column list has a new catalog row, and so another `since`. A lifted filter does not.
+            let lifted = if publication.lifts_row_filter(&table.id) { " unfiltered" } else { "" };
             let identity = match (status, known) {
-                (Ok(since), _) => hash(&format!("{} {since}", table.id.oid), 32).max(NEVER_DELIVERED + 1),
+                (Ok(since), _) => {
+                    hash(&format!("{} {since}{lifted}", table.id.oid), 32).max(NEVER_DELIVERED + 1)
+                }
                 (Err(Fault::UnderCapturedPartitions), _) => continue,
                 (Err(fault), None) if !(is_new && (is_managed || fault.is_error(setup.settings))) => continue,
                 (Err(_), None | Some(NEVER_DELIVERED)) if !self.is_empty() => NEVER_DELIVERED,
@@ -114,7 +118,7 @@ fn name_hash(table: &TableEntry) -> u64 {
     hash(&table.id.quoted(), 44)
 }
 
-fn hash(text: &str, bits: u32) -> u64 {
+pub(super) fn hash(text: &str, bits: u32) -> u64 {
     (u128::from_be_bytes(Md5::digest(text).into()) >> (u128::BITS - bits)) as u64
 }
 

@@ -1,7 +1,8 @@
-//! Whether the server delivers the changes of each captured table. `monitor` checks it at intervals, and `history` finds the gaps.
+//! Whether the server delivers the changes of each captured table. `monitor` checks it at intervals, and `history` and `partitions` find the gaps.
 
 mod history;
 mod monitor;
+mod partitions;
 
 use std::collections::{BTreeMap, BTreeSet};
 

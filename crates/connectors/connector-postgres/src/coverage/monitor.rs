@@ -5,6 +5,7 @@ use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Context, Fields};
 
 use super::history::{Gap, History, MAX_STORED_TABLES};
+use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
 use super::problems;
 use crate::catalog::TableId;
 use crate::incremental;
@@ -13,6 +14,7 @@ use crate::setup::{Occasion, Setup};
 use crate::task::Session;
 
 const HISTORY: &str = "headwater_tables";
+const PARTITIONS: &str = "headwater_partitions";
 
 /// A change of the history. One offset must store it with the snapshots, and only then may the task fail.
 #[derive(Default)]
@@ -23,7 +25,9 @@ pub struct Outcome {
 
 pub struct Monitor {
     history: History,
-    text: Option<String>,
+    partitions: Partitions,
+    /// The stored forms of both, by their field in the offset.
+    texts: [(&'static str, Option<String>); 2],
     timer: Timer,
     pending: Option<Outcome>,
 }
@@ -31,17 +35,19 @@ pub struct Monitor {
 impl Monitor {
     /// `continued` is the offset from which the task continues, if it does.
     pub fn new(settings: &Settings, continued: Option<&Fields>) -> Self {
-        let text = continued.and_then(|offset| offset.text(HISTORY));
+        let text = |name| continued.and_then(|offset| offset.text(name));
         Self {
-            history: text.and_then(History::parse).unwrap_or_default(),
-            text: text.map(str::to_owned),
+            history: text(HISTORY).and_then(History::parse).unwrap_or_default(),
+            partitions: text(PARTITIONS).and_then(Partitions::parse).unwrap_or_default(),
+            texts: [HISTORY, PARTITIONS].map(|name| (name, text(name).map(str::to_owned))),
             timer: Timer::new(settings.common.duration("status.update.interval.ms")),
             pending: None,
         }
     }
 
     pub fn add_to_offset(&self, offset: Fields) -> Fields {
-        self.text.iter().fold(offset, |offset, text| offset.with(HISTORY, text.as_str()))
+        let texts = self.texts.iter().filter_map(|(name, text)| Some((name, text.as_deref()?)));
+        texts.fold(offset, |offset, (name, text)| offset.with(name, text))
     }
 
     /// For a task that does not continue a stream. Gaps since an interrupted snapshot are handled when the stream starts.
@@ -51,6 +57,7 @@ impl Monitor {
         setup.apply(catalog, Occasion::Start, context).await?;
         if self.history.is_empty() {
             self.history.observe(&setup);
+            self.partitions.observe(&setup, catalog).await?;
             self.store(context);
         }
         Self::report(&setup, context)
@@ -78,10 +85,13 @@ impl Monitor {
         let applied = setup.apply(&mut session.catalog, occasion, &session.context).await;
         gaps.extend(observe(&mut setup));
         let result = applied.and_then(|()| Self::report(&setup, &session.context));
-        if self.history == before && gaps.is_empty() {
+        let partitions_before = self.partitions.clone();
+        let changes = self.partitions.observe(&setup, &mut session.catalog).await?;
+        if self.history == before && self.partitions == partitions_before && gaps.is_empty() {
             return result;
         }
-        let outcome = fill(gaps, session).await?;
+        let mut outcome = fill(gaps, session).await?;
+        fill_partitions(changes, &mut outcome.snapshots, session).await?;
         self.store(&session.context);
         // A fault that remains is reported again after a restart, but a gap is not.
         self.pending = Some(Outcome { failure: outcome.failure.or(result.err()), ..outcome });
@@ -99,13 +109,64 @@ impl Monitor {
     }
 
     fn store(&mut self, context: &Context) {
-        self.text = self.history.to_text();
-        if self.text.is_none() {
+        let history = self.history.to_text();
+        if self.partitions.is_too_large() {
+            context.warn(format!(
+                "With more than {MAX_STORED_PARTITIONS} partitions, one that is attached or detached while the task is not running is not noticed."
+            ));
+        }
+        if history.is_none() {
             context.warn(format!(
                 "With more than {MAX_STORED_TABLES} captured tables, a table that is replaced or published again while the task is not running is not noticed."
             ));
         }
+        self.texts = [(HISTORY, history), (PARTITIONS, self.partitions.to_text())];
     }
+}
+
+/// Whether the settings and the table's key allow an incremental snapshot.
+async fn may_read(id: &TableId, session: &mut Session) -> Result<bool> {
+    let settings = &session.settings;
+    let is_allowed =
+        settings.snapshots(id) && !settings.common.snapshot_queries.contains_key(&id.to_string());
+    Ok(is_allowed && incremental::can_read(id, session).await?)
+}
+
+async fn fill_partitions(
+    changes: PartitionChanges,
+    snapshots: &mut Vec<SnapshotRequest>,
+    session: &mut Session,
+) -> Result<()> {
+    for id in changes.detached {
+        session.context.warn_of_gap(format!(
+            "A partition of {id} was detached or dropped, and its rows have no delete events. To write them, run: headwater connectors verify {} --repair",
+            session.context.connector_name()
+        ));
+    }
+    for (id, partition) in changes.attached {
+        let table = id.to_string();
+        if snapshots.iter().any(|request| request.table == table && request.condition.is_none()) {
+            continue;
+        }
+        if session.settings.snapshot_mode == SnapshotMode::NoData || !may_read(&id, session).await? {
+            session.context.warn_of_gap(format!(
+                "A partition was attached to {id}, and its existing rows have no events. The table has no key, or the snapshot settings do not allow reading it."
+            ));
+            continue;
+        }
+        // With the partition's bounds as the condition, the server scans no other partition of a range or list.
+        let bounds = session
+            .catalog
+            .connection
+            .query_one(&format!("SELECT pg_get_partition_constraintdef({partition})"))
+            .await?;
+        snapshots.push(SnapshotRequest {
+            table,
+            condition: bounds.optional(0).map(str::to_owned),
+            surrogate_key: None,
+        });
+    }
+    Ok(())
 }
 
 async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcome> {
@@ -114,21 +175,18 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
     let mut lost = Vec::new();
     for (id, gap) in gaps {
         let request = SnapshotRequest { table: id.to_string(), condition: None, surrogate_key: None };
-        let settings = &session.settings;
-        let may_read = (gap == Gap::Created || settings.snapshot_mode != SnapshotMode::NoData)
-            && settings.snapshots(&id)
-            && !settings.common.snapshot_queries.contains_key(&request.table);
+        let is_wanted = gap == Gap::Created || session.settings.snapshot_mode != SnapshotMode::NoData;
         match gap {
-            _ if settings.common.is_signal_table(&id) => {}
+            _ if session.settings.common.is_signal_table(&id) => {}
             Gap::Added => unread.push(request.table),
-            _ if may_read && incremental::can_read(&id, session).await? => outcome.snapshots.push(request),
+            _ if is_wanted && may_read(&id, session).await? => outcome.snapshots.push(request),
             Gap::Created | Gap::Replaced => unread.push(request.table),
             Gap::Interrupted => lost.push(request.table),
         }
     }
     let missing = |names: &[String]| {
         format!(
-            "Changes of {} may be missing, because the table was replaced or was not published for a time.",
+            "Changes of {} may be missing, because the table was replaced, was not published for a time, or has another row filter or column list.",
             list(names)
         )
     };

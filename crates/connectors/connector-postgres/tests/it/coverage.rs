@@ -152,3 +152,45 @@ async fn a_new_table_that_cannot_be_published_is_a_warning_until_it_can() {
     let records = task.read(&mut database, 1).await;
     assert_eq!(field(&records[0], "after").to_string(), "Struct{id=2}");
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn an_attached_partition_is_read_and_a_detached_one_is_reported() {
+    let schema =
+        format!("{PARTITIONED} CREATE TABLE old (LIKE items); INSERT INTO old VALUES (10, 0, 'old')");
+    let mut database = Database::create("attached", &schema, &[ONLY_ITEMS, FILTERED]).await;
+    let mut records = database.start().await.catch_up(&mut database).await;
+    let attach = "ALTER TABLE items ATTACH PARTITION old FOR VALUES FROM (10) TO (20)";
+    database.sql("CREATE TABLE created PARTITION OF items FOR VALUES FROM (20) TO (30); INSERT INTO items VALUES (20, 0, 'b')").await;
+    database.sql(attach).await;
+    let mut task = database.start().await;
+    records.extend(task.read(&mut database, 2).await);
+    assert_eq!(replica(&records, "items"), database.rows("items").await);
+    assert!(!task.warnings().contains("partition"), "{}", task.warnings());
+
+    database
+        .sql(&format!("ALTER TABLE items DETACH PARTITION old; UPDATE old SET body = 'changed'; {attach}"))
+        .await;
+    while replica(&records, "items") != database.rows("items").await {
+        records.extend(task.poll(&mut database).await);
+    }
+    assert_eq!(reads(&records), 3, "the first row, and the attached one twice");
+    assert!(task.warnings().contains("A partition of public.items was detached"), "{}", task.warnings());
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn rows_that_a_changed_or_lifted_row_filter_admits_are_read() {
+    let schema = format!(
+        "{ITEMS} INSERT INTO items VALUES (1, 0, 'a'), (2, 0, 'b'), (3, 0, 'c');
+        CREATE PUBLICATION dbz_publication FOR TABLE items WHERE (id > 2)"
+    );
+    let mut database = Database::create("changed_filter", &schema, &[]).await;
+    let mut task = database.start().await;
+    task.catch_up(&mut database).await;
+    for (change, rows) in [("SET TABLE items WHERE (id > 1)", 2), ("ADD TABLES IN SCHEMA public", 3)] {
+        database.sql(&format!("ALTER PUBLICATION dbz_publication {change}")).await;
+        assert_eq!(replica(&task.read(&mut database, rows).await, "items").len(), rows);
+    }
+    assert!(task.warnings().contains("another row filter"), "{}", task.warnings());
+}

@@ -1,0 +1,118 @@
+//! The partitions of captured tables at the last check. ATTACH, DETACH and DROP add or remove rows without a change in the log.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_connect_data::Result;
+
+use super::history::hash;
+use crate::catalog::{Catalog, TableId};
+use crate::setup::Setup;
+use crate::wire::Row;
+
+/// Every offset repeats the partitions, with 9 bytes for each.
+pub const MAX_STORED_PARTITIONS: usize = 4096;
+
+/// The `xmin` in `pg_inherits` changes if a partition is detached and attached again. PARTITION OF writes the system columns and the
+/// user's columns in one command, whereas ATTACH updates the user's columns later.
+const ATTACHMENTS: &str = "SELECT inhrelid, i.xmin, EXISTS (SELECT FROM pg_attribute s JOIN pg_attribute u USING (attrelid)
+      WHERE attrelid = inhrelid AND s.attname = 'ctid' AND u.attnum > 0 AND u.xmin = s.xmin AND u.cmin = s.cmin)
+    FROM pg_inherits i JOIN pg_class c ON c.oid = inhrelid WHERE relkind IN ('r', 'p')";
+
+/// From the OID of each partitioned table to a hash of each of its attachments.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Partitions(BTreeMap<u32, BTreeSet<u64>>);
+
+/// Each table is a captured one that has a topic.
+#[derive(Default)]
+pub struct PartitionChanges {
+    /// With the OID of a partition that may have brought rows.
+    pub attached: BTreeSet<(TableId, u32)>,
+    pub detached: BTreeSet<TableId>,
+}
+
+impl Partitions {
+    /// `PARENT:ATTACHMENT:ATTACHMENT,…`, all in hexadecimal.
+    pub fn parse(text: &str) -> Option<Self> {
+        let entry = |entry: &str| {
+            let mut numbers = entry.split(':').map(|number| u64::from_str_radix(number, 16).ok());
+            Some((numbers.next()??.try_into().ok()?, numbers.collect::<Option<_>>()?))
+        };
+        text.split(',').map(entry).collect::<Option<_>>().map(Self)
+    }
+
+    pub fn is_too_large(&self) -> bool {
+        self.0.values().map(BTreeSet::len).sum::<usize>() > MAX_STORED_PARTITIONS
+    }
+
+    /// None if there are no partitioned tables, or too many partitions.
+    pub fn to_text(&self) -> Option<String> {
+        let entry = |(parent, attachments): (&u32, &BTreeSet<u64>)| {
+            attachments
+                .iter()
+                .fold(format!("{parent:x}"), |text, attachment| text + &format!(":{attachment:x}"))
+        };
+        (!self.0.is_empty() && !self.is_too_large())
+            .then(|| Vec::from_iter(self.0.iter().map(entry)).join(","))
+    }
+
+    /// Records the present state, and returns what has changed since the last check.
+    pub async fn observe(&mut self, setup: &Setup<'_>, catalog: &mut Catalog) -> Result<PartitionChanges> {
+        let mut changes = PartitionChanges::default();
+        let Some(publication) = &setup.publication else { return Ok(changes) };
+        let topics =
+            setup.tables.iter().filter_map(|table| Some((table, publication.delivery(table)?.table)));
+        let topics: Vec<_> = topics.filter(|(_, topic)| setup.settings.captures(topic)).collect();
+        let mut present: BTreeMap<u32, BTreeSet<u64>> = BTreeMap::new();
+        for (table, _) in &topics {
+            let parents = table.lineage().skip(usize::from(!table.is_partitioned));
+            present.extend(parents.map(|parent| (parent.oid, BTreeSet::new())));
+        }
+        let rows =
+            if present.is_empty() { Vec::new() } else { catalog.connection.query(ATTACHMENTS).await? };
+        let rows: BTreeMap<u32, &Row> =
+            rows.iter().map(|row| Ok((row.parse(0)?, row))).collect::<Result<_>>()?;
+        let mut attached = BTreeSet::new();
+        for table in &setup.tables {
+            let Some((parent, row)) = table.ancestors.first().zip(rows.get(&table.id.oid)) else { continue };
+            let attachment = hash(&format!("{} {}", table.id.oid, row.text(1)), 32);
+            if let Some(attachments) = present.get_mut(&parent.oid) {
+                attachments.insert(attachment);
+            }
+            let is_new = match self.0.get(&parent.oid) {
+                Some(known) => !known.contains(&attachment),
+                None => table.ancestors.iter().any(|ancestor| self.0.contains_key(&ancestor.oid)),
+            };
+            attached.extend((is_new && !row.flag(2)).then_some(table.id.oid));
+        }
+        for (table, topic) in topics {
+            let has_own_topic = *topic == table.id;
+            // Under a publication for all tables, the table's own topic has had its rows from the start.
+            let is_complete = has_own_topic && publication.has_all_tables;
+            if !table.is_partitioned && !is_complete && table.lineage().any(|id| attached.contains(&id.oid)) {
+                changes.attached.insert((topic.clone(), table.id.oid));
+            }
+            let attachments = self.0.get(&table.id.oid).zip(present.get(&table.id.oid));
+            if publication.is_via_root
+                && attachments.is_some_and(|(known, present)| !known.is_subset(present))
+            {
+                changes.detached.insert(topic.clone());
+            }
+        }
+        self.0 = present;
+        Ok(changes)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_format_is_read_and_written() {
+        let stored = "4001:a:ff,4002";
+        let partitions = Partitions(BTreeMap::from([(16_385, [10, 255].into()), (16_386, [].into())]));
+        assert_eq!(partitions.to_text().as_deref(), Some(stored));
+        assert_eq!(Partitions::parse(stored), Some(partitions));
+        assert_eq!(["", "1:", "1,x"].map(Partitions::parse), [None, None, None]);
+    }
+}
