@@ -23,6 +23,7 @@ mod inspection;
 mod offset;
 mod schema;
 mod schema_changes;
+mod selection;
 mod server;
 mod settings;
 mod snapshot;

@@ -17,7 +17,7 @@ use crate::server::{Connection, Server};
 use crate::settings::Settings;
 use crate::snapshot::Snapshot;
 use crate::stream::Stream;
-use crate::{inspection, startup};
+use crate::{inspection, selection, startup};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -45,11 +45,14 @@ pub struct Task {
     /// The last offset that went into `ready`.
     reported: Option<Offset>,
     next_poll: Option<Instant>,
+    /// The value of [`selection::FIELD`].
+    selection: String,
 }
 
 impl Task {
     pub async fn start(settings: Settings, offsets: &SourceOffsets, context: Context) -> Result<Self> {
-        let stored = offsets.get(&partition(settings.common.prefix())).map(Offset::parse).transpose()?;
+        let fields = offsets.get(&partition(settings.common.prefix()));
+        let stored = fields.map(Offset::parse).transpose()?;
         let mut schemas = Schemas::load(
             offsets,
             settings.common.prefix(),
@@ -70,7 +73,19 @@ impl Task {
             (offset, Some(snapshot)) => Phase::Snapshot(snapshot, offset),
             (offset, None) => Phase::BeforeStream(offset),
         };
-        Ok(Self { session, schemas, phase, ready: VecDeque::new(), reported: None, next_poll: None })
+        if let (Phase::BeforeStream(_), Some(fields)) = (&phase, fields) {
+            selection::warn_of_added_tables(fields, &session).await?;
+        }
+        let selection = selection::to_text(&session.settings);
+        Ok(Self {
+            session,
+            schemas,
+            phase,
+            selection,
+            ready: VecDeque::new(),
+            reported: None,
+            next_poll: None,
+        })
     }
 
     async fn advance(&mut self) -> Result<()> {
@@ -115,7 +130,8 @@ impl Task {
         let prefix = self.session.settings.common.prefix();
         let position = |offset: &Offset| {
             let mut offsets = SourceOffsets::new();
-            offsets.set(partition(prefix), offset.to_fields());
+            offsets
+                .set(partition(prefix), offset.to_fields().with(selection::FIELD, self.selection.as_str()));
             offsets
         };
         if let Some(definitions) = self.schemas.take_changes(prefix) {

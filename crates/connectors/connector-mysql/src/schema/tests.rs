@@ -160,3 +160,22 @@ fn the_stored_format_is_read() {
     let id = TableId::new("d", "t", false);
     assert_eq!(Schemas::load(&offsets, "p", Some(3)).expect("a valid entry").get(&id), expected.get(&id));
 }
+
+#[test]
+fn stored_unique_indexes_are_read_and_provide_the_next_key() {
+    let [partition, entry]: [serde_json::Value; 2] =
+        serde_json::from_str(include_str!("../../testdata/stored-unique-indexes.json")).expect("JSON");
+    let mut offsets = SourceOffsets::new();
+    offsets.set(Fields::from_json(&partition).expect("an object"), Fields::from_json(&entry));
+    let mut loaded = Schemas::load(&offsets, "p", Some(3)).expect("a valid entry");
+    let mut expected = started();
+    run(
+        &mut expected,
+        "CREATE TABLE u (a int NOT NULL, b int NOT NULL, UNIQUE one (a), UNIQUE two (b, a))",
+        0,
+    );
+    let id = TableId::new("d", "u", false);
+    assert_eq!(loaded.get(&id), expected.get(&id));
+    run(&mut loaded, "ALTER TABLE u DROP INDEX one", 0);
+    assert_eq!(loaded.get(&id).expect("a definition").key, ["b", "a"]);
+}

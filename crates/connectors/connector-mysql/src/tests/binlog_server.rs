@@ -388,3 +388,34 @@ async fn a_server_that_leaves_changes_out_of_its_log_is_refused() {
     database.run("STOP REPLICA; RESET REPLICA ALL").await;
     assert!(outcome.expect_err("the task fails").message().contains("_updates=ON"));
 }
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn a_table_that_is_added_to_the_lists_is_named_in_a_warning() {
+    let mut database = Database::create("added").await;
+    database.run("CREATE TABLE u (id int PRIMARY KEY); INSERT INTO t VALUES (1)").await;
+    database.read(&[("table.include.list", "added.t")], 1).await.expect("a snapshot");
+    let stored = database.offsets.iter().find_map(|(_, offset)| offset?.text("headwater_selection"));
+    assert_eq!(stored, Some(r#"{"database.include.list":"added","table.include.list":"added.t"}"#));
+    database.start(&[]).await.expect("a task");
+    let warnings = database.context.report().warnings;
+    assert!(warnings[0].ends_with("signal names them: added.u."), "{warnings:?}");
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
+async fn a_definition_that_was_stored_without_unique_indexes_gets_them() {
+    let mut database = Database::create("completed").await;
+    database.run("CREATE TABLE u (a int NOT NULL, UNIQUE one (a)); INSERT INTO u VALUES (1)").await;
+    database.read(&[], 1).await.expect("a snapshot");
+    let partition =
+        headwater_change_events::partition("completed").with("database", "completed").with("table", "u");
+    let entry = database.offsets.get(&partition).expect("an entry").clone();
+    let complete = entry.text("definition").expect("a definition");
+    let old = complete.replace(r#","unique_indexes":[{"name":"one","columns":["a"]}]"#, "");
+    assert_ne!(old, complete);
+    database.offsets.set(partition.clone(), entry.clone().with("definition", old));
+    database.run("INSERT INTO u VALUES (2)").await;
+    database.read(&[], 1).await.expect("a change");
+    assert_eq!(database.offsets.get(&partition).and_then(|entry| entry.text("definition")), Some(complete));
+}

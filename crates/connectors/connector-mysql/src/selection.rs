@@ -1,0 +1,50 @@
+//! The lists that select tables. The offset has a copy, so that a task can name the tables that were added since.
+
+use headwater_change_events::list;
+use headwater_connect_data::{Properties, Result};
+use headwater_connector_api::Fields;
+
+use crate::server::Connection;
+use crate::settings::Settings;
+use crate::task::Session;
+
+/// The offset's field: a JSON object of those [`SETTINGS`] that are set.
+pub const FIELD: &str = "headwater_selection";
+
+const SETTINGS: [&str; 6] = [
+    "database.include.list",
+    "database.exclude.list",
+    "database.whitelist",
+    "table.include.list",
+    "table.exclude.list",
+    "table.ignore.builtin",
+];
+
+pub fn to_text(settings: &Settings) -> String {
+    let mut lists = settings.common.config.originals().clone();
+    lists.retain(|name, _| SETTINGS.contains(&name.as_str()));
+    serde_json::json!(lists).to_string()
+}
+
+/// For a task that continues the stream from `offset`.
+pub async fn warn_of_added_tables(offset: &Fields, session: &Session) -> Result<()> {
+    let Session { settings, server, context, .. } = session;
+    let stored = offset.text(FIELD).filter(|stored| *stored != to_text(settings));
+    let Some(lists) = stored.and_then(|text| serde_json::from_str::<Properties>(text).ok()) else {
+        return Ok(());
+    };
+    let mut properties = settings.common.config.originals().clone();
+    properties.retain(|name, _| !SETTINGS.contains(&name.as_str()));
+    properties.extend(lists);
+    let previous = Settings::parse(settings.class, &properties, context)?;
+    let tables = Connection::open(settings).await?.tables(server).await?;
+    let added = tables.iter().filter(|(id, _)| settings.captures(id) && !previous.captures(id));
+    let names: Vec<_> = added.map(|(id, _)| id.to_string()).collect();
+    if !names.is_empty() {
+        context.warn_of_gap(format!(
+            "Earlier rows and changes of added tables have no events until an execute-snapshot signal names them: {}.",
+            list(&names)
+        ));
+    }
+    Ok(())
+}
