@@ -12,6 +12,7 @@ import org.apache.kafka.connect.data.Struct;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.sink.SinkRecord;
+import org.apache.kafka.connect.storage.Converter;
 import org.apache.kafka.connect.storage.HeaderConverter;
 import org.apache.kafka.connect.transforms.Transformation;
 import org.apache.kafka.connect.transforms.predicates.Predicate;
@@ -21,7 +22,7 @@ import org.apache.kafka.connect.transforms.predicates.Predicate;
 public class ConnectDataOracle {
     private final Map<String, String> macros = new HashMap<>();
     private final JsonConverter input = new JsonConverter(false);
-    private HeaderConverter converter;
+    private Object converter;
     private Transformation<SinkRecord> transform;
     private Predicate<SinkRecord> predicate;
 
@@ -50,17 +51,20 @@ public class ConnectDataOracle {
         switch (command[0]) {
             case "let" -> macros.put(named[0], named[1]);
             case "converter" -> {
-                converter = (HeaderConverter) create(named[0]);
-                converter.configure(settings("converter.type=value; " + named[1]));
+                converter = create(named[0]);
+                if (converter instanceof HeaderConverter header) header.configure(settings("converter.type=value; " + named[1]));
+                else ((Converter) converter).configure(settings(named[1]), false);
             }
             case "transform" -> (transform = (Transformation<SinkRecord>) create(named[0])).configure(settings(named[1]));
             case "predicate" -> (predicate = (Predicate<SinkRecord>) create(named[0])).configure(settings(named[1]));
             case "write" -> {
                 SchemaAndValue data = data(command[1]);
-                return List.of(escape(converter.fromConnectHeader("t", "h", data.schema(), data.value())));
+                return List.of(escape(converter instanceof HeaderConverter header ? header.fromConnectHeader("t", "h", data.schema(), data.value())
+                    : ((Converter) converter).fromConnectData("t", data.schema(), data.value())));
             }
             case "read" -> {
-                SchemaAndValue data = converter.toConnectHeader("t", "h", unescape(command[1]));
+                SchemaAndValue data = converter instanceof HeaderConverter header ? header.toConnectHeader("t", "h", unescape(command[1]))
+                    : ((Converter) converter).toConnectData("t", unescape(command[1]));
                 return List.of(data == null ? "null" : describe(data.schema(), data.value()));
             }
             case "apply" -> { return describe(transform.apply(record(command[1]))); }

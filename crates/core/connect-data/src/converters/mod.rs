@@ -1,6 +1,7 @@
-//! The converters that Kafka ships. Those that use a Schema Registry are in `headwater-registry-converters`.
+//! The converters that Kafka ships, and Debezium's for CloudEvents. Those that use a Schema Registry are in `headwater-registry-converters`.
 
 mod binary;
+mod cloud_events;
 mod json;
 mod text;
 
@@ -17,7 +18,11 @@ macro_rules! binary {
     };
 }
 
+/// The class of the converter for CloudEvents, which has only a part of the features of the Java class.
+pub const CLOUD_EVENTS: &str = "io.debezium.converters.CloudEventsConverter";
+
 const PLUGINS: &[Plugin<dyn Converter>] = &[
+    Plugin { class: CLOUD_EVENTS, config_def: cloud_events::config_def, create: cloud_events::create },
     binary!("BooleanConverter", Boolean),
     binary!("ByteArrayConverter", Bytes),
     binary!("DoubleConverter", Float64),
@@ -45,13 +50,13 @@ const PLUGINS: &[Plugin<dyn Converter>] = &[
 /// The converters for keys and values: all except the last.
 pub const ALL: &[Plugin<dyn Converter>] = PLUGINS.split_at(PLUGINS.len() - 1).0;
 
-/// The converters for headers.
-pub const HEADER: &[Plugin<dyn Converter>] = PLUGINS;
+/// The converters for headers: all except the first.
+pub const HEADER: &[Plugin<dyn Converter>] = PLUGINS.split_at(1).1;
 
 pub fn find(name: &str) -> Option<&'static Plugin<dyn Converter>> {
     Plugin::find(ALL, name, "Converter")
 }
 
 pub fn find_header(name: &str) -> Option<&'static Plugin<dyn Converter>> {
-    Plugin::find(HEADER, name, "HeaderConverter").or_else(|| find(name))
+    Plugin::find(HEADER, name, "HeaderConverter").or_else(|| Plugin::find(HEADER, name, "Converter"))
 }

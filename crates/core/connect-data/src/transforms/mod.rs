@@ -90,10 +90,15 @@ impl Transform for Filter {
 }
 
 pub const ALL: &[Plugin<dyn Transform>] = &[
+    on_record::<debezium::DecodeLogicalMessage>(
+        "io.debezium.connector.postgresql.transforms.DecodeLogicalDecodingMessageContent",
+    ),
     on_record::<debezium::ByLogicalTableRouter>("io.debezium.transforms.ByLogicalTableRouter"),
     on_record::<debezium::ExtractChangedRecordState>("io.debezium.transforms.ExtractChangedRecordState"),
     on_record::<debezium::ExtractNewRecordState>("io.debezium.transforms.ExtractNewRecordState"),
     on_record::<debezium::HeaderToValue>("io.debezium.transforms.HeaderToValue"),
+    on_record::<debezium::SchemaChangeEventFilter>("io.debezium.transforms.SchemaChangeEventFilter"),
+    on_record::<debezium::TimezoneConverter>("io.debezium.transforms.TimezoneConverter"),
     on_record::<debezium::ToLogicalTopicRouter>("io.debezium.transforms.ToLogicalTopicRouter"),
     on_record::<debezium::EventRouter>("io.debezium.transforms.outbox.EventRouter"),
     on_key::<cast::Cast>("org.apache.kafka.connect.transforms.Cast$Key"),

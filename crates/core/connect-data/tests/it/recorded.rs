@@ -67,7 +67,12 @@ impl Interpreter {
         match command {
             "let" => self.macros.push((format!("@{name}@"), rest.to_owned())),
             "converter" => {
-                self.converter = Some(converters::find_header(name).expect(name).create(&settings(rest))?)
+                self.converter = Some(
+                    converters::find_header(name)
+                        .or(converters::find(name))
+                        .expect(name)
+                        .create(&settings(rest))?,
+                )
             }
             "transform" => {
                 self.transform = Some(transforms::find(name).expect(name).create(&settings(rest))?)
@@ -214,4 +219,5 @@ fn kafka_transforms_and_predicates() {
 fn debezium_transforms() {
     replay("debezium.txt");
     replay("debezium-routing.txt");
+    replay("debezium-formats.txt");
 }

@@ -69,12 +69,16 @@ impl JsonPayload {
         }
         let mut fields = Vec::new();
         for key in order {
+            let path = if name.is_empty() { key.to_owned() } else { format!("{name}.{key}") };
             fields.extend(
-                self.infer(&format!("{name}.{key}"), &members[key])?
-                    .map(|schema| Field { name: Arc::from(key), schema }),
+                self.infer(&path, &members[key])?.map(|schema| Field { name: Arc::from(key), schema }),
             );
         }
-        Ok(SchemaBuilder::structure().name(name).optional().fields(fields).build())
+        Ok(SchemaBuilder::structure()
+            .name_if(Some(name).filter(|name| !name.is_empty()))
+            .optional()
+            .fields(fields)
+            .build())
     }
 }
 
