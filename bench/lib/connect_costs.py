@@ -61,8 +61,13 @@ class Bench:
         began = time.monotonic()
         eventually(finished, 1800, every=0.2)
         peak_kib = int(re.findall(r"VmHWM:\s+(\d+)", (process / "status").read_text())[0])
-        print(f"{worker}: {connector}: {rows:,} rows in {time.monotonic() - began:.1f} s", file=sys.stderr)
+        print(f"{worker}: {connector}: {rows:,} rows in {time.monotonic() - began:.1f} s and {cpu_s() - cpu_before:.2f} CPU s", file=sys.stderr)
         return Cost(rows, max(cpu_s() - cpu_before, 0.01), time.monotonic() - began, peak_kib / 1024)
+
+
+def round_names(kind: str, warm_up: int) -> list[str]:
+    """A name for each round's connectors and tables. Only the last round is reported."""
+    return [f"{kind}{number}" for number in range(warm_up + 1)]
 
 
 def print_comparison(ours: dict[str, Cost], java: dict[str, Cost], peer: str = "Debezium on Java") -> None:

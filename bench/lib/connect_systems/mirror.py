@@ -4,7 +4,7 @@ import contextlib
 import functools
 import subprocess
 
-from connect_costs import JVM, LARGE_BATCHES, Bench, print_comparison
+from connect_costs import JVM, LARGE_BATCHES, Bench, print_comparison, round_names
 
 from harness.broker import Broker
 from harness.connect import Worker
@@ -23,14 +23,17 @@ def run(bench: Bench, options: argparse.Namespace) -> None:
         subprocess.run([HEADWATER, "kafka-producer-perf-test", "--topic", "events", "--num-records", str(records), "--record-size", str(RECORD_BYTES),
                         "--throughput", "-1", "--producer-props", f"bootstrap.servers={source.bootstrap}", "batch.size=262144"], check=True, capture_output=True)
         for kind in ("headwater", "java"):
-            config = {"connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector", "source.cluster.alias": kind, "topics": "events",
+            config = {"connector.class": "org.apache.kafka.connect.mirror.MirrorSourceConnector", "topics": "events",
                       "source.cluster.bootstrap.servers": source.bootstrap, "target.cluster.bootstrap.servers": bench.bootstrap, "replication.factor": "1",
                       "offset-syncs.topic.replication.factor": "1", "key.converter": BYTES, "value.converter": BYTES, "header.converter": BYTES, **LARGE_BATCHES}
             with contextlib.closing(Worker(kind, bench.bootstrap, bench.work, kind, jvm=JVM)) as worker:
                 if kind == "java":
                     worker.command[worker.command.index("-cp") + 1] = f"{CACHE}/connect-libs-4.3.1/*"
                 worker.start()
-                cost = bench.measure(worker, "mirror", records, functools.partial(worker.put, "mirror", config), functools.partial(bench.records, f"{kind}.events"))
+                for name in round_names(kind, options.warm_up):
+                    create = functools.partial(worker.put, name, config | {"source.cluster.alias": name})
+                    cost = bench.measure(worker, name, records, create, functools.partial(bench.records, f"{name}.events"))
+                    worker.stop_connector(name)
                 costs.append({f"Mirror of {RECORD_BYTES} B records": cost})
     finally:
         source.stop()

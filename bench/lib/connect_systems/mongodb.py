@@ -4,7 +4,7 @@ import hashlib
 import subprocess
 from datetime import datetime, timedelta
 
-from connect_costs import LARGE_BATCHES, WITHOUT_SCHEMAS, Bench, Cost, print_comparison
+from connect_costs import LARGE_BATCHES, WITHOUT_SCHEMAS, Bench, Cost, print_comparison, round_names
 
 from harness.connect import Worker
 from harness.mongodb import ReplicaSet, driver
@@ -21,10 +21,10 @@ def insert(server: ReplicaSet, rows: int) -> None:
 
 def run(bench: Bench, options: argparse.Namespace) -> None:
     """Both workers read the same snapshot and then, one after the other, the same inserts."""
-    def measure(worker: Worker, kind: str, before: int, method: str, body: object) -> Cost:
-        cost = bench.measure(worker, kind, rows, lambda: worker.request("PUT", f"/connectors/{kind}/{method}", body),
-                             lambda: bench.records(f"{kind}.shop.orders") - before)
-        worker.stop_connector(kind)
+    def measure(worker: Worker, name: str, before: int, method: str, body: object) -> Cost:
+        cost = bench.measure(worker, name, rows, lambda: worker.request("PUT", f"/connectors/{name}/{method}", body),
+                             lambda: bench.records(f"{name}.shop.orders") - before)
+        worker.stop_connector(name)
         return cost
 
     rows = 2000 if options.tiny else 200_000
@@ -34,8 +34,9 @@ def run(bench: Bench, options: argparse.Namespace) -> None:
         config = {"connector.class": "io.debezium.connector.mongodb.MongoDbConnector", "mongodb.connection.string": server.uri,
                   "collection.include.list": "shop.orders", **LARGE_BATCHES, **WITHOUT_SCHEMAS}
         insert(server, rows)
-        costs = {kind: {"Snapshot": measure(worker, kind, 0, "config", config | {"topic.prefix": kind})} for kind, worker in workers.items()}
+        rounds = [(kind, worker, name) for kind, worker in workers.items() for name in round_names(kind, options.warm_up)]
+        costs = {kind: {"Snapshot": measure(worker, name, 0, "config", config | {"topic.prefix": name})} for kind, worker, name in rounds}
         insert(server, rows)
-        for kind, worker in workers.items():
-            costs[kind]["Stream of inserts"] = measure(worker, kind, rows, "resume", None)
+        for kind, worker, name in rounds:
+            costs[kind]["Stream of inserts"] = measure(worker, name, rows, "resume", None)
     print_comparison(costs["headwater"], costs["java"])

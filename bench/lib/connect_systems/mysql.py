@@ -2,7 +2,7 @@
 import argparse
 import subprocess
 
-from connect_costs import LARGE_BATCHES, WITHOUT_SCHEMAS, Bench, Cost, print_comparison, print_transaction
+from connect_costs import LARGE_BATCHES, WITHOUT_SCHEMAS, Bench, Cost, print_comparison, print_transaction, round_names
 
 from harness.binlog import MySQL, numbers, source_config
 from harness.connect import Worker
@@ -47,5 +47,9 @@ def run(bench: Bench, options: argparse.Namespace) -> None:
                     loads.snapshot(1, {"producer.override.compression.type": "lz4"})
                     print_transaction(loads.stream(options.transaction, loads.insert(2, options.transaction + 1)))
                     return
-                costs.append({"Snapshot": loads.snapshot(rows, {}), "Stream of one UPDATE": loads.stream(rows, f"UPDATE {kind} SET status = 'delivered'")})
+                for name in round_names(kind, options.warm_up):
+                    loads = Loads(bench, database, worker, name)
+                    last = {"Snapshot": loads.snapshot(rows, {}), "Stream of one UPDATE": loads.stream(rows, f"UPDATE {name} SET status = 'delivered'")}
+                    worker.stop_connector(name)
+                costs.append(last)
     print_comparison(costs[0], costs[1])

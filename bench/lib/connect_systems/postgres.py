@@ -2,7 +2,7 @@
 import argparse
 import subprocess
 
-from connect_costs import LARGE_BATCHES, WITHOUT_SCHEMAS, Bench, Cost, print_comparison, print_transaction
+from connect_costs import LARGE_BATCHES, WITHOUT_SCHEMAS, Bench, Cost, print_comparison, print_transaction, round_names
 from source import source_config
 
 from harness.connect import Worker
@@ -41,15 +41,17 @@ class Loads:
                   "connection.password": "unused", "insert.mode": "upsert", "primary.key.mode": "record_key", "delete.enabled": "true"}
         return self.bench.measure(worker, name, rows, lambda: worker.put(name, config), lambda: int(self.database.sql(f"SELECT count(*) FROM {name}")[0][0]))
 
-    def compare(self, worker: Worker, kind: str, rows: int, sink_rows: int) -> dict[str, Cost]:
-        costs = {"Snapshot": self.source(worker, kind, rows, WITHOUT_SCHEMAS),
-                 "Stream of one UPDATE": self.stream(worker, kind, rows, f"UPDATE {kind} SET status = 'delivered'")}
-        self.remove(worker, kind)
-        if kind == "headwater":
+    def compare(self, worker: Worker, name: str, rows: int, sink_rows: int) -> dict[str, Cost]:
+        costs = {"Snapshot": self.source(worker, name, rows, WITHOUT_SCHEMAS),
+                 "Stream of one UPDATE": self.stream(worker, name, rows, f"UPDATE {name} SET status = 'delivered'")}
+        self.remove(worker, name)
+        if not self.bench.records("input.public.input"):
             # Both sinks read these records. They need schemas.
             self.source(worker, "input", sink_rows, {})
             self.remove(worker, "input")
-        return costs | {"JDBC sink, upserts": self.sink(worker, f"{kind}_copy", "input.public.input", sink_rows)}
+        costs["JDBC sink, upserts"] = self.sink(worker, f"{name}_copy", "input.public.input", sink_rows)
+        worker.request("DELETE", f"/connectors/{name}_copy")
+        return costs
 
     def transaction(self, worker: Worker, rows: int) -> Cost:
         # Compressed, so that the topic fits on a small disk.
@@ -67,5 +69,6 @@ def run(bench: Bench, options: argparse.Namespace) -> None:
                 if options.transaction:
                     print_transaction(loads.transaction(worker, options.transaction))
                     return
-                costs.append(loads.compare(worker, kind, rows, sink_rows))
+                rounds = [loads.compare(worker, name, rows, sink_rows) for name in round_names(kind, options.warm_up)]
+                costs.append(rounds[-1])
     print_comparison(costs[0], costs[1])
