@@ -25,9 +25,11 @@ mod offsets;
 mod problem;
 mod put;
 pub mod reporter;
+mod signals;
 mod sink;
 mod source;
 pub mod suite;
+pub mod tables;
 mod warnings;
 
 pub use async_trait::async_trait;
@@ -40,6 +42,7 @@ pub use numbers::first_inexact_number;
 pub use offsets::{Fields, SourceOffsets};
 pub use problem::Problem;
 pub use put::{BadRecords, PutContext, PutHost};
+pub use signals::{Signal, SignalTopic};
 pub use sink::{Durable, Flush, Partition, SinkConnector, SinkRecord, SinkTask, TopicInfo};
 pub use source::{
     Boundary, RecordFailure, SourceBatch, SourceConnector, SourceTask, WriteObserver, WrittenRun,

@@ -9,6 +9,7 @@ use headwater_connect_data::{Properties, Record, Result};
 use crate::connector::Connector;
 use crate::context::Context;
 use crate::put::PutContext;
+use crate::tables::SinkTables;
 
 /// A class of sink connectors. One that can run several tasks returns `max_tasks` configurations from
 /// [`Connector::task_configs`]; the tasks share the partitions as a consumer group.
@@ -16,6 +17,15 @@ use crate::put::PutContext;
 pub trait SinkConnector: Connector {
     /// Connects and returns a task. The worker calls it again after an outage, and then repeats what was not durable.
     async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>>;
+
+    /// Connects for a comparison of the topics with the tables. None if the connector does not support that.
+    async fn tables(
+        &self,
+        _properties: &Properties,
+        _context: &Context,
+    ) -> Result<Option<Box<dyn SinkTables>>> {
+        Ok(None)
+    }
 }
 
 /// A running sink. The worker calls one method at a time. After an error it calls only `stop`.

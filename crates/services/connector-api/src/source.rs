@@ -7,7 +7,9 @@ use headwater_connect_data::{Properties, Record, Result};
 
 use crate::connector::Connector;
 use crate::context::Context;
-use crate::offsets::SourceOffsets;
+use crate::offsets::{Fields, SourceOffsets};
+use crate::signals::{Signal, SignalTopic};
+use crate::tables::SourceTables;
 
 /// A class of source connectors.
 #[async_trait]
@@ -24,6 +26,11 @@ pub trait SourceConnector: Connector {
     /// Whether a task that starts from any batch's offsets repeats and skips nothing. `exactly.once.support=required` needs it.
     fn supports_exactly_once(&self, _properties: &Properties) -> bool {
         false
+    }
+
+    /// For a comparison of the tables with their topics. None if the connector does not support that.
+    fn tables(&self) -> Option<&dyn SourceTables> {
+        None
     }
 
     /// Whether its batches use [`Boundary::Continue`]. `transaction.boundary=connector` needs it.
@@ -65,6 +72,27 @@ pub trait SourceTask: Send {
 
     /// Called about once a second while the worker does not poll, because the connector is paused or Kafka is slow.
     async fn keep_alive(&mut self) -> Result<()> {
+        Ok(())
+    }
+
+    /// A position that is after every change that queries can see now.
+    async fn end_position(&mut self) -> Result<Fields> {
+        Ok(Fields::new())
+    }
+
+    /// Whether the polls have returned all changes before an [end position](Self::end_position), queries see all changes that they have
+    /// returned, and no snapshot or transaction is incomplete.
+    async fn has_reached(&mut self, _position: &Fields) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// The topic of its signals, once it can accept them. The worker calls this before each poll until there is one.
+    fn signal_topic(&self) -> Option<SignalTopic> {
+        None
+    }
+
+    /// Applies the next signal.
+    async fn signal(&mut self, _signal: Signal) -> Result<()> {
         Ok(())
     }
 

@@ -1,0 +1,23 @@
+//! Signals that a source task receives through a topic.
+
+/// The topic that the worker reads for a task.
+#[derive(Clone, Debug)]
+pub struct SignalTopic {
+    /// Its name.
+    pub name: String,
+    /// Records with another key are for other connectors.
+    pub key: String,
+    /// The [`Signal::position`] that the task has stored.
+    pub position: Option<String>,
+    /// Without a position, reading starts at the committed offsets of this group, which a Java connector may have used.
+    pub group: String,
+}
+
+/// One record of a [`SignalTopic`].
+#[derive(Clone, Debug)]
+pub struct Signal {
+    /// Its value.
+    pub value: Vec<u8>,
+    /// The position after it. The task stores it in the same offset as the signal's effect.
+    pub position: String,
+}
