@@ -12,6 +12,7 @@
 mod batch;
 pub mod definitions;
 mod envelope;
+pub mod kafka_signals;
 mod mappers;
 mod patterns;
 mod settings;
@@ -19,6 +20,7 @@ mod signals;
 pub mod time;
 mod unavailable;
 pub mod values;
+pub mod verification;
 mod warnings;
 
 pub use batch::{Batch, POLL_WAIT, Timer};

@@ -3,16 +3,18 @@
 use std::collections::VecDeque;
 use std::mem;
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{Config, ConnectError, Result};
 use headwater_connector_api::{Context, Fields};
 use serde::{Deserialize, Serialize};
 use tracing::info;
 
+use crate::kafka_signals::ALLOWS_SQL;
 use crate::patterns::Patterns;
 
 /// Debezium has this field too. Its key is a serialized Java object, so after a handover the current table is read again.
 const QUEUE: &str = "incremental_snapshot_collections";
 const LAST_KEY: &str = "headwater_incremental_snapshot_key";
+const SIGNAL_POSITION: &str = "headwater_signal_position";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotRequest {
@@ -22,6 +24,14 @@ pub struct SnapshotRequest {
     pub condition: Option<String>,
     #[serde(rename = "incremental_snapshot_collections_surrogate_key")]
     pub surrogate_key: Option<String>,
+}
+
+/// The value of a record in the signal topic.
+#[derive(Deserialize)]
+struct Message {
+    id: Option<String>,
+    r#type: String,
+    data: Option<serde_json::Value>,
 }
 
 /// The column `data` of a signal.
@@ -47,6 +57,8 @@ pub struct SnapshotQueue {
     requests: VecDeque<SnapshotRequest>,
     /// The first table's rows up to this key have been sent.
     last_key: Option<Vec<String>>,
+    /// After the last signal from Kafka.
+    signal_position: Option<String>,
     is_paused: bool,
     is_modified: bool,
 }
@@ -57,11 +69,14 @@ impl SnapshotQueue {
         Self {
             requests: serde_json::from_str(text(QUEUE)).unwrap_or_default(),
             last_key: serde_json::from_str(text(LAST_KEY)).unwrap_or_default(),
+            signal_position: offset.text(SIGNAL_POSITION).map(str::to_owned),
             ..Self::default()
         }
     }
 
     pub fn add_to_offset(&self, offset: Fields) -> Fields {
+        let offset =
+            self.signal_position.iter().fold(offset, |offset, it| offset.with(SIGNAL_POSITION, it.as_str()));
         if self.requests.is_empty() {
             return offset;
         }
@@ -109,7 +124,8 @@ impl SnapshotQueue {
     /// Gives up the first table, with a warning.
     pub fn abandon(&mut self, error: &ConnectError, context: &Context) {
         if let Some(request) = self.requests.front() {
-            context.warn_of_gap(format!("The incremental snapshot of {} was abandoned: {error}", request.table));
+            context
+                .warn_of_gap(format!("The incremental snapshot of {} was abandoned: {error}", request.table));
         }
         self.advance(None, context);
     }
@@ -131,6 +147,37 @@ impl SnapshotQueue {
         if let Err(error) = outcome {
             context.warn(format!("The signal {id} was ignored: {error}."));
         }
+    }
+
+    /// As [`Self::signal`], for a record of the signal topic.
+    pub fn kafka_signal(
+        &mut self,
+        record: headwater_connector_api::Signal,
+        config: &Config,
+        captured_tables: Vec<String>,
+        context: &Context,
+    ) {
+        let place = format!("before {}", record.position);
+        self.signal_position = Some(record.position);
+        self.is_modified = true;
+        let message: Message = match serde_json::from_slice(&record.value) {
+            Ok(message) => message,
+            Err(error) => {
+                return context.warn(format!("The signal {place} was ignored: it is invalid: {error}."));
+            }
+        };
+        let id = message.id.unwrap_or(place);
+        let data = message.data.map(|data| data.to_string()).unwrap_or_default();
+        // Permission to write to a topic must not imply permission to run SQL.
+        if Signal::parse(&data).is_ok_and(|signal| signal.has_sql()) && !config.boolean(ALLOWS_SQL) {
+            return context
+                .warn(format!("The signal {id} was ignored: its SQL condition needs {ALLOWS_SQL}=true."));
+        }
+        self.signal([&id, &message.r#type, &data], captured_tables, context);
+    }
+
+    pub(crate) fn signal_position(&self) -> Option<&str> {
+        self.signal_position.as_deref()
     }
 
     /// Whether a row of this type is one of the watermarks that Debezium writes to the signal table.
@@ -169,6 +216,11 @@ impl SnapshotQueue {
 }
 
 impl Signal {
+    fn has_sql(&self) -> bool {
+        let filters = self.additional_conditions.iter().map(|condition| &condition.filter);
+        filters.chain(&self.additional_condition).any(|sql| !sql.is_empty())
+    }
+
     fn parse(data: &str) -> Result<Self> {
         let signal: Self = serde_json::from_str(if data.is_empty() { "{}" } else { data })
             .map_err(|error| ConnectError::data(format!("its data is invalid: {error}")))?;

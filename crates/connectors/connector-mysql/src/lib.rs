@@ -34,5 +34,6 @@ mod task;
 #[cfg(test)]
 mod tests;
 mod types;
+mod verification;
 
 pub use connector::BinlogConnector;

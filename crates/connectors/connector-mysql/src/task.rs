@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use headwater_change_events::{Batch, POLL_WAIT, partition};
 use headwater_connect_data::{Record, Result};
-use headwater_connector_api::{Boundary, Context, SourceBatch, SourceOffsets, SourceTask, async_trait};
+use headwater_connector_api::{
+    Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask, async_trait,
+};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::events::Events;
@@ -164,6 +166,26 @@ impl SourceTask for Task {
             _ => Boundary::Commit,
         };
         Ok(self.ready.pop_front().unwrap_or(SourceBatch { boundary, ..SourceBatch::default() }))
+    }
+
+    async fn end_position(&mut self) -> Result<Fields> {
+        let position = Connection::open(&self.session.settings).await?.position(&self.session.server).await?;
+        Ok(Offset { position, ..Offset::default() }.to_fields())
+    }
+
+    async fn has_reached(&mut self, position: &Fields) -> Result<bool> {
+        let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
+        Ok(self.ready.is_empty() && stream.has_reached(&Offset::parse(position)?.position).await?)
+    }
+
+    fn signal_topic(&self) -> Option<SignalTopic> {
+        let Phase::Stream(stream) = &self.phase else { return None };
+        stream.signal_topic()
+    }
+
+    async fn signal(&mut self, signal: Signal) -> Result<()> {
+        let Phase::Stream(stream) = &mut self.phase else { return Ok(()) };
+        stream.signal(signal).await
     }
 
     async fn stop(&mut self) {

@@ -2,6 +2,7 @@
 
 use headwater_change_events::partition;
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connector_api::tables::SourceTables;
 use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
@@ -58,6 +59,10 @@ impl SourceConnector for PostgresConnector {
     /// As in Debezium, this is a promise about the stream. An interrupted snapshot can repeat rows.
     fn supports_exactly_once(&self, _properties: &Properties) -> bool {
         true
+    }
+
+    fn tables(&self) -> Option<&dyn SourceTables> {
+        Some(self)
     }
 
     fn defines_transactions(&self, _properties: &Properties) -> bool {

@@ -7,10 +7,10 @@
 use std::collections::HashMap;
 
 use headwater_change_events::{
-    Batch, Change, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, now_us,
+    Batch, Change, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals, now_us,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::Progress;
+use headwater_connector_api::{Progress, Signal};
 
 use crate::catalog::TableId;
 use crate::events::Source;
@@ -61,15 +61,29 @@ impl Incremental {
     /// The row has the columns id, type and data.
     pub async fn signal(&mut self, row: &[Cell<'_>], session: &mut Session) -> Result<()> {
         let signal = [0, 1, 2].map(|index| row.get(index).and_then(|cell| cell.text()).unwrap_or_default());
-        if SnapshotQueue::is_watermark(signal[1]) {
+        if SnapshotQueue::is_watermark(signal[1])
+            || kafka_signals::is_only_channel(&session.settings.common.config)
+        {
             return Ok(());
         }
-        let tables = session.catalog.tables().await?;
-        let captured = tables.iter().filter(|table| session.settings.captures(&table.id));
-        self.queue.signal(signal, captured.map(|table| table.id.to_string()).collect(), &session.context);
+        let tables = self.prepare_signal(session).await?;
+        self.queue.signal(signal, tables, &session.context);
+        Ok(())
+    }
+
+    pub async fn kafka_signal(&mut self, signal: Signal, session: &mut Session) -> Result<()> {
+        let tables = self.prepare_signal(session).await?;
+        self.queue.kafka_signal(signal, &session.settings.common.config, tables, &session.context);
+        Ok(())
+    }
+
+    /// Discards the unsent chunk, and returns the captured tables.
+    async fn prepare_signal(&mut self, session: &mut Session) -> Result<Vec<String>> {
         self.current = None;
         self.chunk = None;
-        Ok(())
+        let tables = session.catalog.tables().await?;
+        let captured = tables.iter().filter(|table| session.settings.captures(&table.id));
+        Ok(captured.map(|table| table.id.to_string()).collect())
     }
 
     /// `streamed` has the latest transactions of the stream.

@@ -29,6 +29,7 @@ mod table;
 mod task;
 mod timeline;
 mod types;
+mod verification;
 mod wire;
 
 pub use connector::PostgresConnector;

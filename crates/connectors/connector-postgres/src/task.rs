@@ -7,7 +7,7 @@ use std::time::Duration;
 use headwater_change_events::{Batch, POLL_WAIT, SnapshotQueue, Timer, partition};
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{
-    Boundary, Context, Fields, SourceBatch, SourceOffsets, SourceTask, async_trait,
+    Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask, async_trait,
 };
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::info;
@@ -24,6 +24,7 @@ use crate::snapshot::Snapshot;
 use crate::startup::{self, Start};
 use crate::stream::Stream;
 use crate::timeline::Timeline;
+use crate::verification;
 use crate::wire::Connection;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -286,6 +287,28 @@ impl SourceTask for Task {
         if let (Phase::Stream(stream), Ok(())) = (&mut self.phase, &outcome) {
             outcome = stream.keep_alive().await;
         }
+        self.note(outcome)
+    }
+
+    async fn end_position(&mut self) -> Result<Fields> {
+        let outcome = verification::end_position(&mut self.session.catalog).await;
+        self.note(outcome)
+    }
+
+    async fn has_reached(&mut self, position: &Fields) -> Result<bool> {
+        let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
+        let outcome = stream.has_reached(position, &mut self.session).await;
+        self.note(outcome)
+    }
+
+    fn signal_topic(&self) -> Option<SignalTopic> {
+        let Phase::Stream(stream) = &self.phase else { return None };
+        stream.signal_topic(&self.session)
+    }
+
+    async fn signal(&mut self, signal: Signal) -> Result<()> {
+        let Phase::Stream(stream) = &mut self.phase else { return Ok(()) };
+        let outcome = stream.signal(signal, &mut self.session).await;
         self.note(outcome)
     }
 

@@ -12,9 +12,11 @@ mod tables;
 mod task;
 mod types;
 mod values;
+mod verification;
 mod writer;
 
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use headwater_connector_api::tables::SinkTables;
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
 use headwater_database::{Connection, Database};
 
@@ -68,6 +70,14 @@ macro_rules! sink_connector {
 
         #[async_trait]
         impl SinkConnector for $connector {
+            async fn tables(
+                &self,
+                properties: &Properties,
+                context: &Context,
+            ) -> Result<Option<Box<dyn SinkTables>>> {
+                Ok(Some(Box::new(verification::Targets::open($flavor, properties, context).await?)))
+            }
+
             async fn start(&self, properties: &Properties, context: Context) -> Result<Box<dyn SinkTask>> {
                 let settings = Settings::parse($flavor, properties, &context);
                 let settings = settings.map_err(|problem| ConnectError::config(problem.message))?;

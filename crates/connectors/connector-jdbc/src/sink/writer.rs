@@ -112,7 +112,7 @@ async fn update_each(
 }
 
 /// The rows of the next statement: a power of two, so that few statements have to be prepared.
-fn statement_rows(group: &[&Change]) -> usize {
+pub(super) fn statement_rows(group: &[&Change]) -> usize {
     let mut bytes = 0;
     let fitting = group.iter().take(MAX_ROWS.min(Dialect::MAX_PARAMETERS / group[0].cells.len())).take_while(
         |change| {

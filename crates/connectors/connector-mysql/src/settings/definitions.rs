@@ -1,12 +1,23 @@
 //! Every setting of Debezium 3.7: obeyed, ignored as tuning, or refused.
 
 use headwater_change_events::definitions::{choice, columns, events, flag, patterns, topic_part};
+use headwater_change_events::kafka_signals;
 use headwater_connect_data::{ConfigDef, Setting, Validator};
 
 use crate::connector::BinlogConnector;
 
 pub fn config_def(class: BinlogConnector) -> ConfigDef {
-    let groups = [replication, selection, snapshots, events, schema_changes, values, columns, ignored];
+    let groups = [
+        replication,
+        selection,
+        snapshots,
+        events,
+        schema_changes,
+        values,
+        columns,
+        kafka_signals::define,
+        ignored,
+    ];
     refused(groups.into_iter().fold(connection(class), |def, add| add(def)), class)
 }
 
@@ -164,7 +175,7 @@ fn snapshots(def: ConfigDef) -> ConfigDef {
         .define(
             Setting::list("signal.enabled.channels")
                 .default("source")
-                .one_of(&["source"])
+                .one_of(&["source", "kafka"])
                 .low()
                 .doc("Where signals come from."),
         )

@@ -7,10 +7,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_change_events::{
-    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, now_us,
+    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals, now_us,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::Progress;
+use headwater_connector_api::{Progress, Signal};
 use mysql_async::prelude::Queryable as _;
 
 use super::key_range::KeyRange;
@@ -57,14 +57,28 @@ impl Incremental {
         let signal = [0, 1, 2].map(|index| {
             row.as_struct().and_then(|row| row.values().get(index)?.as_str()).unwrap_or_default()
         });
-        if SnapshotQueue::is_watermark(signal[1]) {
+        if SnapshotQueue::is_watermark(signal[1])
+            || kafka_signals::is_only_channel(&session.settings.common.config)
+        {
             return Ok(());
         }
+        let tables = self.prepare_signal(session).await?;
+        self.queue.signal(signal, tables, &session.context);
+        Ok(())
+    }
+
+    pub async fn kafka_signal(&mut self, signal: Signal, session: &Session) -> Result<()> {
+        let tables = self.prepare_signal(session).await?;
+        self.queue.kafka_signal(signal, &session.settings.common.config, tables, &session.context);
+        Ok(())
+    }
+
+    /// Discards the unsent chunk, and returns the captured tables.
+    async fn prepare_signal(&mut self, session: &Session) -> Result<Vec<String>> {
+        self.current = None;
         let tables = Connection::open(&session.settings).await?.tables(&session.server).await?;
         let captured = tables.iter().filter(|(id, _)| session.settings.captures(id));
-        self.queue.signal(signal, captured.map(|(id, _)| id.to_string()).collect(), &session.context);
-        self.current = None;
-        Ok(())
+        Ok(captured.map(|(id, _)| id.to_string()).collect())
     }
 
     /// Call it between transactions.
@@ -163,7 +177,7 @@ impl Incremental {
 }
 
 /// A transaction is in the log before queries see it. Returns what a query needs to see all streamed ones, or None if it is too early.
-async fn locking_clause(
+pub async fn locking_clause(
     connection: &mut Connection,
     streamed: &Position,
     session: &Session,

@@ -10,13 +10,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use headwater_change_events::{Batch, Timer, now_us};
+use headwater_change_events::{Batch, Timer, kafka_signals, now_us};
 use headwater_connect_data::{ConnectError, Result};
-use tokio::time::{Instant, timeout_at};
+use headwater_connector_api::{Signal, SignalTopic};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::binlog::{Binlog, Message, malformed};
 use crate::inspection;
-use crate::offset::Offset;
+use crate::offset::{Offset, Position};
 use crate::schema::Schemas;
 use crate::server::{Connection, Server};
 use crate::task::Session;
@@ -28,6 +29,8 @@ const IDLE_OFFSETS: Duration = Duration::from_secs(5);
 const INSPECTIONS: Duration = Duration::from_secs(30);
 /// Several of the server's heartbeats.
 const MIN_SILENCE: Duration = Duration::from_secs(5);
+const VISIBILITY_ATTEMPTS: u32 = 100;
+const VISIBILITY_PAUSE: Duration = Duration::from_millis(10);
 
 pub struct Stream {
     session: Arc<Session>,
@@ -135,6 +138,37 @@ impl Stream {
             self.heartbeat(batch).await?;
         }
         Ok(self.changes.incremental.queue.take_is_modified() || self.idle_offsets.fires())
+    }
+
+    pub async fn has_reached(&mut self, position: &Position) -> Result<bool> {
+        let is_read =
+            self.read_offset.is_some_and(|offset| position.is_reached_at(&self.changes.source.file, offset));
+        if !is_read || self.is_in_transaction() || self.changes.incremental.queue.active().is_some() {
+            return Ok(false);
+        }
+        let mut connection = Connection::open(&self.session.settings).await?;
+        for _ in 0..VISIBILITY_ATTEMPTS {
+            if incremental::locking_clause(
+                &mut connection,
+                self.changes.transactions.position(),
+                &self.session,
+            )
+            .await?
+            .is_some()
+            {
+                return Ok(true);
+            }
+            sleep(VISIBILITY_PAUSE).await;
+        }
+        Ok(false)
+    }
+
+    pub fn signal_topic(&self) -> Option<SignalTopic> {
+        kafka_signals::topic(&self.session.settings.common.config, &self.changes.incremental.queue)
+    }
+
+    pub async fn signal(&mut self, signal: Signal) -> Result<()> {
+        self.changes.incremental.kafka_signal(signal, &self.session).await
     }
 
     async fn inspect(&mut self) -> Result<()> {

@@ -1,10 +1,22 @@
 //! Every setting of Debezium 3.7: obeyed, ignored as tuning, or refused.
 
 use headwater_change_events::definitions::{choice, columns, events, flag, patterns, topic_part};
+use headwater_change_events::kafka_signals;
 use headwater_connect_data::{ConfigDef, Setting, Validator};
 
 pub fn config_def() -> ConfigDef {
-    let groups = [connection, replication, selection, snapshots, events, values, columns, ignored, refused];
+    let groups = [
+        connection,
+        replication,
+        selection,
+        snapshots,
+        events,
+        values,
+        columns,
+        kafka_signals::define,
+        ignored,
+        refused,
+    ];
     groups.into_iter().fold(ConfigDef::new(), |def, add| add(def))
 }
 
@@ -227,7 +239,7 @@ fn snapshots(def: ConfigDef) -> ConfigDef {
         .define(
             Setting::list("signal.enabled.channels")
                 .default("source")
-                .one_of(&["source"])
+                .one_of(&["source", "kafka"])
                 .low()
                 .doc("Where signals come from."),
         )

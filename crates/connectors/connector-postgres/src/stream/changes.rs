@@ -83,6 +83,11 @@ impl Changes {
         self.incremental.read_chunk(session, self.recent_xids.make_contiguous()).await
     }
 
+    /// Whether queries see all transactions that were streamed.
+    pub async fn are_visible(&mut self, session: &mut Session) -> Result<bool> {
+        session.catalog.await_visible(self.recent_xids.make_contiguous()).await
+    }
+
     pub fn send_chunk(&mut self, session: &mut Session, batch: &mut Batch) -> Result<()> {
         self.incremental.send_chunk(self.position.complete, session, batch)
     }

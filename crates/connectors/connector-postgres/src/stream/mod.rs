@@ -5,13 +5,14 @@ mod rows;
 
 use std::time::Duration;
 
-use headwater_change_events::{Batch, SnapshotRequest, Timer, now_us};
+use headwater_change_events::{Batch, SnapshotRequest, Timer, kafka_signals, now_us};
 use headwater_connect_data::Result;
-use headwater_connector_api::Fields;
+use headwater_connector_api::{Fields, Signal, SignalTopic};
 
 use crate::incremental::Incremental;
 use crate::offset::Position;
 use crate::task::Session;
+use crate::verification::is_reached;
 use crate::wire::{Connection, Lsn, Replication, ReplicationMessage, pgoutput};
 use changes::Changes;
 pub use rows::ColumnValues;
@@ -130,6 +131,21 @@ impl Stream {
         for request in requests {
             self.changes.incremental.queue.push(request, &session.context);
         }
+    }
+
+    pub async fn has_reached(&mut self, position: &Fields, session: &mut Session) -> Result<bool> {
+        Ok(!self.is_in_transaction()
+            && self.changes.incremental.queue.active().is_none()
+            && is_reached(position, self.changes.position.complete, &mut session.catalog).await?
+            && self.changes.are_visible(session).await?)
+    }
+
+    pub fn signal_topic(&self, session: &Session) -> Option<SignalTopic> {
+        kafka_signals::topic(&session.settings.common.config, &self.changes.incremental.queue)
+    }
+
+    pub async fn signal(&mut self, signal: Signal, session: &mut Session) -> Result<()> {
+        self.changes.incremental.kafka_signal(signal, session).await
     }
 
     async fn heartbeat(&mut self, session: &mut Session, batch: &mut Batch) -> Result<()> {

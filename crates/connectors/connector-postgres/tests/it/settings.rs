@@ -37,7 +37,7 @@ fn what_would_change_the_data_is_refused_by_name() {
         ("converters", "isbn"),
         ("time.precision.mode", "structured"),
         ("snapshot.mode", "custom"),
-        ("signal.enabled.channels", "source,kafka"),
+        ("signal.enabled.channels", "source,jmx"),
         ("driver.options", "-c role=x"),
         ("slot.name", "a\"b"),
         ("table.include.list", "public.(a"),

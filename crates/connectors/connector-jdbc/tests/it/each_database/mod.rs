@@ -1,6 +1,7 @@
 mod fidelity;
 mod sink;
 mod source;
+mod verification;
 
 use headwater_connector_api::{Context, FileAccess, Properties};
 use headwater_database::testing::TestDatabase;

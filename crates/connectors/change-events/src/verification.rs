@@ -1,0 +1,97 @@
+//! What the connectors share to let the worker compare their tables with the topics.
+
+use headwater_connect_data::{
+    BigDecimal, ConnectError, Logical, Properties, Record, Result, Schema, SchemaType, Struct, Value,
+};
+use headwater_connector_api::tables::CapturedTable;
+
+use crate::envelope::{Change, Envelopes, KeyedRow, Operation};
+use crate::settings::CommonSettings;
+
+pub fn require_stream(streams: bool) -> Result<()> {
+    streams.then_some(()).ok_or_else(|| {
+        ConnectError::config("With snapshot.mode=initial_only the topics do not follow the tables.")
+    })
+}
+
+/// The settings for a snapshot of only these tables that blocks no writer.
+pub fn scan_properties(properties: &Properties, tables: &[String]) -> Properties {
+    let patterns: Vec<_> =
+        tables.iter().map(|name| format!("({})", regex::escape(name).replace(',', "\\,"))).collect();
+    let own = [
+        ("snapshot.include.collection.list", &*patterns.join(",")),
+        ("snapshot.mode", "initial"),
+        ("snapshot.locking.mode", "none"),
+    ]
+    .map(|(name, value)| (name.to_owned(), value.to_owned()));
+    properties.clone().into_iter().chain(own).collect()
+}
+
+/// `nulls` is a row that has only NULL, and `event` makes the table's event for a change.
+pub fn captured_table(
+    name: String,
+    nulls: KeyedRow,
+    settings: &CommonSettings,
+    envelopes: &Envelopes,
+    mut event: impl FnMut(Change) -> Record,
+) -> CapturedTable {
+    let (mut key, mut row) = nulls;
+    fill_required(&mut key.value);
+    fill_required(&mut row);
+    let obstacles = [
+        (key.value.is_null(), "it has no key"),
+        (
+            settings.snapshot_queries.contains_key(&name),
+            "snapshot.select.statement.overrides has a query for it",
+        ),
+        (
+            !settings.snapshot_tables.is_empty() && !settings.snapshot_tables.matches(&name),
+            "snapshot.include.collection.list excludes it",
+        ),
+    ];
+    let mut deletion = Vec::new();
+    if !settings.skips(Operation::Delete.code()) {
+        let delete = event(Change::new(Operation::Delete, key.clone(), row.clone(), Value::Null));
+        envelopes.push(delete, Operation::Delete, &mut deletion);
+    }
+    CapturedTable {
+        name,
+        obstacle: obstacles.into_iter().find_map(|(applies, reason)| applies.then_some(reason)),
+        blank: event(Change::new(Operation::Read, key, Value::Null, row)),
+        placeholders: None,
+        deletion,
+    }
+}
+
+/// Gives a zero to each required field that is null, so that converters accept the struct.
+pub fn fill_required(value: &mut Value) {
+    let Value::Struct(row) = value else { return };
+    let schema = row.schema().clone();
+    for (field, value) in schema.fields().iter().zip(row.values_mut()) {
+        if value.is_null() && !field.schema.is_optional() {
+            *value = zero(&field.schema);
+        }
+        fill_required(value);
+    }
+}
+
+fn zero(schema: &Schema) -> Value {
+    match (schema.logical(), schema.schema_type()) {
+        (Some(Logical::Decimal { scale }), _) => BigDecimal::from(0).with_scale(scale.into()).into(),
+        (Some(Logical::Date), _) => Value::Date(0),
+        (Some(Logical::Time), _) => Value::Time(0),
+        (Some(Logical::Timestamp), _) => Value::Timestamp(0),
+        (_, SchemaType::Boolean) => Value::Boolean(false),
+        (_, SchemaType::Int8) => Value::Int8(0),
+        (_, SchemaType::Int16) => Value::Int16(0),
+        (_, SchemaType::Int32) => Value::Int32(0),
+        (_, SchemaType::Int64) => Value::Int64(0),
+        (_, SchemaType::Float32) => Value::Float32(0.0),
+        (_, SchemaType::Float64) => Value::Float64(0.0),
+        (_, SchemaType::String) => "".into(),
+        (_, SchemaType::Bytes) => Value::Bytes(Vec::new()),
+        (_, SchemaType::Array) => Value::Array(Vec::new()),
+        (_, SchemaType::Map) => Value::Map(Vec::new()),
+        (_, SchemaType::Struct) => Struct::new(schema.clone()).into(),
+    }
+}

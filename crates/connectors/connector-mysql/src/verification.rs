@@ -1,0 +1,86 @@
+//! Reads the captured tables for a comparison with their topics.
+
+use std::sync::Arc;
+
+use headwater_change_events::now_us;
+use headwater_change_events::verification::{captured_table, require_stream, scan_properties};
+use headwater_connect_data::{Properties, Record, Result, Value};
+use headwater_connector_api::tables::{CapturedTable, SourceTables};
+use headwater_connector_api::{Context, async_trait};
+use tokio::sync::mpsc::Sender;
+
+use crate::events::{Events, Source};
+use crate::schema::Schemas;
+use crate::server::{Connection, Server};
+use crate::settings::Settings;
+use crate::table::Table;
+use crate::task::Session;
+use crate::types::Cell;
+use crate::{BinlogConnector, startup};
+
+const LOCKING: &str = "snapshot.locking.mode";
+
+#[async_trait]
+impl SourceTables for BinlogConnector {
+    async fn list(&self, properties: &Properties, context: &Context) -> Result<Vec<CapturedTable>> {
+        let (mut connection, session) =
+            connect(Settings::parse(*self, properties, context)?, context).await?;
+        let Session { settings, server, events, .. } = &session;
+        require_stream(settings.streams())?;
+        let end = connection.position(server).await?;
+        let source =
+            Source { time_us: now_us(), file: end.file.into(), offset: end.offset, ..Source::default() };
+        let mut tables = Vec::new();
+        for (id, _) in connection.tables(server).await? {
+            if !settings.captures(&id) {
+                continue;
+            }
+            let table = Table::new(id.clone(), connection.definition(&id).await?.1, &session)?;
+            let nulls =
+                table.convert(&Vec::from_iter(table.definition.columns.iter().map(|_| Cell::Null)))?;
+            let block = events.source(&source, &id.database, id.name.clone().into());
+            let event = |change| {
+                events.envelopes.change(&table.topic, &table.envelope, change, block.clone(), Value::Null)
+            };
+            tables.push(captured_table(id.to_string(), nulls, &settings.common, &events.envelopes, event));
+        }
+        Ok(tables)
+    }
+
+    async fn scan(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        tables: &[String],
+        sender: Sender<Vec<Record>>,
+    ) -> Result<()> {
+        let (mut connection, mut session) =
+            connect(Settings::parse(*self, properties, context)?, context).await?;
+        let mut own = scan_properties(properties, tables);
+        // Without GTIDs, only the lock ensures that MySQL's snapshot sees every transaction that was streamed.
+        let end = connection.position(&session.server).await?;
+        if end.usable_gtids(&session.settings, &session.server).is_none()
+            && session.settings.common.config.string(LOCKING) != "none"
+        {
+            own.insert(LOCKING.to_owned(), "minimal".to_owned());
+        }
+        session.settings = Settings::parse(*self, &own, context)?;
+        let (_, snapshot) =
+            startup::begin(connection, &Arc::new(session), None, &mut Schemas::default()).await?;
+        let mut snapshot = snapshot.expect("a start without an offset has a snapshot");
+        loop {
+            if let Some((records, cursor)) = snapshot.poll().await?
+                && (sender.send(records).await.is_err() || cursor.is_none())
+            {
+                return Ok(());
+            }
+        }
+    }
+}
+
+async fn connect(settings: Settings, context: &Context) -> Result<(Connection, Session)> {
+    let mut connection = Connection::open(&settings).await?;
+    let server = Server::inspect(&mut connection).await?;
+    let events = Events::new(&settings, context);
+    Ok((connection, Session { settings, server, context: context.clone(), events, schema_changes: None }))
+}
