@@ -77,7 +77,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/core/connect-data",
         ours: &[],
-        others: &["base64", "bigdecimal", "regex", "serde", "serde_json"],
+        others: &["base64", "bigdecimal", "jiff", "regex", "serde", "serde_json"],
     },
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
@@ -405,7 +405,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/services/connect",
         ours: &["base", "connect-data", "connector-api", "client", "host", "registry-converters", "serdes"],
-        others: &["axum", "base64", "serde", "serde_json", "tokio", "tracing"],
+        others: &["axum", "base64", "serde", "serde_json", "tempfile", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-table",

@@ -1,10 +1,11 @@
-"""Java plugins beside a native connector, behind one REST port: a source from Kafka's system tests, and Debezium with one of its transforms."""
+"""Java plugins beside a native connector, behind one REST port: a source from Kafka's system tests, and Debezium with a feature that we lack."""
 import base64
 import json
 import os
 import re
 import signal
 import ssl
+import subprocess
 import urllib.error
 import urllib.request
 from pathlib import Path
@@ -13,7 +14,7 @@ from fixture import STRINGS, Connect
 from harness.connect import SMALL_JVM, Worker, debezium
 from harness.databases import PostgreSQL
 from harness.network import free_port
-from harness.paths import CACHE
+from harness.paths import CACHE, HEADWATER
 from harness.processes import has_ended
 from harness.results import eventually, must, wait_for
 
@@ -61,7 +62,7 @@ def run(connect: Connect) -> None:
     connect.check("without Kafka's jars, the refusal lists the native connectors and names the settings", refusal, connect)
     connect.worker_settings |= java_settings()
     connect.check("a Java source feeds a native sink, and the lists have both", both, connect)
-    connect.check("a connector moves to Debezium for a transform that we lack, without a new snapshot", move, connect)
+    connect.check("a connector moves to Debezium for a feature that we lack, without a new snapshot", move, connect)
     connect.check("the Java worker's own port needs a password", own_port, connect)
     connect.check("the Java worker is restarted after a crash, and native connectors are served meanwhile", crash, connect)
     connect.check("a second worker forwards, the JVM ends with its parent, and the new leader takes over", takeover, connect)
@@ -106,14 +107,17 @@ def move(connect: Connect) -> None:
     with PostgreSQL() as database:
         native = {"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput", "database.hostname": "127.0.0.1",
                   "database.port": str(database.port), "database.user": "postgres", "database.password": "", "database.dbname": "postgres", "topic.prefix": "db"}
-        routed = {**native, "transforms": "z,r", "transforms.r.type": "io.debezium.transforms.ByLogicalTableRouter",
-                  "transforms.z.type": "io.debezium.transforms.TimezoneConverter", "transforms.z.converted.timezone": "+02:00",
+        routed = {**native, "transforms": "r", "transforms.r.type": "io.debezium.transforms.ByLogicalTableRouter",
+                  "xmin.fetch.interval.ms": "60000",
                   "transforms.r.topic.regex": ".*", "transforms.r.topic.replacement": "routed"}
         before, after = connect.reader("db.public.items"), connect.reader("routed")
         database.sql("CREATE TABLE items (id int PRIMARY KEY); INSERT INTO items VALUES (1)")
         connect.create("capture", native)
         connect.wait_beyond(lambda: len(before.read()), 0)
-        must(connect.worker.exchange("PUT", "/connectors/capture/config", routed)[0] == 409, "a native connector accepts a Java class")
+        foreign = {**native, "transforms": "v", "transforms.v.type": "io.debezium.transforms.VectorToJsonConverter"}
+        must(connect.worker.exchange("PUT", "/connectors/capture/config", foreign)[0] == 409, "a native connector accepts a Java class")
+        unsafe = {**routed, "database.sslfactory": "org.postgresql.ssl.NonValidatingFactory"}
+        must(connect.worker.exchange("PUT", "/connectors/unsafe/config", unsafe)[0] == 400, "a refusal about access falls back to Java")
         connect.worker.stop_connector("capture")
         connect.delete("capture")
         database.sql("INSERT INTO items VALUES (2)")
@@ -121,6 +125,8 @@ def move(connect: Connect) -> None:
         connect.wait_beyond(lambda: len(after.read()), 0)
         event = json.loads(after.messages[0].value())["payload"]
         must((event["op"], event["after"]) == ("c", {"id": 2}), f"the first event is {event}")
+        shown = subprocess.check_output([HEADWATER, "connectors", "status", "capture", "--url", connect.worker.url], text=True, timeout=120)
+        must("runs on the Java worker because of xmin.fetch.interval.ms" in shown, shown)
         connect.delete("capture")
 
 

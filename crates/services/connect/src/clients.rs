@@ -43,6 +43,20 @@ impl ClientSettings {
         Ok(Self { base, overrides })
     }
 
+    /// For a consumer of the connector that joins no group.
+    pub(crate) fn for_reader(
+        base: &BaseConfig,
+        worker: &WorkerConfig,
+        connector: &ConnectorConfig,
+        purpose: &str,
+    ) -> Result<Self> {
+        let mut settings = Self::new(base, worker, connector, "consumer")?;
+        settings.overrides.retain(|name, _| !name.starts_with("group."));
+        settings.set_default("client.id", format!("connector-{purpose}-{}", connector.name()));
+        settings.set_default("allow.auto.create.topics", false);
+        Ok(settings)
+    }
+
     pub(crate) fn set_default(&mut self, key: &str, value: impl ToString) {
         self.overrides.entry(key.to_owned()).or_insert_with(|| value.to_string());
     }

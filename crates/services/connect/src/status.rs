@@ -18,6 +18,7 @@ use tokio::time::{Instant, timeout};
 use crate::config::secrets::Secrets;
 use crate::store::TaskId;
 use crate::store::statuses::{RunState, Status, Subject, status_entry, topic_entry};
+use crate::task::verification;
 use crate::worker::{VERSION, Worker, now_ms};
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
@@ -42,6 +43,7 @@ struct Live {
 /// The status of a connector or task that runs here.
 pub(crate) struct LiveStatus {
     pub context: Context,
+    pub verification: verification::Slot,
     subject: Subject,
     live: Mutex<Live>,
     changed: Arc<Notify>,
@@ -158,6 +160,7 @@ impl LocalStatuses {
         let live = Mutex::new(Live { state, ..Live::default() });
         let status = Arc::new(LiveStatus {
             context,
+            verification: verification::Slot::default(),
             subject: subject.clone(),
             live,
             changed: Arc::clone(&self.changed),

@@ -61,6 +61,7 @@ impl Validation {
         }
         check_overrides(worker, &resolved, &mut found);
         found.extend(crate::java::check_selection(&resolved));
+        found.extend(crate::task::signals::cluster_warning(&resolved));
         found.extend(unknown::problems(plugin, &definition, &resolved));
         // A value whose variable is not resolved has only that problem.
         found.retain(|it| problems.iter().all(|known| known.setting != it.setting));

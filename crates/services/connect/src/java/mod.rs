@@ -1,7 +1,8 @@
-//! Java plugins: Kafka's own worker as a child process, for connectors with a class that this worker lacks.
+//! Java plugins: Kafka's own worker as a child process, for connectors with a class or feature that this worker lacks.
 //!
 //! | File | Job |
 //! | --- | --- |
+//! | `fallback.rs` | the features of a native connector for which it runs there |
 //! | `process.rs` | one run of the JVM: its files, its password, its log, its end |
 //! | `settings.rs` | its worker file and class path |
 //! | `../rest/java.rs` | which requests go to it, and merged lists |
@@ -9,14 +10,16 @@
 //! The Java worker has a group, a config topic and a status topic of its own, and shares the offsets topic. Only the leader of our
 //! group runs one: Java workers forward requests to each other, which they cannot do from loopback addresses of different machines.
 
+pub(crate) mod fallback;
 mod process;
 mod settings;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
+use headwater_connect_data::converters::CLOUD_EVENTS;
 use headwater_connect_data::{Properties, SettingType, predicates, transforms};
 use headwater_connector_api::{FileAccess, Plugin, Problem};
 use headwater_host::{CancellationToken, Context, HttpError, Peers};
@@ -27,7 +30,7 @@ use crate::connector_file::NewConnector;
 use crate::group::Assignment;
 use crate::settings::WorkerConfig;
 use crate::store::{self, State, Table};
-use crate::task::converters::{Class, Part};
+use crate::task::converters::{self, Class, Part};
 use crate::worker::Worker;
 use process::{Endpoint, Process};
 pub(crate) use settings::{class_path, is_enabled};
@@ -42,7 +45,7 @@ const HEALTH_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const MIN_RESTART_DELAY: Duration = Duration::from_secs(1);
 /// A run that lasts longer than this also resets the delay.
 const MAX_RESTART_DELAY: Duration = Duration::from_secs(60);
-/// Marks a request that another worker has forwarded to its leader, so that it is not forwarded again.
+/// Marks a request that another worker has forwarded, so that it is not forwarded again.
 const FORWARDED: &str = "x-headwater-forwarded";
 
 /// The connector setting that selects a worker.
@@ -93,7 +96,9 @@ pub(crate) fn foreign_class<'a>(worker: &'a WorkerConfig, config: &'a Properties
         let class = value(part.setting())
             .or(plugin.connector().default_converter())
             .unwrap_or(worker.text(part.setting()));
-        Class::find(class, part).is_none().then_some(class)
+        let lacks_feature =
+            |found: Class| found.name() == CLOUD_EVENTS && converters::create(worker, config, part).is_err();
+        Class::find(class, part).is_none_or(lacks_feature).then_some(class)
     });
     let classes = |list: &'static str| {
         let aliases = value(list).unwrap_or_default().split(',');
@@ -107,13 +112,17 @@ pub(crate) fn foreign_class<'a>(worker: &'a WorkerConfig, config: &'a Properties
 
 /// The connectors in the Java worker's config topic.
 #[derive(Default)]
-struct Names(BTreeSet<String>);
+struct Names(BTreeMap<String, Properties>);
 
 impl State for Names {
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()> {
         if let Some(name) = key.strip_prefix("connector-") {
             match value {
-                Some(_) => self.0.insert(name.to_owned()),
+                Some(bytes) => {
+                    let config =
+                        serde_json::from_slice(bytes).ok().and_then(|json| store::configs::properties(&json));
+                    self.0.insert(name.to_owned(), config.unwrap_or_default())
+                }
                 None => self.0.remove(name),
             };
         }
@@ -121,7 +130,7 @@ impl State for Names {
     }
 }
 
-/// A request for the Java worker.
+/// A request for the Java worker or for another worker.
 pub(crate) struct Call<'a> {
     pub method: Method,
     /// With the query.
@@ -129,6 +138,19 @@ pub(crate) struct Call<'a> {
     /// The caller's. Its credentials go to the leader, and never to the Java worker.
     pub headers: &'a HeaderMap,
     pub body: Bytes,
+}
+
+impl Call<'_> {
+    pub(crate) fn is_forwarded(&self) -> bool {
+        self.headers.contains_key(FORWARDED)
+    }
+
+    /// Sends it to another worker of the group, with the caller's credentials.
+    pub(crate) async fn forward(&self, peers: &Peers, url: &str) -> Result<Response<Bytes>, HttpError> {
+        let mut request = request(url, self, self.headers.get(header::AUTHORIZATION))?;
+        request.headers_mut().insert(FORWARDED, HeaderValue::from_static("1"));
+        peers.send(request).await
+    }
 }
 
 pub(crate) struct JavaWorker {
@@ -170,7 +192,17 @@ impl JavaWorker {
             .get_or_try_init(|| Table::open(store::topic(&worker.base, &worker.config, "config", &topic)))
             .await?;
         let _ = timeout(REFRESH_TIMEOUT, table.refresh()).await;
-        Ok(table.read(|names| names.0.clone()))
+        Ok(table.read(|names| names.0.keys().cloned().collect()))
+    }
+
+    /// The class or setting for which a connector needs the Java worker. It is unknown without a config topic.
+    pub(crate) fn reason(&self, worker: &WorkerConfig, name: &str) -> Option<String> {
+        let config = self.names.get()?.read(|names| names.0.get(name).cloned())?;
+        let selection = selects(&config, "java").then_some(WORKER);
+        selection
+            .or_else(|| foreign_class(worker, &config))
+            .or_else(|| fallback::lacking_features(worker, &config).pop())
+            .map(str::to_owned)
     }
 
     /// Sends a request to the child process, or to the leader if that is another worker. `waits` allows for a start.
@@ -193,12 +225,8 @@ impl JavaWorker {
             let (state, leader) =
                 (endpoint.borrow_and_update().clone(), other_leader(worker, &assignment.borrow_and_update()));
             let cause = match (leader, state) {
-                (Some(_), _) if call.headers.contains_key(FORWARDED) => "The leader is changing.".to_owned(),
-                (Some(url), _) => {
-                    let mut request = request(&url, &call, call.headers.get(header::AUTHORIZATION))?;
-                    request.headers_mut().insert(FORWARDED, HeaderValue::from_static("1"));
-                    return self.context.peers().send(request).await;
-                }
+                (Some(_), _) if call.is_forwarded() => "The leader is changing.".to_owned(),
+                (Some(url), _) => return call.forward(self.context.peers(), &url).await,
                 (None, Ok(child)) => return self.send_to(&child, &call).await,
                 (None, Err(cause)) => cause,
             };
@@ -351,6 +379,7 @@ mod tests {
             ConfigDef::new()
                 .define(Setting::class("partitioner").one_of(&["x.Native"]))
                 .refuse(&["acl"], "unsafe")
+                .refuse(&["timestamp.fields.list"], "not implemented")
         }
     }
 
@@ -362,6 +391,38 @@ mod tests {
             _: headwater_connector_api::Context,
         ) -> Result<Box<dyn SinkTask>, ConnectError> {
             Err(ConnectError::fatal("It is never started."))
+        }
+    }
+
+    #[test]
+    fn a_lacking_feature_sends_a_connector_to_java_unless_anything_else_is_refused() {
+        let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
+        let worker =
+            WorkerConfig::new(Mode::Service, settings, const { &[Plugin::Sink(&Partitioned)] }, None);
+        let feature = "timestamp.fields.list";
+        for (setting, expected) in [
+            ((WORKER, "auto"), true),
+            ((WORKER, "native"), false),
+            ((feature, ""), false),
+            (("acl", "x"), false),
+            (("encryption", "on"), false),
+        ] {
+            let config = properties([
+                ("name", "n"),
+                ("topics", "t"),
+                ("connector.class", "Partitioned"),
+                (feature, "x"),
+                setting,
+            ]);
+            assert_eq!(fallback::validate_rest(&worker, &config).is_some(), expected, "{setting:?}");
+        }
+        for (format, expected) in [("json", None), ("avro", Some(CLOUD_EVENTS))] {
+            let config = properties([
+                ("connector.class", "Partitioned"),
+                ("value.converter", CLOUD_EVENTS),
+                ("value.converter.serializer.type", format),
+            ]);
+            assert_eq!(foreign_class(&worker, &config), expected);
         }
     }
 

@@ -1,6 +1,7 @@
 //! Routes a request, after its authorization, to this worker or to the Java worker, and merges their lists.
 //!
-//! A connector stays with the worker that has its name. A new one goes to the Java worker if this worker lacks one of its classes.
+//! A connector stays with the worker that has its name. A new one goes to the Java worker if this worker lacks one of its classes, or
+//! a feature that the Java connector has.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -20,7 +21,7 @@ use super::{Parameters, Result, State, bad_request, connectors};
 use crate::config::{secrets, variables};
 use crate::connector_file::texts;
 use crate::instance::Instance;
-use crate::java::{Call, JavaWorker, foreign_class, refused_path};
+use crate::java::{Call, JavaWorker, fallback, foreign_class, refused_path};
 use crate::worker::Worker;
 
 pub(super) async fn route(
@@ -53,7 +54,11 @@ pub(super) async fn route(
             response => Ok(response),
         },
         ("PUT", "/connector-plugins/{plugin}/config/validate") => match routing.config("") {
-            Some(config) if is_class_name(name) && foreign_class(&instance.config, &config).is_some() => {
+            Some(config)
+                if is_class_name(name)
+                    && (foreign_class(&instance.config, &config).is_some()
+                        || routing.falls_back(&config).await?) =>
+            {
                 routing.forward_settings(&config).await
             }
             _ => Ok(routing.native(next).await),
@@ -71,6 +76,11 @@ pub(super) async fn route(
             && !routing.is_native(name)
             && routing.is_java(name).await? =>
         {
+            if path.ends_with("/verification") {
+                return Err(bad_request(format!(
+                    "Connector {name} runs on the Java worker, which cannot verify it."
+                )));
+            }
             routing.forward().await
         }
         _ => Ok(routing.native(next).await),
@@ -80,13 +90,6 @@ pub(super) async fn route(
 /// Anything else could be another path to the Java worker's server than the one that was authorized.
 fn is_class_name(name: &str) -> bool {
     name.starts_with(char::is_alphabetic) && name.chars().all(|it| it.is_alphanumeric() || "._$".contains(it))
-}
-
-/// Adds `"worker":"java"` to a connector's status.
-fn mark_status(status: &mut Value) {
-    if let Some(Value::Object(connector)) = status.get_mut("connector") {
-        connector.insert("worker".to_owned(), "java".into());
-    }
 }
 
 struct Routing<'a> {
@@ -113,6 +116,29 @@ impl Routing<'_> {
         Ok(self.java.names(&self.worker).await?.contains(name))
     }
 
+    /// Whether only features are lacking, and the Java worker has the class. What the native connector refuses about the external system
+    /// is an error.
+    async fn falls_back(&self, config: &Properties) -> Result<bool> {
+        let Some(mut rest) = fallback::validate_rest(&self.instance.config, config) else { return Ok(false) };
+        let path = format!("/connector-plugins/{}/config", rest.plugin.connector().class());
+        let call =
+            Call { method: Method::GET, path: &path, headers: &self.parts.headers, body: Bytes::new() };
+        if !self.java.send(&self.worker, call, true).await?.status().is_success() {
+            return Ok(false);
+        }
+        rest.check_system(&self.instance.config).await;
+        if rest.errors().is_empty() { Ok(true) } else { Err(bad_request(rest.errors().join("\n"))) }
+    }
+
+    /// Adds `"worker":"java"` and the reason to a connector's status.
+    fn mark_status(&self, status: &mut Value) {
+        let reason = status["name"].as_str().and_then(|name| self.java.reason(&self.instance.config, name));
+        if let Some(Value::Object(connector)) = status.get_mut("connector") {
+            connector.insert("worker".to_owned(), "java".into());
+            connector.extend(reason.map(|reason| ("worker_reason".to_owned(), reason.into())));
+        }
+    }
+
     async fn native(&self, next: Next) -> Response {
         next.run(Request::from_parts(self.parts.clone(), self.body.clone().into())).await
     }
@@ -129,7 +155,9 @@ impl Routing<'_> {
                     "Connector {name} already exists in the native worker, and {class} needs the Java worker. Delete the connector and create it again; its offsets are kept."
                 ),
             )),
-            (false, foreign) if foreign.is_some() || self.is_java(name).await? => {
+            (false, foreign)
+                if foreign.is_some() || self.is_java(name).await? || self.falls_back(config).await? =>
+            {
                 self.forward_settings(config).await
             }
             _ => Ok(self.native(next).await),
@@ -178,7 +206,7 @@ impl Routing<'_> {
         if self.parts.uri.path().trim_end_matches('/').ends_with("/status")
             && let Ok(mut status) = serde_json::from_slice(&body)
         {
-            mark_status(&mut status);
+            self.mark_status(&mut status);
             body = status.to_string().into();
             parts.headers.remove(header::CONTENT_LENGTH);
         }
@@ -264,7 +292,7 @@ impl Routing<'_> {
                 for name in names {
                     let mut entry =
                         of_java.get_mut(&name).map_or_else(|| self.unassigned(&name), Value::take);
-                    entry.get_mut("status").into_iter().for_each(mark_status);
+                    entry.get_mut("status").into_iter().for_each(|status| self.mark_status(status));
                     expanded.entry(name).or_insert(entry);
                 }
                 expanded.into()

@@ -6,6 +6,7 @@ mod java;
 mod offsets;
 mod plugins;
 mod status;
+mod verification;
 
 use std::sync::Arc;
 
@@ -47,6 +48,10 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/connectors/{name}/topics/reset", put(status::reset_topics)),
         ("/connectors/{name}/offsets", get(offsets::get).patch(offsets::alter).delete(offsets::reset)),
         ("/connectors/{name}/tasks", get(connectors::tasks).post(internal)),
+        (
+            "/connectors/{name}/verification",
+            get(verification::serve).post(verification::serve).delete(verification::serve),
+        ),
         ("/connectors/{name}/fence", put(internal)),
         ("/connectors/{name}/tasks/{task}/status", get(status::task)),
         ("/connectors/{name}/tasks/{task}/restart", post(status::restart_task)),

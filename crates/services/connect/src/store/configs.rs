@@ -171,7 +171,7 @@ impl State for Configs {
 }
 
 /// Java workers store null values of task configurations; they are left out.
-fn properties(value: &Value) -> Option<Properties> {
+pub(crate) fn properties(value: &Value) -> Option<Properties> {
     let texts = value["properties"].as_object()?.iter();
     Some(texts.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect())
 }

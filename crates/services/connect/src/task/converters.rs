@@ -117,6 +117,17 @@ impl TaskConverter {
         }
     }
 
+    /// What a consumer gets for this key or value.
+    pub(super) async fn read_back(&mut self, topic: &str, data: &SchemaAndValue) -> Result<SchemaAndValue> {
+        let mut bytes = Vec::new();
+        let written = self.serialize(topic, data, &mut bytes).await?;
+        let bytes = (written == Written::Bytes).then_some(&bytes[..]);
+        match &mut self.instance {
+            Instance::Local(converter) => converter.deserialize(bytes),
+            Instance::Registry(converter) => converter.deserialize(topic, bytes, None).await,
+        }
+    }
+
     pub(super) async fn deserialize(
         &mut self,
         consumed: &ConsumedRecord<'_>,

@@ -5,13 +5,17 @@
 //! | `source.rs` | polls a source and stores its offsets; `writer.rs` produces on a client thread, in transactions or not |
 //! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
 //! | `pipeline.rs` | transforms and converters, which `converters.rs` finds |
+//! | `signals.rs` | reads a source's signal topic |
+//! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
 
 pub(crate) mod converters;
 mod pipeline;
+pub(crate) mod signals;
 mod sink;
 mod source;
 mod topic_creation;
+pub(crate) mod verification;
 mod writer;
 
 use std::sync::Arc;

@@ -121,6 +121,22 @@ impl Pipeline {
         self.transform(record)
     }
 
+    /// The key and value of a record that a source has written.
+    pub(super) async fn read(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Record> {
+        consume_budget().await;
+        let key = self.key.deserialize(consumed, consumed.key()).await?;
+        Ok(Record::new(consumed.topic, key, self.value.deserialize(consumed, consumed.value()).await?))
+    }
+
+    /// What [`Self::read`] would return for a source record, unless a transform drops it.
+    pub(super) async fn read_back(&mut self, record: Record) -> Result<Option<Record>> {
+        consume_budget().await;
+        let Some(record) = self.transform(record).map_err(|failure| failure.error)? else { return Ok(None) };
+        let key = self.key.read_back(&record.topic, &record.key).await?;
+        let value = self.value.read_back(&record.topic, &record.value).await?;
+        Ok(Some(Record::new(record.topic, key, value)))
+    }
+
     fn transform(&mut self, record: Record) -> StageResult<Option<Record>> {
         self.transforms.apply(record).map_err(|(class, error)| StageError {
             stage: "TRANSFORMATION",

@@ -6,12 +6,14 @@ use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{
-    Boundary, RecordFailure, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
+    Boundary, Fields, RecordFailure, SourceBatch, SourceConnector, SourceOffsets, SourceTask,
 };
 use tokio::time::{Instant, sleep, timeout};
 
 use super::pipeline::{EncodedRecords, Pipeline, StageError};
+use super::signals::Signals;
 use super::topic_creation::TopicCreation;
+use super::verification::BarrierRequest;
 use super::writer::{Batch, Event, Writer};
 use super::{Attempt, Command, stop_in_time, stop_requested};
 use crate::clients::connect_error;
@@ -49,7 +51,17 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     writer.set_observer(source.write_observer());
     attempt.note_start();
     let source = Guarded { task: source, has_failed: false };
-    let mut running = Running { attempt, source, pipeline, topics, writer, offsets, has_records: false };
+    let mut running = Running {
+        attempt,
+        source,
+        pipeline,
+        topics,
+        writer,
+        offsets,
+        has_records: false,
+        signals: None,
+        barrier: None,
+    };
     let outcome = running.poll_until_stopped().await;
     let drained = running.drain().await;
     stop_in_time(running.source.task.stop()).await;
@@ -104,6 +116,9 @@ struct Running<'a, 'b> {
     offsets: Arc<ConnectorOffsets>,
     /// Whether this attempt has polled any record.
     has_records: bool,
+    signals: Option<Signals>,
+    /// With the position that the source must reach.
+    barrier: Option<(BarrierRequest, Fields)>,
 }
 
 impl Running<'_, '_> {
@@ -123,6 +138,8 @@ impl Running<'_, '_> {
                 }
                 Command::Run => {}
             }
+            self.apply_signal().await?;
+            self.serve_barrier().await?;
             let started = Instant::now();
             let overdue = async {
                 stop_requested(&mut command).await;
@@ -147,6 +164,49 @@ impl Running<'_, '_> {
         }
     }
 
+    async fn apply_signal(&mut self) -> Result<()> {
+        if self.signals.is_none()
+            && let Some(topic) = self.source.task.signal_topic()
+        {
+            self.signals = Some(Signals::start(self.attempt, topic)?);
+        }
+        let Some(signal) = self.signals.as_mut().and_then(Signals::try_next) else { return Ok(()) };
+        let outcome = self.source.task.signal(signal).await;
+        self.source.note(outcome)
+    }
+
+    /// Once the source has caught up: commits its records, waits for the verification, and writes its repairs.
+    async fn serve_barrier(&mut self) -> Result<()> {
+        let task = self.attempt.task;
+        if let Some(request) = task.status.verification.take_barrier_request() {
+            let position = self.source.task.end_position().await;
+            self.barrier = Some((request, self.source.note(position)?));
+        }
+        let Some((request, position)) = self.barrier.take().filter(|(request, _)| !request.is_cancelled())
+        else {
+            return Ok(());
+        };
+        let is_reached = self.source.task.has_reached(&position).await;
+        if !self.source.note(is_reached)? {
+            self.barrier = Some((request, position));
+            return Ok(());
+        }
+        let confirmed =
+            |encoded| Batch { encoded, is_boundary: Some(true), confirm: true, ..Batch::default() };
+        self.write(confirmed(EncodedRecords::default())).await?;
+        if let Some((repairs, outcome)) =
+            self.source.wait(task.unless_stopped(request.grant())).await?.flatten()
+        {
+            let failure = self.write(confirmed(repairs)).await?.pop();
+            // The verification may have been cancelled.
+            let _ =
+                outcome.send(failure.map_or(Ok(()), |it| {
+                    Err(ConnectError::data(it.message).context("Cannot write a repair"))
+                }));
+        }
+        Ok(())
+    }
+
     async fn process(&mut self, batch: SourceBatch) -> Result<()> {
         let SourceBatch { records, offsets, boundary, confirm } = batch;
         let (mut encoded, mut failures) = (EncodedRecords::default(), Vec::new());
@@ -163,24 +223,32 @@ impl Running<'_, '_> {
                 Err(failure) => self.attempt.tolerate(&failure, &format!("a record for topic {topic}"))?,
             }
         }
-        if !failures.is_empty() {
-            return self.source.rejected(&failures).await;
+        if failures.is_empty() {
+            let is_boundary = (!is_idle).then_some(boundary == Boundary::Commit);
+            failures = self.write(Batch { encoded, offsets, is_boundary, confirm, is_flush: false }).await?;
         }
-        for run in encoded.records.chunk_by(|left, right| left.topic == right.topic) {
+        if failures.is_empty() { Ok(()) } else { self.source.rejected(&failures).await }
+    }
+
+    /// For a batch with `confirm`, waits for its outcome and returns the records that Kafka has refused.
+    async fn write(&mut self, batch: Batch) -> Result<Vec<RecordFailure>> {
+        for run in batch.encoded.records.chunk_by(|left, right| left.topic == right.topic) {
             self.attempt.task.status.note_topic(&run[0].topic);
             if self.topics.is_due(&run[0].topic) {
                 self.source.wait(self.topics.create(&run[0].topic)).await??;
             }
         }
-        let is_boundary = (!is_idle).then_some(boundary == Boundary::Commit);
-        self.send(Batch { encoded, offsets, is_boundary, confirm, is_flush: false }).await?;
-        let mut is_settled = !confirm;
+        let mut is_settled = !batch.confirm;
+        self.send(batch).await?;
         while !is_settled {
             let event = self.source.wait(self.writer.events.recv()).await?.ok_or_else(writer_ended)?;
-            is_settled = matches!(event, Event::Committed { is_confirmation: true, .. } | Event::Rejected(_));
+            if let Event::Rejected(failures) = event {
+                return Ok(failures);
+            }
+            is_settled = matches!(event, Event::Committed { is_confirmation: true, .. });
             self.handle(event).await?;
         }
-        Ok(())
+        Ok(Vec::new())
     }
 
     async fn send(&mut self, batch: Batch) -> Result<()> {

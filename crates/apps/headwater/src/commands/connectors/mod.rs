@@ -1,6 +1,7 @@
 //! `headwater connectors`: manages the connectors of a Connect worker through its REST API.
 
 mod text;
+mod verify;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -70,6 +71,16 @@ pub enum ConnectorsCommand {
         #[arg(long)]
         only_failed: bool,
     },
+    /// Compare a database connector's tables with its topics, by key. The exit code is 1 if differences remain.
+    Verify {
+        name: String,
+        /// For a source: write missing and different rows again, and deletes for extra ones.
+        #[arg(long)]
+        repair: bool,
+        /// Cancel the running verification.
+        #[arg(long, conflicts_with = "repair")]
+        cancel: bool,
+    },
     /// Delete a connector. Its offsets, and what it has created in other systems, stay.
     Delete { name: String },
     /// List the connector classes of the worker.
@@ -109,6 +120,8 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
                 "Restarted",
             )?;
         }
+        ConnectorsCommand::Verify { name, cancel: true, .. } => verify::cancel(&worker, name)?,
+        ConnectorsCommand::Verify { name, repair, .. } => is_healthy = verify::run(&worker, name, *repair)?,
         ConnectorsCommand::Delete { name } => worker.change("DELETE", &[name], "", "Deleted")?,
         ConnectorsCommand::Plugins => {
             let plugins = worker.get(&["connector-plugins"], "")?;

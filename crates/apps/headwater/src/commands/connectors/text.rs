@@ -14,7 +14,10 @@ pub(super) fn list(connectors: &Value) -> String {
         let status = &entry["status"];
         let states = states(status);
         let running = states[1..].iter().filter(|state| **state == "RUNNING").count();
-        let note = parts(status).find_map(|part| notes(part).into_iter().next()).unwrap_or_default();
+        let note = parts(status)
+            .find_map(|part| notes(part).into_iter().next())
+            .or_else(|| java_note(status))
+            .unwrap_or_default();
         table.row([
             printable(name).into(),
             text(&status["type"]).into(),
@@ -47,7 +50,15 @@ pub(super) fn status(status: &Value, lag: &Value) -> String {
             .map(|(name, value)| format!("{}: {value}", name.replace('_', " ")));
         lines.extend(notes(part).into_iter().chain(gauges).map(|note| format!("    {note}\n")));
     }
+    lines.extend(java_note(status).map(|note| format!("  {note}\n")));
     lines
+}
+
+fn java_note(status: &Value) -> Option<String> {
+    let connector = &status["connector"];
+    let reason =
+        connector["worker_reason"].as_str().map(|reason| format!(" because of {}", printable(reason)));
+    (connector["worker"] == "java").then(|| format!("runs on the Java worker{}", reason.unwrap_or_default()))
 }
 
 pub(super) fn plugins(plugins: &Value) -> String {
@@ -104,15 +115,15 @@ fn state_cell(state: &str) -> Cell {
 }
 
 /// Messages can quote records, whose control characters must not reach the terminal.
-fn printable(text: &str) -> String {
+pub(super) fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
-fn items(array: &Value) -> impl Iterator<Item = &Value> {
+pub(super) fn items(array: &Value) -> impl Iterator<Item = &Value> {
     array.as_array().into_iter().flatten()
 }
 
-fn text(value: &Value) -> &str {
+pub(super) fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 

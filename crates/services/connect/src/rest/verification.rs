@@ -1,0 +1,68 @@
+//! Starts (POST), shows (GET) and cancels (DELETE) a connector's verification, on the worker that has its first task.
+
+use axum::Json;
+use axum::body::{Body, Bytes};
+use axum::extract::Path;
+use axum::http::request::Parts;
+use axum::http::{Method, StatusCode};
+use axum::response::{IntoResponse, Response};
+use headwater_connector_api::Plugin;
+use headwater_host::HttpError;
+
+use super::{Parameters, Result, State, bad_request, connector_not_found, find, not_found, status};
+use crate::config::ConnectorConfig;
+use crate::java::Call;
+use crate::store::TaskId;
+use crate::store::statuses::{RunState, Subject};
+use crate::task::verification;
+
+pub(super) async fn serve(
+    instance: State,
+    Path(name): Path<String>,
+    parameters: Parameters,
+    request: Parts,
+) -> Result<Response> {
+    let (worker, stored) = find(&instance, &name, connector_not_found).await?;
+    let conflict = |message: String| HttpError::new(StatusCode::CONFLICT, message);
+    let not_running =
+        || conflict(format!("A verification needs a running task, and connector {name} has none."));
+    let subject = Subject::Task(TaskId::new(&name, 0));
+    let Some(task) = worker.local.get(&subject) else {
+        status::refresh(&worker).await;
+        let owner = worker.status(&subject);
+        let path = request.uri.path_and_query().map_or("/", |it| it.as_str());
+        let call = Call { method: request.method, path, headers: &request.headers, body: Bytes::new() };
+        if owner.state == RunState::Unassigned || owner.worker_id == worker.id || call.is_forwarded() {
+            return Err(not_running());
+        }
+        let url = worker.url.replacen(&worker.id, &owner.worker_id, 1);
+        return Ok(call.forward(instance.context.peers(), &url).await?.map(Body::from));
+    };
+    if request.method == Method::DELETE {
+        task.verification.cancel();
+        return Ok(StatusCode::NO_CONTENT.into_response());
+    }
+    if request.method != Method::POST {
+        let missing =
+            || not_found(format!("Connector {name} has no verification. A restart of its task cancels one."));
+        return Ok(Json(task.verification.report().ok_or_else(missing)?).into_response());
+    }
+    if task.state() != RunState::Running || stored.config != stored.applied_config {
+        return Err(not_running());
+    }
+    let connector = ConnectorConfig::read(&worker.config, &stored.config)
+        .map_err(|error| bad_request(error.message()))?;
+    let repair = parameters.flag("repair") == Some(true);
+    if repair && matches!(connector.plugin, Plugin::Sink(_)) {
+        return Err(bad_request(
+            "Only a source can be repaired. To have a sink write its records again, stop it and reset its offsets.",
+        ));
+    }
+    match verification::start(worker, connector, &task, repair) {
+        report if report.repair == repair => Ok((StatusCode::ACCEPTED, Json(report)).into_response()),
+        report => Err(conflict(format!(
+            "A verification of {name} with repair={} is running. Wait for it, or cancel it.",
+            report.repair
+        ))),
+    }
+}

@@ -1,0 +1,175 @@
+//! Reads a source's signal topic beside its task, so that a missing topic or permission does not stop the task's records.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use headwater_client::shared::{SharedAdmin, SharedConsumer};
+use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
+use headwater_connect_data::{Properties, Result};
+use headwater_connector_api::{Context, Problem, Signal, SignalTopic};
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep};
+
+use super::Attempt;
+use crate::clients::{ClientSettings, connect_error};
+
+const POLL_TIMEOUT: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// How often the topic is checked for more partitions.
+const METADATA_INTERVAL: Duration = Duration::from_secs(30);
+
+/// The warning for a configuration that names a cluster for its signals.
+pub(crate) fn cluster_warning(properties: &Properties) -> Option<Problem> {
+    const SERVERS: &str = "signal.kafka.bootstrap.servers";
+    let message = format!(
+        "{SERVERS} and signal.consumer.* are ignored: signals are read from the worker's cluster, with consumer.override.*."
+    );
+    properties.contains_key(SERVERS).then(|| Problem::warning(SERVERS, message))
+}
+
+/// [`Signal::position`], which is stored in source offsets.
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Position {
+    topic_id: String,
+    /// The next offset of each partition.
+    offsets: BTreeMap<i32, i64>,
+}
+
+/// Dropping it ends the reader.
+pub(super) struct Signals(mpsc::Receiver<Signal>);
+
+impl Signals {
+    pub(super) fn start(attempt: &Attempt<'_>, topic: SignalTopic) -> Result<Self> {
+        let worker = &attempt.task.worker;
+        let settings =
+            ClientSettings::for_reader(&worker.base, &worker.config, attempt.connector, "signals")?;
+        let consumer = settings
+            .base
+            .consumer()
+            .thread(&worker.task_thread)
+            .set_all(&settings.overrides)
+            .commit_by_hand();
+        let (sender, receiver) = mpsc::channel(1);
+        let reader = Reader {
+            admin: worker.connector_admin(attempt.connector)?,
+            consumer: consumer.build().map_err(connect_error)?,
+            context: attempt.task.status.context.clone(),
+            position: topic
+                .position
+                .as_deref()
+                .and_then(|text| serde_json::from_str(text).ok())
+                .unwrap_or_default(),
+            topic,
+            sender: sender.clone(),
+        };
+        tokio::spawn(async move {
+            tokio::select! {
+                () = reader.run() => {}
+                () = sender.closed() => {}
+            }
+        });
+        Ok(Self(receiver))
+    }
+
+    pub(super) fn try_next(&mut self) -> Option<Signal> {
+        self.0.try_recv().ok()
+    }
+}
+
+struct Reader {
+    admin: SharedAdmin,
+    consumer: SharedConsumer,
+    context: Context,
+    topic: SignalTopic,
+    position: Position,
+    sender: mpsc::Sender<Signal>,
+}
+
+impl Reader {
+    async fn run(mut self) {
+        loop {
+            let Err(error) = self.read().await else { continue };
+            let name = &self.topic.name;
+            if error.is(ErrorCode::UnknownTopicOrPartition) {
+                self.context.warn(format!("The signal topic {name} was not found in the worker's cluster. It is read once it exists."));
+            } else if !error.retriable() {
+                self.context.warn(format!("Cannot read the signal topic {name}: {error:#}"));
+            }
+            sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    /// Returns when the assignment must be renewed.
+    async fn read(&mut self) -> headwater_client::Result<()> {
+        self.assign().await?;
+        let started = Instant::now();
+        while started.elapsed() < METADATA_INTERVAL {
+            let batch = self.consumer.poll_batch(POLL_TIMEOUT).await?;
+            // Offsets of a recreated topic must not be stored with the old id.
+            if !batch.is_empty()
+                && self.admin.describe_topic(&self.topic.name).await?.id.to_string() != self.position.topic_id
+            {
+                break;
+            }
+            for record in Vec::from_iter(batch.records()) {
+                self.position.offsets.insert(record.partition, record.offset() + 1);
+                if record.key().is_none() {
+                    self.context.warn(format!(
+                        "A signal without a key was ignored. Its key must be {}.",
+                        self.topic.key
+                    ));
+                }
+                if let Some(value) =
+                    record.value().filter(|_| record.key() == Some(self.topic.key.as_bytes()))
+                {
+                    let signal = Signal {
+                        value: value.to_vec(),
+                        position: serde_json::json!(self.position).to_string(),
+                    };
+                    // It fails only after the task has ended.
+                    let _ = self.sender.send(signal).await;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn assign(&mut self) -> headwater_client::Result<()> {
+        let described = self.admin.describe_topic(&self.topic.name).await?;
+        let topic_id = described.id.to_string();
+        if self.position.topic_id != topic_id {
+            let committed = match self.admin.last_committed_offsets(&self.topic.group).await {
+                Err(error) if error.is(ErrorCode::GroupAuthorizationFailed) => Vec::new(),
+                committed => Vec::from_iter(committed?),
+            };
+            let committed = committed.into_iter().filter(|(partition, _)| partition.topic == described.name);
+            self.position = Position {
+                topic_id,
+                offsets: committed.map(|(key, it)| (key.partition.0, it.offset)).collect(),
+            };
+        }
+        let partition =
+            |index| TopicPartition { topic: described.name.clone(), partition: PartitionIndex(index) };
+        let partitions: Vec<_> = (0..described.partitions.len() as i32).map(partition).collect();
+        self.consumer.assign(partitions.clone()).await?;
+        for partition in partitions {
+            match self.position.offsets.get(&partition.partition.0) {
+                Some(offset) => self.consumer.seek(&partition, *offset).await?,
+                None => self.consumer.seek_to_beginning(&[partition]).await?,
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_format_is_read() {
+        let position = serde_json::from_str(r#"{"offsets":{"0":5,"2":1},"topic_id":"id"}"#).ok();
+        assert_eq!(position, Some(Position { topic_id: "id".to_owned(), offsets: [(0, 5), (2, 1)].into() }));
+    }
+}

@@ -1,0 +1,66 @@
+//! Stops a source task at a moment when it has caught up with its database and Kafka has all its records.
+
+use std::time::Duration;
+
+use headwater_connect_data::{ConnectError, Result};
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+
+use super::{Job, lock};
+use crate::store::statuses::RunState;
+use crate::task::pipeline::EncodedRecords;
+
+/// After this the task continues, and accepts no records from the verification.
+const MAX_STOP: Duration = Duration::from_secs(30);
+const STATE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Records, and the channel for the outcome of their write.
+type Write = (EncodedRecords, oneshot::Sender<Result<()>>);
+
+/// The task's side.
+pub(in crate::task) struct Request(oneshot::Sender<Barrier>);
+
+impl Request {
+    pub(in crate::task) fn is_cancelled(&self) -> bool {
+        self.0.is_closed()
+    }
+
+    /// Returns when the task may continue, with any records that it must write first.
+    pub(in crate::task) async fn grant(self) -> Option<Write> {
+        let (sender, receiver) = oneshot::channel();
+        self.0.send(Barrier(sender)).ok()?;
+        timeout(MAX_STOP, receiver).await.ok()?.ok()
+    }
+}
+
+/// The verification's side. The task continues when it is dropped.
+pub(super) struct Barrier(oneshot::Sender<Write>);
+
+impl Barrier {
+    pub(super) async fn reach(job: &Job) -> Result<Self> {
+        job.begin("waiting for the task to catch up");
+        let (sender, mut receiver) = oneshot::channel();
+        let running_task =
+            || job.task.upgrade().filter(|task| task.state() == RunState::Running).ok_or_else(interrupted);
+        *lock(&running_task()?.verification.barrier) = Some(Request(sender));
+        loop {
+            if let Ok(granted) = timeout(STATE_CHECK_INTERVAL, &mut receiver).await {
+                return granted.map_err(|_| interrupted());
+            }
+            running_task()?;
+        }
+    }
+
+    /// Confirms that the task has not continued yet, and has it commit these records first.
+    pub(super) async fn release(self, records: EncodedRecords) -> Result<()> {
+        let (sender, receiver) = oneshot::channel();
+        self.0.send((records, sender)).map_err(|_| interrupted())?;
+        receiver.await.map_err(|_| interrupted())?
+    }
+}
+
+fn interrupted() -> ConnectError {
+    ConnectError::retriable(
+        "The task was paused, had an outage, or could not wait for the verification. See its status, and try again.",
+    )
+}

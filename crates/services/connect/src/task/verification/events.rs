@@ -1,0 +1,175 @@
+//! Finds the key and the row in a source's records.
+//!
+//! A scanned row passes through the connector's transforms and converters and is read back, so it has the same form as a consumed record.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use headwater_client::ConsumedRecord;
+use headwater_connect_data::json::{self, Options};
+use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, SchemaAndValue, Value};
+use headwater_connector_api::tables::{CapturedTable, Effect, TableRow};
+
+use super::Job;
+use crate::task::pipeline::Pipeline;
+
+/// The row's path in a CloudEvent, in an envelope, and after `ExtractNewRecordState`.
+const ROW_PATHS: [&[&str]; 3] = [&["data", "after"], &["after"], &[]];
+pub(super) const KEY_FORMAT: Options = Options { replace_null_with_default: false, numeric_decimals: true };
+
+pub(super) struct Topic {
+    pub tables: Vec<CapturedTable>,
+    path: &'static [&'static str],
+    /// With the placeholder that an event has if the value is unchanged and not in the log.
+    columns: BTreeMap<Arc<str>, Option<Value>>,
+}
+
+pub(super) struct Events {
+    pub pipeline: Pipeline,
+    /// Those that can be compared.
+    pub topics: BTreeMap<Arc<str>, Topic>,
+}
+
+impl Events {
+    pub(super) async fn new(job: &Job, tables: Vec<CapturedTable>) -> Result<Self> {
+        let mut events =
+            Self { pipeline: Pipeline::new(&job.worker.config, &job.connector)?, topics: BTreeMap::new() };
+        let mut incomplete = BTreeSet::new();
+        for table in tables {
+            let name = table.name.clone();
+            let mut topic = Arc::clone(&table.blank.topic);
+            let added = match events.pipeline.read_back(table.blank.clone()).await {
+                Ok(Some(blank)) => {
+                    topic = Arc::clone(&blank.topic);
+                    events.add(table, &blank, job).await
+                }
+                Ok(None) => Err(ConnectError::data("a transform drops its events")),
+                Err(error) => Err(error),
+            };
+            match added {
+                Err(error) if error.kind() == ErrorKind::Data => {
+                    job.note(&format!("{name} was not compared: {}.", error.message().trim_end_matches('.')));
+                    incomplete.insert(topic);
+                }
+                other => other?,
+            }
+        }
+        for topic in incomplete {
+            if events.topics.remove(&topic).is_some() {
+                job.note(&format!("{topic} was not compared, because one of its tables was not."));
+            }
+        }
+        Ok(events)
+    }
+
+    async fn add(&mut self, table: CapturedTable, blank: &Record, job: &Job) -> Result<()> {
+        if let Some(obstacle) =
+            table.obstacle.or(blank.key.value.is_null().then_some("its records have no key"))
+        {
+            return Err(ConnectError::data(obstacle));
+        }
+        let fields = table
+            .blank
+            .value
+            .value
+            .get("after")
+            .and_then(Value::as_struct)
+            .map_or(&[][..], |row| row.schema().fields());
+        let has_columns = |row: &&Value| fields.iter().any(|field| row.get(&field.name).is_some());
+        let (path, row) = ROW_PATHS
+            .into_iter()
+            .find_map(|path| Some((path, row_at(blank, path).filter(has_columns)?)))
+            .ok_or_else(|| {
+                ConnectError::data(
+                    "its records have none of its columns after the transforms and the converter",
+                )
+            })?;
+        let placeholders = match table.placeholders.clone() {
+            Some(record) => unless_invalid(self.pipeline.read_back(record).await)?.flatten(),
+            None => None,
+        };
+        let empty = Topic { tables: Vec::new(), path, columns: BTreeMap::new() };
+        let topic = self.topics.entry(Arc::clone(&blank.topic)).or_insert(empty);
+        if topic.path != path {
+            return Err(ConnectError::data("another table has records of another form in its topic"));
+        }
+        for field in fields {
+            let Some(blank) = row.get(&field.name) else {
+                job.note(&format!(
+                    "{}.{} was not compared: a transform removes or renames it.",
+                    table.name, field.name
+                ));
+                continue;
+            };
+            let placeholder = placeholders.as_ref().and_then(|record| row_at(record, path)?.get(&field.name));
+            topic.columns.insert(Arc::clone(&field.name), placeholder.filter(|it| *it != blank).cloned());
+        }
+        topic.tables.push(table);
+        Ok(())
+    }
+
+    pub(super) async fn of_consumed(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Effect> {
+        let effect = self.pipeline.read(consumed).await.and_then(|record| self.effect(&record));
+        Ok(unless_invalid(effect)?.unwrap_or(Effect::Invalid))
+    }
+
+    /// For an event as the connector makes it.
+    pub(super) async fn of_event(&mut self, event: Record) -> Result<Effect> {
+        self.pipeline.read_back(event).await?.map_or(Ok(Effect::None), |record| self.effect(&record))
+    }
+
+    /// A row that is left out would count as extra, so anything but a row is an error.
+    pub(super) async fn of_scanned(&mut self, event: Record) -> Result<TableRow> {
+        let context = format!("Cannot compare a row of {}", event.topic);
+        match self.of_event(event).await.map_err(|error| error.context(&context))? {
+            Effect::Write(row) => Ok(row),
+            _ => {
+                Err(ConnectError::data("the transforms drop it or route it by its content.").context(context))
+            }
+        }
+    }
+
+    fn effect(&self, record: &Record) -> Result<Effect> {
+        let Some(topic) = self.topics.get(&record.topic) else { return Ok(Effect::Invalid) };
+        let table = Arc::clone(&record.topic);
+        let text = |name| record.value.value.get(name).and_then(Value::as_str);
+        if record.key.value.is_null() {
+            return Ok(if text("op").or(text("iodebeziumop")) == Some("t") {
+                Effect::Truncate(table)
+            } else {
+                Effect::Invalid
+            });
+        }
+        let key = key_text(&record.key)?;
+        let row = row_at(record, topic.path);
+        if record.is_tombstone() || row.is_some_and(Value::is_null) || text("__deleted") == Some("true") {
+            return Ok(Effect::Delete(TableRow { table, key, columns: Vec::new() }));
+        }
+        let Some(row) = row.filter(|row| topic.columns.keys().any(|name| row.get(name).is_some())) else {
+            return Ok(Effect::Invalid);
+        };
+        let columns = topic.columns.iter().filter_map(|(name, placeholder)| {
+            let value = row.get(name).filter(|value| Some(*value) != placeholder.as_ref())?;
+            Some((Arc::clone(name), value.clone()))
+        });
+        Ok(Effect::Write(TableRow { table, key, columns: columns.collect() }))
+    }
+}
+
+/// None if the record itself is the cause of the error.
+pub(super) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
+    match outcome {
+        Err(error) if error.kind() == ErrorKind::Data => Ok(None),
+        other => other.map(Some),
+    }
+}
+
+fn row_at<'a>(record: &'a Record, path: &[&str]) -> Option<&'a Value> {
+    path.iter().try_fold(&record.value.value, |value, name| value.get(name))
+}
+
+fn key_text(key: &SchemaAndValue) -> Result<String> {
+    let mut text = Vec::new();
+    json::write(&mut text, key.schema.as_ref(), &key.value, KEY_FORMAT)?;
+    Ok(String::from_utf8_lossy(&text).into_owned())
+}

@@ -1,0 +1,76 @@
+//! The progress and result of a verification, as the REST API returns them. They have keys and column names, and no other values.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+const MAX_NOTES: usize = 1000;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "UPPERCASE")]
+pub(crate) enum State {
+    #[default]
+    Running,
+    Completed,
+    Failed,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Report {
+    pub state: State,
+    pub repair: bool,
+    pub step: &'static str,
+    pub rows_read: u64,
+    pub records_read: u64,
+    /// By a source's topic or a sink's table.
+    pub destinations: BTreeMap<String, Counts>,
+    /// The first few of each destination.
+    pub differences: Vec<Difference>,
+    /// What was not compared or not repaired.
+    pub notes: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+}
+
+/// Numbers of keys.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Counts {
+    pub equal: u64,
+    pub missing: u64,
+    pub extra: u64,
+    pub different: u64,
+    pub not_compared: u64,
+    pub repaired: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Difference {
+    pub destination: String,
+    pub kind: Kind,
+    pub key: String,
+    pub columns: Vec<String>,
+}
+
+/// What is wrong with a key in the destination.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Kind {
+    Missing,
+    Extra,
+    Different,
+}
+
+impl Report {
+    pub(super) fn fail(&mut self, error: String) {
+        self.state = State::Failed;
+        self.error = Some(error);
+    }
+
+    pub(super) fn note(&mut self, text: String) {
+        if self.notes.len() < MAX_NOTES {
+            self.notes.push(text);
+        } else if self.notes.len() == MAX_NOTES {
+            self.notes.push("Further notes are omitted.".to_owned());
+        }
+    }
+}

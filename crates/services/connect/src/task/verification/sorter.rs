@@ -1,0 +1,95 @@
+//! An external merge sort. Its files have no names, so they disappear with the process.
+
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
+use std::fs::File;
+use std::io::{BufRead as _, BufReader, BufWriter, Lines, Result, Seek as _, Write as _};
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// So many runs of one level are merged into one of the next, which bounds the open files.
+const FAN_IN: usize = 32;
+
+/// Sorted runs. All methods block on the file system.
+#[derive(Default)]
+pub(super) struct Runs {
+    levels: Vec<Vec<File>>,
+}
+
+impl Runs {
+    pub(super) fn add<T: Ord + Serialize + DeserializeOwned>(&mut self, mut items: Vec<T>) -> Result<()> {
+        items.sort_unstable();
+        let mut run = write(items.into_iter().map(Ok))?;
+        for level in &mut self.levels {
+            level.push(run);
+            if level.len() < FAN_IN {
+                return Ok(());
+            }
+            run = write(Merge::<T>::new(level.drain(..))?)?;
+        }
+        self.levels.push(vec![run]);
+        Ok(())
+    }
+
+    pub(super) fn merge<T: Ord + DeserializeOwned>(self) -> Result<impl Iterator<Item = Result<T>>> {
+        Merge::new(self.levels.into_iter().flatten())
+    }
+}
+
+fn write<T: Serialize>(items: impl Iterator<Item = Result<T>>) -> Result<File> {
+    let mut writer = BufWriter::new(tempfile::tempfile()?);
+    for item in items {
+        serde_json::to_writer(&mut writer, &item?)?;
+        writer.write_all(b"\n")?;
+    }
+    writer.rewind()?;
+    Ok(writer.into_inner()?)
+}
+
+struct Merge<T> {
+    runs: Vec<Lines<BufReader<File>>>,
+    /// The next item of each run, with the run's index.
+    heads: BinaryHeap<Reverse<(T, usize)>>,
+}
+
+impl<T: Ord + DeserializeOwned> Merge<T> {
+    fn new(files: impl Iterator<Item = File>) -> Result<Self> {
+        let mut merge =
+            Self { runs: files.map(|file| BufReader::new(file).lines()).collect(), heads: BinaryHeap::new() };
+        (0..merge.runs.len()).try_for_each(|run| merge.advance(run))?;
+        Ok(merge)
+    }
+
+    fn advance(&mut self, run: usize) -> Result<()> {
+        if let Some(line) = self.runs[run].next() {
+            self.heads.push(Reverse((serde_json::from_str(&line?)?, run)));
+        }
+        Ok(())
+    }
+}
+
+impl<T: Ord + DeserializeOwned> Iterator for Merge<T> {
+    type Item = Result<T>;
+
+    fn next(&mut self) -> Option<Result<T>> {
+        let Reverse((item, run)) = self.heads.pop()?;
+        Some(self.advance(run).map(|()| item))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn many_runs_are_merged_in_order_with_few_files() -> Result<()> {
+        let mut items: Vec<_> = (0..1000).map(|number| format!("{}\n", number * 7919 % 601)).collect();
+        let mut runs = Runs::default();
+        items.chunks(10).try_for_each(|run| runs.add(run.to_vec()))?;
+        assert_eq!(Vec::from_iter(runs.levels.iter().map(Vec::len)), [100 % FAN_IN, 100 / FAN_IN]);
+        items.sort();
+        assert_eq!(runs.merge::<String>()?.collect::<Result<Vec<_>>>()?, items);
+        Ok(())
+    }
+}

@@ -1,0 +1,85 @@
+//! Compares captured tables with their topics.
+//!
+//! The scan is between two barriers. It sees every change that was written before the first, and every change that it sees is written
+//! before the second. So a key without a record after the first barrier must have the scanned row.
+
+use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::Context;
+use headwater_connector_api::tables::{Effect, SourceTables};
+use tokio::sync::mpsc;
+
+use super::Job;
+use super::barrier::Barrier;
+use super::comparison::{Comparison, Destination};
+use super::events::Events;
+use super::repair::{Repair, unreadable};
+use super::report::Counts;
+use super::topics::TopicReader;
+use crate::clients::ROLES;
+use crate::task::pipeline::EncodedRecords;
+
+pub(super) async fn verify(
+    job: &Job,
+    tables: &dyn SourceTables,
+    context: &Context,
+    repairs: bool,
+) -> Result<()> {
+    let properties = job.connector.properties();
+    let clusters = ROLES.map(|role| properties.get(&format!("{role}.override.bootstrap.servers")));
+    if clusters.iter().any(|cluster| *cluster != clusters[0]) {
+        return Err(ConnectError::config(
+            "A verification needs the same override of bootstrap.servers for producer, consumer and admin.",
+        ));
+    }
+    job.begin("listing the tables");
+    let mut events = Events::new(job, tables.list(properties, context).await?).await?;
+    let topics: Vec<_> = events.topics.keys().map(ToString::to_string).collect();
+    if topics.is_empty() {
+        return Ok(());
+    }
+    job.report.send_modify(|report| {
+        report.destinations = topics.iter().map(|name| (name.clone(), Counts::default())).collect()
+    });
+    let mut reader = TopicReader::open(job, topics)?;
+    let barrier = Barrier::reach(job).await?;
+    reader.extend().await?;
+    reader.recent = reader.ends.clone();
+    barrier.release(EncodedRecords::default()).await?;
+
+    job.begin("reading the tables");
+    let mut comparison = Comparison::default();
+    let names: Vec<_> =
+        events.topics.values().flat_map(|topic| &topic.tables).map(|table| table.name.clone()).collect();
+    let (sender, mut batches) = mpsc::channel(1);
+    let scan = tables.scan(properties, context, &names, sender);
+    tokio::try_join!(scan, async {
+        while let Some(batch) = batches.recv().await {
+            job.report.send_modify(|report| report.rows_read += batch.len() as u64);
+            for event in batch {
+                comparison.add_row(events.of_scanned(event).await?).await?;
+            }
+        }
+        Ok(())
+    })?;
+    drop(Barrier::reach(job).await?);
+
+    job.begin("reading the topics");
+    // The second round finds the records for which compaction has removed others during the first.
+    for _ in 0..2 {
+        reader.extend().await?;
+        while let Some(batch) = reader.next().await? {
+            for record in Vec::from_iter(batch.records()) {
+                let position = reader.position(&record);
+                match events.of_consumed(&record).await? {
+                    Effect::Invalid if position.is_recent => return Err(unreadable(&record)),
+                    effect => comparison.add_record(effect, position).await?,
+                }
+            }
+        }
+    }
+    let keys = comparison.finish(Destination::Topic, &job.report).await?;
+    if repairs && !keys.is_empty() {
+        Repair::new(job, events, reader).run(keys, tables, context).await?;
+    }
+    Ok(())
+}

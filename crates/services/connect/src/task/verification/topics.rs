@@ -1,0 +1,138 @@
+//! Reads topics from their start up to end offsets that can be moved, without a consumer group.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use headwater_client::admin::OffsetSpec;
+use headwater_client::shared::{SharedAdmin, SharedConsumer};
+use headwater_client::{Batch, ConsumedRecord, ErrorCode, PartitionIndex, TopicPartition};
+use headwater_connect_data::Result;
+use headwater_connector_api::Plugin;
+
+use super::Job;
+use super::comparison::RecordPosition;
+use crate::clients::{ClientSettings, connect_error};
+
+const POLL_TIMEOUT: Duration = Duration::from_millis(100);
+
+pub(super) type Offsets = BTreeMap<TopicPartition, i64>;
+
+pub(super) struct TopicReader<'a> {
+    job: &'a Job,
+    admin: SharedAdmin,
+    consumer: SharedConsumer,
+    topics: BTreeSet<String>,
+    /// Those of which no record has been read.
+    pub unread_topics: BTreeSet<String>,
+    /// A number for each assigned partition.
+    numbers: BTreeMap<TopicPartition, usize>,
+    /// The offsets to read to. They are high watermarks, because a committed transaction may not have its markers yet.
+    pub ends: Offsets,
+    /// The first recent offset of each partition. All records of other partitions are recent.
+    pub recent: Offsets,
+}
+
+impl<'a> TopicReader<'a> {
+    pub(super) fn open(job: &'a Job, topics: Vec<String>) -> Result<Self> {
+        let mut settings =
+            ClientSettings::for_reader(&job.worker.base, &job.worker.config, &job.connector, "verification")?;
+        // Records that retention deletes before they are read must fail the verification.
+        settings.overrides.insert("auto.offset.reset".to_owned(), "none".to_owned());
+        settings.overrides.insert("fetch.max.wait.ms".to_owned(), "20".to_owned());
+        if matches!(job.connector.plugin, Plugin::Source(_)) {
+            settings.overrides.insert("isolation.level".to_owned(), "read_committed".to_owned());
+        }
+        let consumer = settings
+            .base
+            .consumer()
+            .thread(&job.worker.task_thread)
+            .set_all(&settings.overrides)
+            .commit_by_hand();
+        Ok(Self {
+            job,
+            admin: job.worker.connector_admin(&job.connector)?,
+            consumer: consumer.build().map_err(connect_error)?,
+            unread_topics: topics.iter().cloned().collect(),
+            topics: topics.into_iter().collect(),
+            numbers: BTreeMap::new(),
+            ends: Offsets::new(),
+            recent: Offsets::new(),
+        })
+    }
+
+    /// Moves the ends to the present, including those of new topics and partitions.
+    pub(super) async fn extend(&mut self) -> Result<()> {
+        let mut partitions = Vec::new();
+        for topic in &self.topics {
+            let count = match self.admin.describe_topic(topic).await {
+                Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => 0,
+                described => described.map_err(connect_error)?.partitions.len() as i32,
+            };
+            partitions.extend(
+                (0..count)
+                    .map(|index| TopicPartition { topic: topic.clone(), partition: PartitionIndex(index) }),
+            );
+        }
+        self.ends = list_offsets(&self.admin, &partitions, OffsetSpec::Latest).await?;
+        partitions.retain(|partition| !self.numbers.contains_key(partition));
+        if partitions.is_empty() {
+            return Ok(());
+        }
+        let mut positions = list_offsets(&self.admin, &partitions, OffsetSpec::Earliest).await?;
+        for (partition, start) in positions.iter().filter(|(_, start)| **start > 0) {
+            self.job.note(&format!("{partition} starts at offset {start}, so rows whose records were deleted are only in the table."));
+        }
+        for partition in self.numbers.keys() {
+            positions
+                .insert(partition.clone(), self.consumer.position(partition).await.map_err(connect_error)?);
+        }
+        self.numbers.extend(partitions.into_iter().zip(self.numbers.len()..));
+        // In one step, so that the consumer never has a partition without a position.
+        let assign = self.consumer.run(async move |consumer| {
+            consumer.assign(positions.keys().cloned().collect());
+            positions.iter().try_for_each(|(partition, offset)| consumer.seek(partition, *offset))
+        });
+        assign.await.flatten().map_err(connect_error)
+    }
+
+    /// None at the ends. A batch may have records after them.
+    pub(super) async fn next(&mut self) -> Result<Option<Batch>> {
+        let positions = self.consumer.positions().await.map_err(connect_error)?;
+        if self
+            .ends
+            .iter()
+            .all(|(partition, end)| positions.get(partition).is_some_and(|it| it.offset >= *end))
+        {
+            return Ok(None);
+        }
+        let batch = self.consumer.poll_batch(POLL_TIMEOUT).await.map_err(connect_error)?;
+        self.job.report.send_modify(|report| report.records_read += batch.len() as u64);
+        for record in batch.records() {
+            self.unread_topics.remove(record.topic);
+        }
+        Ok(Some(batch))
+    }
+
+    pub(super) fn position(&self, record: &ConsumedRecord<'_>) -> RecordPosition {
+        let partition = record.place();
+        RecordPosition {
+            partition: self.numbers[&partition],
+            offset: record.offset(),
+            timestamp_ms: record.timestamp(),
+            is_recent: self.recent.get(&partition).is_none_or(|first| record.offset() >= *first),
+        }
+    }
+}
+
+async fn list_offsets(
+    admin: &SharedAdmin,
+    partitions: &[TopicPartition],
+    spec: OffsetSpec,
+) -> Result<Offsets> {
+    let wanted = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
+    let listed = admin.list_offsets(wanted).await.map_err(connect_error)?;
+    listed
+        .into_iter()
+        .map(|(partition, listed)| Ok((partition, listed.map_err(connect_error)?.offset)))
+        .collect()
+}
