@@ -6,6 +6,7 @@ import signal
 import sys
 from pathlib import Path
 
+import verification
 from harness import binlog
 from harness.broker import Broker
 from harness.connect import JSON_CONVERTER, Worker
@@ -94,7 +95,7 @@ class RoundTrip:
         expected = cells("origin")
         eventually(compare, PATIENCE_S, every=0.5)
 
-    def run(self) -> None:
+    def run(self, verifies: bool) -> None:
         workload = self.workload
         self.sql(*workload.create(), *workload.changes(60))
         with self.worker:
@@ -112,6 +113,10 @@ class RoundTrip:
             self.sql(*workload.widen_column(), *workload.changes(80), *(workload.prune_tree() for _ in range(6)))
             self.worker.request("PUT", f"/connectors/{paused}/resume")
             self.await_equal()
+            for name in self.connectors if verifies else ():
+                report = verification.verify(self.worker, name)
+                counts = report["destinations"].values()
+                must(len(counts) == len(workload.tables) + 1 and sum(it["equal"] for it in counts) == report["rows_read"], f"{name}: {report}")
 
 
 def main() -> int:
@@ -121,6 +126,8 @@ def main() -> int:
     parser.add_argument("--from", dest="first", type=int, default=0)
     parser.add_argument("--seeds", type=int, default=len(CONVERTERS))
     parser.add_argument("--programs", type=Path)
+    parser.add_argument("--verify", action="store_true")
+    parser.add_argument("--planted", action="store_true")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))
     checks = Checks()
@@ -134,9 +141,12 @@ def main() -> int:
         eventually(lambda: must(registry.request("PUT", "/config", {"compatibility": "NONE"})[0] == 200, "the registry is not ready"), PATIENCE_S)
         for seed in range(options.first, options.first + options.seeds):
             with contextlib.suppress(Failed):
-                checks.check(f"{options.server}-seed-{seed}", RoundTrip(seed, database, broker.bootstrap, registry.url, options.work).run)
+                checks.check(f"{options.server}-seed-{seed}", RoundTrip(seed, database, broker.bootstrap, registry.url, options.work).run, options.verify)
             if isinstance(database, Postgres):
                 eventually(lambda: database.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"), PATIENCE_S)
+        if options.planted:
+            with contextlib.suppress(Failed):
+                verification.run(checks, database, broker.bootstrap, options.work)
     return min(checks.failed, 1)
 
 

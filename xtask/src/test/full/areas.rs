@@ -171,11 +171,11 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "round-trip",
-        what: "210 seeds of tables, changes, DDL and faults through change capture and the JDBC sink, compared with the source database",
+        what: "200 seeds of tables, changes, DDL and faults through change capture and the JDBC sink, compared with the source database",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["postgresql", "mariadb", "mysql"],
-            run: "conformance/services/round-trip/run $part --seeds 70",
+            names: &["postgresql", "postgresql-18", "mariadb", "mysql"],
+            run: "conformance/services/round-trip/run $part --seeds 50 --verify --planted",
         },
     },
     Area {

@@ -398,7 +398,7 @@ pub const RINGS: &[Suite] = &[
     },
     Suite {
         name: "round-trip",
-        run: "conformance/services/round-trip/run postgresql && conformance/services/round-trip/run mariadb --seeds 2",
+        run: "conformance/services/round-trip/run postgresql --planted && conformance/services/round-trip/run mariadb --seeds 2",
         ..RING
     },
     Suite {

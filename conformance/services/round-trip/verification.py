@@ -1,0 +1,164 @@
+"""`headwater connectors verify` against planted differences, and signals from Kafka."""
+import contextlib
+import json
+import subprocess
+import threading
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+from harness import binlog
+from harness.connect import Worker
+from harness.databases import PostgreSQL
+from harness.paths import HEADWATER
+from harness.results import Checks, eventually, must
+from source import source_config
+
+PATIENCE_S = 240
+TOPIC = "checked.shop.items"
+
+
+def headwater(*arguments: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
+    return subprocess.run([HEADWATER, *arguments], input=stdin, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+
+
+def verify(worker: Worker, name: str, *options: str, code: int = 0) -> dict[str, Any]:
+    done = headwater("connectors", "verify", name, "--url", worker.url, "--format", "json", *options)
+    must(done.returncode == code and done.stdout, f"verify {name} exits with {done.returncode}: {done.stdout[:3000]} {done.stderr}")
+    return dict(json.loads(done.stdout))
+
+
+def must_list(report: dict[str, Any], expected: dict[int, str]) -> None:
+    found = {int(json.loads(it["key"])["id"]): " ".join([it["kind"], *it["columns"]]) for it in report["differences"]}
+    must(found == expected, f"the report is {report}")
+
+
+class Scenario:
+    def __init__(self, database: PostgreSQL | binlog.Server, bootstrap: str, workers: list[Worker]) -> None:
+        self.database = database
+        self.bootstrap = bootstrap
+        self.workers = workers
+        self.worker = workers[0]
+        settings = {"table.include.list": "shop.items,shop.keyless", "column.mask.with.3.chars": "shop.items.card", "signal.enabled.channels": "kafka"}
+        if isinstance(database, PostgreSQL):
+            self.source = source_config(database, "checked", {**settings, "publication.autocreate.mode": "filtered",
+                                                              "replica.identity.autoset.values": "shop.keyless:FULL"})
+            url = f"jdbc:postgresql://127.0.0.1:{database.port}/postgres?user=postgres"
+        else:
+            self.source = binlog.source_config(database, bootstrap, "checked", settings)
+            url = f"jdbc:mysql://127.0.0.1:{database.port}/test?user=root&useSSL=false"
+        self.sink = {"connector.class": "io.debezium.connector.jdbc.JdbcSinkConnector", "connection.url": url, "insert.mode": "upsert", "topics": TOPIC,
+                     "collection.name.format": "shop.copied", "primary.key.mode": "record_key", "delete.enabled": "true", "schema.evolution": "basic",
+                     "consumer.override.metadata.max.age.ms": "500"}
+
+    def configure(self, settings: dict[str, str]) -> None:
+        self.worker.stop_connector("source")
+        self.worker.put("source", self.source | settings)
+        self.worker.request("PUT", "/connectors/source/resume")
+        self.await_change()
+
+    def await_change(self) -> None:
+        """Returns when the source has written all earlier changes."""
+        self.database.sql("UPDATE shop.items SET n = n + 1 WHERE id = 0")
+        self.await_equal("id = 0")
+        for worker in self.workers:
+            self.await_tasks(worker)
+
+    @staticmethod
+    def await_tasks(worker: Worker) -> None:
+        eventually(lambda: must(len(worker.owners()) == 2, "a task is not running"), PATIENCE_S)
+
+    def rows(self, table: str, condition: str) -> list[list[str]]:
+        return self.database.sql(f"SELECT id, n FROM shop.{table} WHERE {condition} ORDER BY id")
+
+    def await_equal(self, condition: str = "true") -> None:
+        def compare() -> None:
+            for name in "source", "sink":
+                self.worker.must_not_have_failed(name)
+            must(self.rows("copied", condition) == expected, f"the copy differs where {condition}")
+        expected = self.rows("items", condition)
+        eventually(compare, PATIENCE_S, every=0.3)
+
+    @contextlib.contextmanager
+    def load(self) -> Iterator[None]:
+        """Updates, deletes and inserts rows from 10 on."""
+        def change() -> None:
+            count = 0
+            while not stop.wait(0.1):
+                count += 1
+                key = 20 + count % 20
+                self.database.sql(f"UPDATE shop.items SET n = n + 1 WHERE id IN (10, 11); DELETE FROM shop.items WHERE id IN ({key}, {key + 1});"
+                                  f"INSERT INTO shop.items VALUES ({key}, {count}, 'secret')")
+        stop = threading.Event()
+        with ThreadPoolExecutor() as pool:
+            changes = pool.submit(change)
+            try:
+                yield
+            finally:
+                stop.set()
+            changes.result()
+
+    def start(self) -> None:
+        self.database.sql("CREATE SCHEMA shop; CREATE TABLE shop.items (id int PRIMARY KEY, n int NOT NULL, card varchar(20)); CREATE TABLE shop.keyless (n int);"
+                          "INSERT INTO shop.items VALUES " + ",".join(f"({key}, 0, 'secret')" for key in range(50) if key != 1))
+        self.worker.put("source", self.source)
+        self.worker.put("sink", self.sink)
+        self.await_change()
+        for worker in self.workers:
+            report = verify(worker, "source")
+            must(report["destinations"][TOPIC]["equal"] == 49 and "shop.keyless was not compared: it has no key." in report["notes"], str(report))
+
+    def repair(self) -> None:
+        self.configure({"skipped.operations": "c,d,t"})
+        self.database.sql("DELETE FROM shop.items WHERE id IN (2, 3); INSERT INTO shop.items VALUES (1, 1, 'secret'), (3, 1, 'secret')")
+        self.await_change()
+        self.configure({})
+        planted = {1: "missing", 2: "extra", 3: "different n"}
+        with self.load():
+            must_list(verify(self.worker, "source", code=1), planted)
+            must_list(verify(self.worker, "source", "--repair"), planted)
+            must_list(verify(self.worker, "source"), {})
+        self.await_equal()
+        must(self.database.sql("SELECT DISTINCT card FROM shop.copied") == [["***"]], "a repair has bypassed the mask")
+
+    def damaged_copy(self) -> None:
+        self.database.sql("DELETE FROM shop.copied WHERE id = 4; UPDATE shop.copied SET n = 7 WHERE id = 5; INSERT INTO shop.copied VALUES (99, 0, '')")
+        with self.load():
+            must_list(verify(self.worker, "sink", code=1), {4: "missing", 5: "different n", 99: "extra"})
+        text = headwater("connectors", "verify", "sink", "--url", self.worker.url).stdout
+        must('different in shop.copied: {"id":"5"} n\n' in text and text.endswith("Differences: 3.\n"), text)
+        must("Only a source" in headwater("connectors", "verify", "sink", "--repair", "--url", self.worker.url).stderr, "a sink accepts --repair")
+
+    def signal(self, key: str, condition: str | None) -> None:
+        value = {"type": "execute-snapshot", "data": {"data-collections": ["shop.items"], "additional-condition": condition}}
+        done = headwater("kafka-console-producer", "--bootstrap-server", self.bootstrap, "--topic", "checked-signal", "--property", "parse.key=true",
+                         stdin=f"{key}\t{json.dumps(value)}\n")
+        must(done.returncode == 0, done.stderr)
+
+    def signals(self) -> None:
+        """A snapshot restores the rows 4 and 5 of the damaged copy."""
+        allows_sql = "headwater.signal.kafka.conditions"
+        self.signal("another", None)
+        self.signal("checked", "id = 5")
+        eventually(lambda: must(allows_sql in str(self.worker.task("source").get("warnings")), "no warning about the condition"), PATIENCE_S)
+        self.await_change()
+        self.configure({allows_sql: "true"})
+        self.signal("checked", "id = 4")
+        self.await_equal("id = 4")
+        must(self.rows("copied", "id = 5") == [["5", "7"]], "a refused signal, or one for another connector, was obeyed")
+        self.signal("checked", None)
+        self.await_equal("id = 5")
+
+
+def run(checks: Checks, database: PostgreSQL | binlog.Server, bootstrap: str, work: Path) -> None:
+    with contextlib.ExitStack() as ends:
+        settings = {"exactly.once.source.support": "enabled" if isinstance(database, PostgreSQL) else "disabled"}
+        workers = [ends.enter_context(Worker("headwater", bootstrap, work, "verification", settings)) for _ in range(2)]
+        for worker in workers:
+            worker.start()
+        scenario = Scenario(database, bootstrap, workers)
+        checks.check("either worker verifies a source, and names what it could not compare", scenario.start)
+        checks.check("missing, extra and different keys of a topic are listed and repaired under load", scenario.repair)
+        checks.check("missing, extra and different rows of a sink's table are listed under load", scenario.damaged_copy)
+        checks.check("a signal from Kafka is obeyed once, and its SQL needs a setting", scenario.signals)
