@@ -2,13 +2,13 @@
 //!
 //! | Path | Job |
 //! | --- | --- |
-//! | `rest.rs`, `api.rs` | ksqlDB's resources, and those for the shell and the console |
+//! | `rest.rs` | ksqlDB's resources, and those for the shell and the console |
 //! | `statements/` | one statement: authorization, its effects, and its result as JSON |
 //! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
 //! | `ownership.rs` | the user who created each stream, table and type |
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
-//! | `engine.rs`, `processing_log.rs` | what `headwater-sql` calls back: topics, the registry, the log of bad records |
+//! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: topics, the registry, temporary files, the log of bad records |
 //! | `unusable.rs` | the policy for records that a query cannot use |
 //!
 //! **Invariants.** A command takes effect only on the exact catalog on which it was planned and authorized. A transient query reads
@@ -17,7 +17,6 @@
 //!
 //! **It does not know** the language (`headwater-sql`), or the broker other than through the client.
 
-mod api;
 mod catalog;
 mod cleanup;
 mod engine;
@@ -26,16 +25,20 @@ mod ownership;
 mod persistent;
 mod processing_log;
 mod properties;
+mod report;
 mod rest;
+mod schemas;
 mod server;
 mod session_timeout;
 mod settings;
 pub mod shell;
+mod spill;
 mod statements;
 mod transient;
 mod unusable;
 
 use headwater_host::Service;
+use headwater_host::platform::sql as api;
 
 /// The service's row.
 pub static SQL: Service = Service {
@@ -55,5 +58,9 @@ pub static SQL: Service = Service {
         "/info",
         "/healthcheck",
     ],
-    ..Service::new("sql", "/sql", |context| rest::router(server::Server::start(context)))
+    ..Service::new("sql", "/sql", |context| {
+        // Statements are recorded one by one.
+        context.exempt_from_audit(|_, _| true);
+        rest::router(server::Server::start(context))
+    })
 };

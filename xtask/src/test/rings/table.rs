@@ -69,7 +69,7 @@ const MEMBERS: &[Client] = &[
 ];
 
 /// All suites.
-pub const RINGS: &[Suite] = &[
+pub const SUITES: &[Suite] = &[
     Suite {
         name: "install",
         after: &[],
@@ -297,6 +297,7 @@ pub const RINGS: &[Suite] = &[
         run: "conformance/services/console/run headwater connectors",
         ..RING
     },
+    Suite { name: "console-sign-on", run: "conformance/services/console/run headwater sign-on", ..RING },
     Suite {
         name: "console-clusters",
         run: "conformance/services/console/run headwater secured outage",

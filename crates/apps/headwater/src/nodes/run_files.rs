@@ -8,6 +8,8 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
 use headwater_base::properties;
+use headwater_runtime::os::process_start_time;
+use headwater_runtime::user_id;
 
 /// The run file directory of nodes that run as system services. Only root can create directories in `/run`.
 const SYSTEM_FOLDER: &str = "/run/headwater";
@@ -50,12 +52,12 @@ impl Running {
     /// An entry for this process, with only the process id and the start time set.
     pub fn this_process() -> Self {
         let pid = std::process::id();
-        Self { pid, started: started(pid).unwrap_or_default(), ..Self::default() }
+        Self { pid, started: process_start_time(pid).unwrap_or_default(), ..Self::default() }
     }
 
     /// Whether the process has not ended.
     pub fn is_alive(&self) -> bool {
-        started(self.pid).is_some_and(|started| started == self.started)
+        process_start_time(self.pid).is_some_and(|started| started == self.started)
     }
 
     /// Whether clients are served.
@@ -132,7 +134,11 @@ impl Running {
 
 /// A node's run file, which is deleted on drop.
 #[derive(Debug)]
-pub struct RunFile(PathBuf);
+pub struct RunFile {
+    path: PathBuf,
+    /// The lock shows that the node is running to commands in another PID namespace, which cannot see its process.
+    locked: std::sync::Mutex<Option<fs::File>>,
+}
 
 impl RunFile {
     /// Writes the run file into this user's run file directory.
@@ -142,15 +148,21 @@ impl RunFile {
 
     /// Replaces the file's contents atomically.
     pub fn rewrite(&self, node: &Running) -> io::Result<()> {
-        let temporary = self.0.with_extension("tmp");
+        let mut locked = self.locked.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        let temporary = self.path.with_extension("tmp");
         fs::write(&temporary, node.text())?;
-        fs::rename(&temporary, &self.0)
+        let file = fs::File::open(&temporary)?;
+        // On a file system without locks, only the process id protects the file.
+        let _ = file.try_lock_shared();
+        fs::rename(&temporary, &self.path)?;
+        *locked = Some(file);
+        Ok(())
     }
 }
 
 impl Drop for RunFile {
     fn drop(&mut self) {
-        let _ = fs::remove_file(&self.0);
+        let _ = fs::remove_file(&self.path);
     }
 }
 
@@ -163,25 +175,21 @@ pub fn folder() -> io::Result<PathBuf> {
     if let Some(folder) = set("XDG_RUNTIME_DIR") {
         return Ok(folder.join("headwater"));
     }
-    Ok(std::env::temp_dir().join(format!("headwater-{}", own_user()?)))
-}
-
-fn own_user() -> io::Result<u32> {
-    Ok(fs::metadata("/proc/self")?.uid())
+    Ok(std::env::temp_dir().join(format!("headwater-{}", user_id())))
 }
 
 /// Writes the node's run file into a directory.
 pub fn write(folder: &Path, node: &Running) -> io::Result<RunFile> {
     fs::DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     check_owner(folder)?;
-    let file = RunFile(folder.join(format!("{}.pid", node.pid)));
+    let file = RunFile { path: folder.join(format!("{}.pid", node.pid)), locked: None.into() };
     file.rewrite(node)?;
     Ok(file)
 }
 
 /// Rejects another user's directory, whose files cannot be trusted.
 fn check_owner(folder: &Path) -> io::Result<()> {
-    if fs::metadata(folder)?.uid() == own_user()? {
+    if fs::metadata(folder)?.uid() == user_id() {
         return Ok(());
     }
     let message = format!("{} belongs to another user", folder.display());
@@ -217,11 +225,17 @@ fn read_all(folder: &Path) -> io::Result<Vec<Running>> {
         }
         match read(&path) {
             Some(running) => found.push(running),
-            None => drop(RunFile(path)),
+            None => remove_unless_locked(&path),
         }
     }
     found.sort_by_key(|running| running.pid);
     Ok(found)
+}
+
+fn remove_unless_locked(path: &Path) {
+    if fs::File::open(path).is_ok_and(|file| !matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock))) {
+        let _ = fs::remove_file(path);
+    }
 }
 
 /// The node with this process id, if it has written its run file.
@@ -234,19 +248,6 @@ fn read(path: &Path) -> Option<Running> {
     let entries = properties::parse(&fs::read_to_string(path).ok()?).ok()?;
     let pid = entries.get("pid")?.parse().ok()?;
     Some(Running::of(pid, &entries)).filter(Running::is_alive)
-}
-
-/// The start time of a process; `None` once it has exited.
-fn started(pid: u32) -> Option<String> {
-    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The command name, in parentheses, can contain any character. The start time is field 22, the 20th after the name.
-    let (_, rest) = text.rsplit_once(')')?;
-    let mut fields = rest.split_whitespace();
-    // A zombie has exited, although it has not been reaped yet.
-    if fields.next()? == "Z" {
-        return None;
-    }
-    fields.nth(18).map(str::to_owned)
 }
 
 #[cfg(test)]
@@ -275,6 +276,16 @@ mod tests {
         drop(file);
         assert_eq!(running(&folder).expect("read"), []);
         fs::remove_dir(&folder).expect("empty");
+    }
+
+    #[test]
+    fn the_file_of_a_node_in_another_pid_namespace_is_kept() {
+        let directory = headwater_testkit::TempDir::new("run-files");
+        let invisible = Running { pid: u32::MAX, ..Running::this_process() };
+        let file = write(&directory, &invisible).expect("written");
+        file.rewrite(&invisible).expect("rewritten");
+        assert_eq!(running(&directory).expect("read"), []);
+        assert!(file.path.exists());
     }
 
     #[test]

@@ -8,6 +8,7 @@ mod findings;
 mod groups;
 mod overview;
 mod produce;
+mod reassignment;
 mod records;
 mod saved;
 mod schemas;
@@ -49,6 +50,24 @@ pub(crate) fn router(console: Arc<Console>) -> Router {
     Router::new().nest("/api", api).fallback(assets::serve).with_state(console)
 }
 
+/// The routes that need no credentials.
+pub(crate) fn is_session(path: &str) -> bool {
+    matches!(path, "/api/session" | "/api/session/oidc" | "/api/session/oidc/callback")
+}
+
+/// Reads, produced records, and requests that their handler or SQL records. The registry and Connect may be other programs.
+pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
+    matches!(
+        Vec::from_iter(path.split('/').skip(2)).as_slice(),
+        ["session" | "topic-stats" | "saved"]
+            | ["group", "reset-preview" | "offsets"]
+            | ["topics", _, "check" | "dead-letters" | "records" | "reassignment-preview"]
+            | ["sql", ..]
+            | ["registry", "compatibility", ..]
+            | ["connect", "connector-plugins", ..]
+    )
+}
+
 /// For a path that is forwarded. Another server could resolve such a segment, and so leave the path that was checked here.
 fn refuse_dot_segments(path: &str, service: &str) -> crate::error::Result<()> {
     let is_dots = |segment: &str| {
@@ -64,10 +83,14 @@ fn refuse_dot_segments(path: &str, service: &str) -> crate::error::Result<()> {
 fn reads() -> Router<Arc<Console>> {
     Router::new()
         .route("/session", get(session::current).post(session::sign_in).delete(session::sign_out))
+        .route("/session/oidc", get(session::begin_sign_on))
+        .route("/session/oidc/callback", get(session::complete_sign_on))
         .route("/names", get(session::names))
         .route("/saved", get(saved::list))
         .route("/cluster", get(overview::cluster))
         .route("/overview", get(overview::overview))
+        .route("/platform", get(overview::platform))
+        .route("/rates", get(overview::rates))
         .route("/findings", get(findings::list))
         .route("/history", get(overview::history))
         .route("/filter", get(records::check_filter))
@@ -87,6 +110,8 @@ fn reads() -> Router<Arc<Console>> {
         .route("/topics/{topic}/timeline", get(records::timeline))
         .route("/topics/{topic}/check", post(produce::check))
         .route("/topics/{topic}/dead-letters", post(dead_letters::preview))
+        .route("/topics/{topic}/reassignment", get(reassignment::ongoing))
+        .route("/topics/{topic}/reassignment-preview", post(reassignment::preview))
         .route("/groups", get(groups::list))
         .route("/group", get(groups::one))
         .route("/sql/{resource}", any(sql::forward))
@@ -108,6 +133,7 @@ fn changes() -> Router<Arc<Console>> {
         .route("/topics", post(topics::create))
         .route("/topics/{topic}", delete(topics::delete))
         .route("/topics/{topic}/partitions", post(topics::add_partitions))
+        .route("/topics/{topic}/reassignment", put(reassignment::start).delete(reassignment::cancel))
         .route("/topics/{topic}/empty", post(topics::empty))
         .route("/topics/{topic}/settings", patch(settings::change_topic))
         .route("/topics/{topic}/records", post(produce::produce))

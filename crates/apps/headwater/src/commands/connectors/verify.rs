@@ -6,7 +6,7 @@ use headwater_tools::table::{Screen, Table};
 use serde_json::{Value, json};
 
 use super::Worker;
-use super::text::{items, printable, text};
+use super::text::printable;
 use crate::failure::Failure;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -87,4 +87,12 @@ fn verdict(report: &Value) -> (bool, String) {
         _ if listed < differences => (false, format!("Differences: {differences}, listed: {listed}.")),
         _ => (false, format!("Differences: {differences}.")),
     }
+}
+
+fn items(array: &Value) -> impl Iterator<Item = &Value> {
+    array.as_array().into_iter().flatten()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
 }
