@@ -83,7 +83,7 @@ pub(super) const LAYERS: &[Row] = &[
     Row {
         folder: "crates/core/connect-data",
         ours: &["java"],
-        others: &["base64", "bigdecimal", "regex", "serde", "serde_json"],
+        others: &["base64", "bigdecimal", "jiff", "regex", "serde", "serde_json"],
     },
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
@@ -464,7 +464,7 @@ pub(super) const LAYERS: &[Row] = &[
             "serdes",
             "http",
         ],
-        others: &["axum", "base64", "serde", "serde_json", "tokio", "tracing"],
+        others: &["axum", "base64", "serde", "serde_json", "tempfile", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-table",

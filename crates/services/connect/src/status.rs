@@ -19,6 +19,7 @@ use tokio::time::{Instant, timeout};
 use crate::config::secrets::Secrets;
 use crate::store::TaskId;
 use crate::store::statuses::{RunState, Status, Subject, status_entry, topic_entry};
+use crate::task::verification;
 use crate::worker::{VERSION, Worker, now_ms};
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
@@ -39,13 +40,13 @@ struct Live {
     secrets: Secrets,
     /// The topics that were used since the last round.
     topics: BTreeSet<Arc<str>>,
-    logged_warnings: usize,
     awaits_config: bool,
 }
 
 /// The status of a connector or task that runs here.
 pub(crate) struct LiveStatus {
     pub context: Context,
+    pub verification: verification::Slot,
     subject: Subject,
     live: Mutex<Live>,
     changed: Arc<Notify>,
@@ -114,13 +115,13 @@ impl LiveStatus {
     }
 
     pub(crate) fn snapshot(&self, worker: &Worker) -> Status {
-        let (mut report, mut live) = (self.context.report(), self.lock());
+        let mut report = self.context.report();
+        let live = self.lock();
         let mut warnings: Vec<_> =
             report.warnings.iter().map(|warning| live.secrets.scrub(warning)).collect();
-        for warning in warnings.iter().skip(live.logged_warnings) {
-            tracing::warn!(subject = %self.subject, "{warning}");
+        for warning in self.context.take_unlogged_warnings() {
+            tracing::warn!(subject = %self.subject, "{}", live.secrets.scrub(&warning));
         }
-        live.logged_warnings = live.logged_warnings.max(warnings.len());
         if live.awaits_config && live.state == RunState::Paused {
             warnings.push(AWAITS_CONFIG.to_owned());
         }
@@ -167,6 +168,7 @@ impl LocalStatuses {
         let live = Mutex::new(Live { state, ..Live::default() });
         let status = Arc::new(LiveStatus {
             context,
+            verification: verification::Slot::default(),
             subject: subject.clone(),
             live,
             changed: Arc::clone(&self.changed),

@@ -78,6 +78,14 @@ impl RunStatus {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub struct RunDetails {
+    /// `java` for a connector on the Java worker.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(skip))]
+    pub worker: Option<String>,
+    /// The class or setting for which the connector needs the Java worker.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(skip))]
+    pub worker_reason: Option<String>,
     /// The cause of the outage during which a running task retries.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retrying: Option<String>,

@@ -3,13 +3,24 @@
 use std::time::Duration;
 
 use headwater_change_events::definitions::{choice, columns, events, flag, patterns, topic_part};
+use headwater_change_events::kafka_signals;
 use headwater_connect_data::{ConfigDef, Named, Secret, Setting, Validator, settings};
 use headwater_connector_api::FilePath;
 
 use crate::connector::BinlogConnector;
 
 pub fn config_def(class: BinlogConnector) -> ConfigDef {
-    let groups = [replication, selection, snapshots, events, schema_changes, values, columns, ignored];
+    let groups = [
+        replication,
+        selection,
+        snapshots,
+        events,
+        schema_changes,
+        values,
+        columns,
+        kafka_signals::define,
+        ignored,
+    ];
     refused(groups.into_iter().fold(connection(class), |def, add| add(def)), class)
 }
 
@@ -163,7 +174,7 @@ fn snapshots(def: ConfigDef) -> ConfigDef {
         .define(
             Setting::list("signal.enabled.channels")
                 .default("source")
-                .one_of(&["source"])
+                .one_of(&["source", "kafka"])
                 .low()
                 .doc("Where signals come from."),
         )

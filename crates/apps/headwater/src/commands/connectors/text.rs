@@ -15,7 +15,11 @@ pub(super) fn list(connectors: &Listing) -> String {
     for (name, entry) in connectors {
         let status = entry.status.clone().unwrap_or_default();
         let running = status.tasks.iter().filter(|task| task.state == RunState::Running).count();
-        let note = status.runs().find_map(|run| notes(run).into_iter().next()).unwrap_or_default();
+        let note = status
+            .runs()
+            .find_map(|run| notes(run).into_iter().next())
+            .or_else(|| java_note(&status))
+            .unwrap_or_default();
         table.row([
             printable(name).into(),
             status.kind.as_str().into(),
@@ -43,7 +47,15 @@ pub(super) fn status(status: &ConnectorStatus, lag: Option<i64>) -> String {
             run.details.gauges.iter().map(|(name, value)| format!("{}: {value}", name.replace('_', " ")));
         lines.extend(notes(run).into_iter().chain(gauges).map(|note| format!("    {note}\n")));
     }
+    lines.extend(java_note(status).map(|note| format!("  {note}\n")));
     lines
+}
+
+fn java_note(status: &ConnectorStatus) -> Option<String> {
+    let connector = &status.connector.details;
+    let reason = connector.worker_reason.as_ref().map(|reason| format!(" because of {}", printable(reason)));
+    (connector.worker.as_deref() == Some("java"))
+        .then(|| format!("runs on the Java worker{}", reason.unwrap_or_default()))
 }
 
 pub(super) fn plugins(plugins: Vec<PluginInfo>) -> String {
@@ -98,7 +110,7 @@ fn state_cell(state: RunState) -> Cell {
 }
 
 /// Messages can quote records, whose control characters must not reach the terminal.
-fn printable(text: &str) -> String {
+pub(super) fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }
 
