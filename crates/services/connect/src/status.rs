@@ -139,6 +139,7 @@ impl LiveStatus {
             warnings,
             failed_record: live.failed_record.clone().filter(|_| live.state == RunState::Failed),
             skipped_record: live.skipped_record.clone(),
+            ..RunDetails::default()
         };
         Status {
             state: live.state,
