@@ -23,6 +23,7 @@ mod inspection;
 mod offset;
 mod schema;
 mod schema_changes;
+mod selection;
 mod server;
 mod settings;
 mod snapshot;
@@ -33,5 +34,6 @@ mod task;
 #[cfg(test)]
 mod tests;
 mod types;
+mod verification;
 
 pub use connector::BinlogConnector;

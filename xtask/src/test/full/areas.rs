@@ -58,6 +58,31 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Named { names: &["from-git"], run: "conformance/scenarios/packages/$part" },
     },
     Area {
+        name: "portable",
+        what: "the unit and process tests with the portable system calls, which macOS uses",
+        build: &[CHECKED],
+        parts: Parts::Named {
+            names: &["all"],
+            run: "HEADWATER_TEST_PORTABLE=1 xtask/cargo-checked nextest -E 'not (binary(simulation) | test(reference) | test(gets_its_quota))'",
+        },
+    },
+    Area {
+        name: "platforms",
+        what: "a type check for macOS, and the tour on arm64 under qemu; both need a cross toolchain",
+        build: &[],
+        parts: Parts::Named { names: &["macos", "arm64"], run: "conformance/scenarios/platforms/$part" },
+    },
+    Area {
+        name: "manual",
+        what: "the generated reference pages, the site, the release workflow and the PostgreSQL guide; needs mdbook and actionlint",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["all"],
+            run: "conformance/scenarios/docs/reference.py --check && packaging/manual_site.py && actionlint && \
+                  conformance/lib/install postgresql && conformance/scenarios/docs/run docs/process/postgresql-to-sink.md",
+        },
+    },
+    Area {
         name: "features",
         what: "Connect and the demo without the optional connectors, as the default install has them",
         build: &["cargo build --quiet --release", "cargo test --quiet -p headwater-connect --lib --no-run"],
@@ -171,11 +196,11 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "round-trip",
-        what: "210 seeds of tables, changes, DDL and faults through change capture and the JDBC sink, compared with the source database",
+        what: "200 seeds of tables, changes, DDL and faults through change capture and the JDBC sink, compared with the source database",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["postgresql", "mariadb", "mysql"],
-            run: "conformance/services/round-trip/run $part --seeds 70",
+            names: &["postgresql", "postgresql-18", "mariadb", "mysql"],
+            run: "conformance/services/round-trip/run $part --seeds 50 --verify --planted",
         },
     },
     Area {
@@ -246,12 +271,27 @@ pub(super) const AREAS: &[Area] = &[
     },
     Area {
         name: "console",
-        what: "the console in Chromium: a million records and 10,000 topics, and its pages in front of Apache Kafka",
+        what: "the console in Chromium: a million records and 10,000 topics, the pipeline under a base path, and its pages in front of Apache Kafka",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["large", "apache"],
-            run: "conformance/services/console/run $([ $part = apache ] && echo apache messages pages || echo headwater large)",
+            names: &["large", "pipeline", "apache"],
+            run: "conformance/services/console/run $([ $part = apache ] && echo apache messages pages || echo headwater $part)",
         },
+    },
+    Area {
+        name: "sign-on",
+        what: "single sign-on to the console with Keycloak, in Chromium",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["keycloak"],
+            run: "conformance/lib/install kafka && conformance/services/console/run headwater $part",
+        },
+    },
+    Area {
+        name: "tour",
+        what: "the tour on three secured nodes, while each is killed in turn",
+        build: &[RELEASE],
+        parts: Parts::Named { names: &["secured"], run: "conformance/scenarios/tour/run" },
     },
     Area {
         name: "databases",
@@ -311,6 +351,15 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Named {
             names: &["start", "server"],
             run: "conformance/scenarios/rolling/run recover $part",
+        },
+    },
+    Area {
+        name: "scale",
+        what: "100 brokers with 3,000 partitions, and ten minutes of saturated CPUs and slow syncs",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["brokers-100", "overload-600"],
+            run: "TIMES=1 conformance/scenarios/scale/run ${part/-/ }",
         },
     },
     Area {

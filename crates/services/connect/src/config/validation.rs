@@ -45,6 +45,9 @@ impl Validation {
                 resolved.entry(part.setting().to_owned()).or_insert_with(|| converter.to_owned());
             }
         }
+        for (name, value) in plugin.connector().implied_settings(&resolved) {
+            resolved.entry(name).or_insert(value);
+        }
         let mut definition = super::full_definition(plugin, &resolved);
         let mut found = Vec::new();
         for part in Part::ALL {
@@ -61,6 +64,7 @@ impl Validation {
         }
         check_overrides(worker, &resolved, &mut found);
         found.extend(crate::java::check_selection(&resolved));
+        found.extend(crate::task::signals::cluster_warning(&resolved));
         found.extend(unknown::problems(plugin, &definition, &resolved));
         // A value whose variable is not resolved has only that problem.
         found.retain(|it| problems.iter().all(|known| known.setting != it.setting));

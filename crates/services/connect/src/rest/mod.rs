@@ -5,7 +5,9 @@ mod connectors;
 mod java;
 mod offsets;
 mod plugins;
+mod report;
 mod status;
+mod verification;
 
 use std::sync::Arc;
 
@@ -28,6 +30,7 @@ type State = axum::extract::State<Arc<Instance>>;
 type Result<T, E = HttpError> = std::result::Result<T, E>;
 
 pub(crate) fn router(instance: Arc<Instance>) -> Router {
+    instance.context.add_report("connect", &instance, report::collect);
     let routes = [
         ("/health", get(admin::health)),
         ("/admin/loggers", get(admin::loggers)),
@@ -47,6 +50,10 @@ pub(crate) fn router(instance: Arc<Instance>) -> Router {
         ("/connectors/{name}/topics/reset", put(status::reset_topics)),
         ("/connectors/{name}/offsets", get(offsets::get).patch(offsets::alter).delete(offsets::reset)),
         ("/connectors/{name}/tasks", get(connectors::tasks).post(internal)),
+        (
+            "/connectors/{name}/verification",
+            get(verification::serve).post(verification::serve).delete(verification::serve),
+        ),
         ("/connectors/{name}/fence", put(internal)),
         ("/connectors/{name}/tasks/{task}/status", get(status::task)),
         ("/connectors/{name}/tasks/{task}/restart", post(status::restart_task)),
