@@ -15,6 +15,7 @@ use headwater_storage::data::DataDirectories;
 use headwater_storage::partition::Partition;
 use headwater_storage::partition::table::{PartitionTable, TopicPartitions};
 
+use crate::commit_pause::CommitPause;
 use crate::coordinator::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
 use crate::copies::ReplicationTraffic;
 use crate::inter_broker::{AddedPartitions, BatchSenders};
@@ -41,6 +42,8 @@ pub struct Broker {
     pub groups: Arc<GroupCoordinators>,
     /// Transactional ids and their transactions.
     pub transactions: Arc<TransactionCoordinators>,
+    /// Holds back commits while a backup reads its offsets.
+    pub(crate) commit_pause: CommitPause,
     /// Share sessions, share partitions, and access to share coordinators.
     pub(crate) shares: Arc<SharePartitionManager>,
     /// Senders of AddPartitionsToTxn requests to coordinators on other brokers.
@@ -80,6 +83,7 @@ impl Broker {
             storage,
             groups,
             transactions,
+            commit_pause: CommitPause::default(),
             cold_reads,
             producer_ids: ProducerIds::default(),
             added_partitions: BatchSenders::new(

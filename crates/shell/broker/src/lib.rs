@@ -78,6 +78,7 @@ pub mod api;
 pub mod authorizer;
 pub mod broker;
 pub mod client_quotas;
+mod commit_pause;
 mod concurrent;
 pub mod connection;
 mod controller_calls;

@@ -36,6 +36,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.transactional_id.is_empty() {
         return Ok(request.answerer.now(&response(Err(ErrorCode::InvalidRequest))));
     }
+    // Clients retry this error.
+    if message.committed && request.broker.commit_pause.is_active(request.broker.runtime.now()) {
+        return Ok(request.answerer.now(&response(Err(ErrorCode::ConcurrentTransactions))));
+    }
     let producer = ProducerIdAndEpoch {
         id: ProducerId(message.producer_id),
         epoch: ProducerEpoch(message.producer_epoch),

@@ -1,6 +1,8 @@
 //! ListTransactions (key 66), versions 0–2: the transactions that this broker coordinates.
 //!
 //! v1 by how long they run · v2 by a regular expression over the transactional ids.
+//!
+//! Unlike in Kafka, one state filter pauses commits for a backup (`commit_pause.rs`). It needs ALTER on the cluster.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -15,6 +17,7 @@ use headwater_protocol::messages::list_transactions_response::{
 use headwater_transaction::{ListTransactions, ListedTransaction, TransactionState};
 
 use super::{ApiHandler, Close, Reply, Request, Row};
+use crate::commit_pause;
 
 pub const ROW: Row = Row { key: ApiKey::ListTransactions, decides: ApiHandler::Broker(handle) };
 
@@ -22,6 +25,13 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ListTransactionsRequest = request.decode(body)?;
     let refused =
         |error: ErrorCode| ListTransactionsResponse { error_code: error.code(), ..Default::default() };
+    if message.state_filters == [commit_pause::STATE_FILTER] {
+        if !request.allows(AclOperation::Alter, Resource::Cluster) {
+            return Ok(request.answerer.now(&refused(ErrorCode::ClusterAuthorizationFailed)));
+        }
+        request.broker.commit_pause.set(request.broker.runtime.now(), message.duration_filter);
+        return Ok(request.answerer.now(&ListTransactionsResponse::default()));
+    }
     let pattern =
         match ListTransactions::pattern(message.transactional_id_pattern.as_deref().unwrap_or_default()) {
             Ok(pattern) => pattern,

@@ -1,0 +1,29 @@
+//! A short pause of transaction commits, during which a backup reads its offsets.
+//!
+//! The pause only makes an interval without commits likely. The backup proves it with DescribeTransactions, so the pause is neither
+//! replicated nor stored.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use headwater_runtime::Tick;
+
+/// The state filter with which a ListTransactions request pauses commits for `duration_filter` milliseconds.
+pub(crate) const STATE_FILTER: &str = "HeadwaterPauseCommits";
+const MAX_PAUSE_MS: i64 = 2_000;
+
+#[derive(Default)]
+pub(crate) struct CommitPause {
+    until_ms: AtomicU64,
+}
+
+impl CommitPause {
+    /// Replaces the current pause. A duration of 0 ends it.
+    pub(crate) fn set(&self, now: Tick, duration_ms: i64) {
+        self.until_ms
+            .store(now.as_millis() + duration_ms.clamp(0, MAX_PAUSE_MS).cast_unsigned(), Ordering::Relaxed);
+    }
+
+    pub(crate) fn is_active(&self, now: Tick) -> bool {
+        now.as_millis() < self.until_ms.load(Ordering::Relaxed)
+    }
+}
