@@ -86,6 +86,10 @@ impl Attributes {
     const CONTROL: i16 = 0x20;
     const DELETE_HORIZON: i16 = 0x40;
 
+    pub(crate) fn without_transaction(self) -> Attributes {
+        Attributes(self.0 & !Self::TRANSACTIONAL)
+    }
+
     /// Bits for a batch with these properties.
     #[must_use]
     pub fn new(codec: Codec, timestamps: TimestampType, transactional: bool, control: bool) -> Attributes {

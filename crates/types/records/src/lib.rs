@@ -20,6 +20,7 @@ pub mod builder;
 pub mod checksum;
 pub mod compression;
 pub mod control;
+pub mod copy;
 pub mod fetched;
 mod flip;
 pub mod header;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_records::control::TransactionMarker;
+use headwater_records::copy::MAX_APPEND_OFFSETS;
 use headwater_records::{BatchError, BatchHeader, BatchView, Scratch, batches, patch};
 
 use super::Log;
@@ -84,7 +85,7 @@ pub enum AppendError {
         /// `segment.bytes`.
         limit: u32,
     },
-    /// A follower or observer received offsets below its log end offset.
+    /// A follower or observer received offsets below its log end offset, or copied batches do not start at it.
     UnexpectedOffset {
         /// First offset of the batches.
         first: Offset,
@@ -225,6 +226,38 @@ impl Log {
         }
         self.check_size(bytes)?;
         self.write(bytes, &headers, update, context.now_ms).map(Append::Appended)
+    }
+
+    /// Appends batches to an exact copy as the leader. They keep their offsets, get the leader epoch in place, and must have passed
+    /// `validate_copied`. The append is one write, even if it is larger than `segment.bytes`.
+    ///
+    /// # Errors
+    /// See [`AppendError`]; the log is unchanged.
+    pub fn append_copied(
+        &mut self,
+        bytes: &mut [u8],
+        context: &AppendContext,
+    ) -> Result<Appended, AppendError> {
+        self.check_poison()?;
+        let mut headers = parse(bytes)?;
+        let mut expected = self.log_end_offset;
+        if headers[0].base_offset != expected {
+            return Err(AppendError::UnexpectedOffset { first: headers[0].base_offset, expected });
+        }
+        let mut position = 0;
+        for header in &mut headers {
+            if header.base_offset != expected {
+                return Err(AppendError::Invalid("copied batches are not consecutive"));
+            }
+            patch::set_leader_epoch(&mut bytes[position..], context.leader_epoch);
+            header.leader_epoch = context.leader_epoch;
+            expected = header.next_offset();
+            position += header.size();
+        }
+        if expected - self.log_end_offset > MAX_APPEND_OFFSETS {
+            return Err(AppendError::Invalid("copied batches have more offsets than a segment"));
+        }
+        self.write(bytes, &headers, Update::default(), context.now_ms)
     }
 
     /// Appends batches that a follower or observer fetched, keeping their offsets and epochs.

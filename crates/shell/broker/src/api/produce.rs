@@ -8,6 +8,9 @@
 //! The first batch of a transaction waits until the transaction's coordinator has said that the partition belongs to it
 //! (`transactional_appends.rs`). From v12 on that adds the partition (KIP-890). In a topic with
 //! `headwater.schema.validation` every batch waits for its validation (`ordered_appends.rs`).
+//!
+//! Unlike in Kafka, [`COPY_ACKS`] appends batches with their own offsets to a topic with `headwater.copy`. It also needs ALTER on
+//! the topic. Without records it returns INVALID_RECORD for any topic, which tells a client that the broker supports it.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -22,6 +25,7 @@ use headwater_protocol::messages::produce_response::{
 };
 use headwater_protocol::view::{PartitionProduceView, ProduceRequestView, TopicProduceView};
 use headwater_records::BatchHeader;
+use headwater_records::copy::COPY_ACKS;
 use headwater_runtime::Tick;
 use headwater_storage::partition::{
     Acks, AppendResult, DeferredAppends, Partition, PendingAppend, Refused, Role,
@@ -52,6 +56,8 @@ const TOPIC_IDS_FROM: i16 = 13;
 struct Terms<'a> {
     /// `None` if the `acks` value is invalid.
     acks: Option<Acks>,
+    /// The batches are for exact copies.
+    is_copied: bool,
     transactional_id: Option<&'a str>,
     /// The request has transactional batches but no transactional id that the client is authorized to use.
     has_foreign_records: bool,
@@ -67,13 +73,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let acks = match view.acks {
         0 => Some(Acks::None),
         1 => Some(Acks::Leader),
-        -1 => Some(Acks::All),
+        -1 | COPY_ACKS => Some(Acks::All),
         _ => None,
     };
     let may_write = |id: &str| request.allows(AclOperation::Write, Resource::TransactionalId(id));
     let has_transactional_id = view.transactional_id.as_deref().is_some_and(may_write);
     let terms = Terms {
         acks,
+        is_copied: view.acks == COPY_ACKS,
         transactional_id: view.transactional_id.as_deref(),
         has_foreign_records: !has_transactional_id && has_transactional_records(&view, body),
     };
@@ -179,6 +186,9 @@ fn start_partition(
         Ok(admitted) => admitted,
         Err(refused) => return PendingAppend::Made(Err(refused)),
     };
+    if terms.is_copied {
+        return partition.append_copied(&request.broker.runtime, batch, request.version);
+    }
     let append = Append { partition, acks, version: request.version };
     request.peer.ordered_appends.append(
         request.broker,
@@ -200,7 +210,14 @@ fn admit<'b>(
     if terms.has_foreign_records {
         return Err(Refused::code(ErrorCode::TransactionalIdAuthorizationFailed));
     }
-    if !request.is_dead_letter_write(&topic.name, topic.topic_id) {
+    if terms.is_copied {
+        if wanted.records.as_ref().is_none_or(|range| range.is_empty()) {
+            return Err(Refused::code(ErrorCode::InvalidRecord));
+        }
+        for operation in [AclOperation::Write, AclOperation::Alter] {
+            request.check_topic(operation, &topic.name, topic.topic_id).map_err(Refused::code)?;
+        }
+    } else if !request.is_dead_letter_write(&topic.name, topic.topic_id) {
         request.check_topic(AclOperation::Write, &topic.name, topic.topic_id).map_err(Refused::code)?;
     }
     let found = if request.version >= TOPIC_IDS_FROM {

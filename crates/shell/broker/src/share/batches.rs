@@ -156,7 +156,9 @@ impl<'a> Walk<'a> {
             && let Some(header) = self.next_header()?
         {
             let (base_offset, last_offset) = (self.base_offset(&header)?, header.last_offset());
-            let aborted = header.is_transactional() && aborted.iter().any(|it| is_part_of(&header, it));
+            // An empty batch of an exact copy can cover billions of offsets, which a consumer would acknowledge one by one.
+            let aborted = (header.record_count == 0 && !header.has_producer_id())
+                || (header.is_transactional() && aborted.iter().any(|it| is_part_of(&header, it)));
             let mut records = position.inspect_from.filter(|from| last_offset >= *from).map(|_| Vec::new());
             if let Some(records) = records.as_mut().filter(|_| !aborted && !header.is_control()) {
                 self.records(|record| records.push(inspect(&record)))?;

@@ -14,7 +14,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_base::{Offset, PlantedBug};
 use headwater_log::{Append, AppendContext, AppendError, Origin, ProducerError};
 use headwater_records::validate::{self, RecordError, Refusal};
-use headwater_records::{Scratch, TimestampType};
+use headwater_records::{Scratch, TimestampType, batches};
 use headwater_runtime::sync::{lock, oneshot};
 use headwater_runtime::{Runtime, Tick};
 
@@ -45,6 +45,8 @@ struct AppendOptions {
     /// The request has batches for many partitions: smaller requests go first.
     bulk: bool,
     origin: Origin,
+    /// The batches are for an exact copy, and keep their offsets.
+    is_copied: bool,
     waiter: Waiter,
     /// `transaction.version` of a marker; −1 for data.
     transaction_version: i16,
@@ -108,6 +110,10 @@ impl Refused {
     #[must_use]
     pub fn code(code: ErrorCode) -> Self {
         Self { code, message: None, records: Vec::new(), log_start_offset: Offset::NONE }
+    }
+
+    fn with_message(code: ErrorCode, message: String) -> Self {
+        Self { message: Some(message), ..Self::code(code) }
     }
 
     /// Adds the log start offset as Apache Kafka does: for all errors except those that it treats as expected.
@@ -220,6 +226,7 @@ impl Partition {
                     acks,
                     bulk: deferred.is_some(),
                     origin: Origin::Client,
+                    is_copied: false,
                     waiter,
                     transaction_version: -1,
                     verification,
@@ -244,6 +251,50 @@ impl Partition {
                 }))
             }
         }
+    }
+
+    /// Appends consecutive batches to an exact copy. They must start at the log end offset. The result signals the commit.
+    pub fn append_copied(
+        self: &Arc<Self>,
+        runtime: &Runtime,
+        batches: &mut [u8],
+        version: i16,
+    ) -> PendingAppend {
+        let rules = self.settings.load().rules(&self.name, version, runtime.wall_clock_ms());
+        if let Err(refusal) =
+            SCRATCH.with_borrow_mut(|scratch| validate::validate_copied(batches, &rules, scratch))
+        {
+            let refused = Refused::with_message(refusal.error, refusal.message);
+            return PendingAppend::Made(Err(self.refuse(refused, batches.len())));
+        }
+        let options = AppendOptions {
+            acks: Acks::All,
+            bulk: false,
+            origin: Origin::Client,
+            is_copied: true,
+            waiter: Waiter::default(),
+            transaction_version: -1,
+            verification: None,
+        };
+        self.write_or_queue(runtime, batches, -1, options, None)
+    }
+
+    /// A copy accepts only copied batches, and other topics none. Checked at the write, because an append can be queued.
+    fn check_copy_mark(&self, options: AppendOptions) -> Result<(), Refused> {
+        if options.origin != Origin::Client || options.is_copied == self.settings.load().topic.headwater_copy
+        {
+            return Ok(());
+        }
+        let topic = &self.name.topic;
+        let message = if options.is_copied {
+            format!("Topic {topic} is not marked as a copy, or has been promoted.")
+        } else {
+            format!(
+                "Topic {topic} is a copy (headwater.copy=true). It accepts producers after its restore or switch-over."
+            )
+        };
+        self.log_refused(ErrorCode::PolicyViolation, &message);
+        Err(Refused::with_message(ErrorCode::PolicyViolation, message))
     }
 
     /// The subject name strategy, if the topic has schema validation enabled.
@@ -275,6 +326,7 @@ impl Partition {
             acks: Acks::All,
             bulk: false,
             origin: Origin::Coordinator,
+            is_copied: false,
             waiter: Waiter::Patient,
             transaction_version,
             verification,
@@ -368,6 +420,9 @@ impl Partition {
         options: AppendOptions,
     ) -> (AppendResult, Wakes) {
         let log_start_offset = state.log.log_start_offset();
+        if let Err(refused) = self.check_copy_mark(options) {
+            return (Err(refused), Wakes::default());
+        }
         let transaction = TransactionalBatch::of(batch);
         if let Some(transaction) = transaction
             && let Err(code) = state.check_transaction(transaction, options.verification)
@@ -385,7 +440,12 @@ impl Partition {
         if !self.directory().take_room(batch.len() as u64) {
             return (Err(Refused::code(ErrorCode::KafkaStorageError)), Wakes::default());
         }
-        let (place, bytes, log_append_time_ms) = match state.log.append_as_leader(batch, context) {
+        let appended = if options.is_copied {
+            state.log.append_copied(batch, context).map(Append::Appended)
+        } else {
+            state.log.append_as_leader(batch, context)
+        };
+        let (place, bytes, log_append_time_ms) = match appended {
             Ok(Append::Appended(place)) => (place, batch.len() as u64, log_append_time_ms),
             // Return the original batch's timestamp, as Apache Kafka does even for CreateTime topics.
             Ok(Append::Duplicate(place)) => (place, 0, place.max_timestamp),
@@ -398,7 +458,11 @@ impl Partition {
         }
         state.counts.produce_requests += 1;
         state.counts.bytes_in += batch.len() as u64;
-        state.counts.messages_in += u64::try_from(place.last_offset - place.base_offset).unwrap_or(0) + 1;
+        state.counts.messages_in += if options.is_copied {
+            batches(batch).flatten().map(|it| u64::from(it.record_count.cast_unsigned())).sum()
+        } else {
+            u64::try_from(place.last_offset - place.base_offset).unwrap_or(0) + 1
+        };
         if bytes > 0 {
             state.unflushed_since_ms.get_or_insert(context.now_ms);
         }
@@ -453,9 +517,11 @@ impl Partition {
         let (code, why) = match &error {
             AppendError::Producer(error) => (producer_code(error), error.message(&name)),
             AppendError::Malformed(_) => (ErrorCode::CorruptMessage, error.to_string()),
-            AppendError::Invalid(_) | AppendError::UnexpectedOffset { .. } => {
-                (ErrorCode::InvalidRecord, error.to_string())
-            }
+            AppendError::Invalid(_) => (ErrorCode::InvalidRecord, error.to_string()),
+            AppendError::UnexpectedOffset { first, expected } => (
+                ErrorCode::OffsetOutOfRange,
+                format!("copied batches start at {first}, but the log ends at {expected}"),
+            ),
             AppendError::TooLarge { .. } => (ErrorCode::RecordListTooLarge, error.to_string()),
             AppendError::Log(failure) => {
                 if failure.is_no_space() {

@@ -116,7 +116,7 @@ impl Partition {
         let mut state = self.state();
         state.check_leads(self)?;
         let topic = &self.settings.load().topic;
-        if topic.cleanup_compact && !topic.cleanup_delete {
+        if topic.cleanup_compact && !topic.cleanup_delete && !topic.headwater_copy {
             return Err(ErrorCode::PolicyViolation);
         }
         let start = if offset == Offset::NONE { state.high_watermark } else { offset };

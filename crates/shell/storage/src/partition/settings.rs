@@ -59,10 +59,10 @@ impl PartitionSettings {
         self.topic.follower_throttled_replicas.has(partition, node)
     }
 
-    /// Whether acks=all requires records to be synced to disk.
+    /// Whether acks=all requires records to be synced to disk. A copy is always synced, because its source may be gone after the promotion.
     #[must_use]
     pub fn acks_on_disk(&self) -> bool {
-        self.topic.headwater_acks_all == AcksAll::Disk
+        self.topic.headwater_acks_all == AcksAll::Disk || self.topic.headwater_copy
     }
 
     /// The validation rules for a batch that is produced at `now_ms`.
@@ -90,8 +90,9 @@ impl PartitionSettings {
     #[must_use]
     pub fn log_config(&self) -> LogConfig {
         let topic = &self.topic;
-        // Without the `delete` cleanup policy, retention removes only segments below the log start offset.
-        let unless_kept = |limit| if topic.cleanup_delete { limit } else { -1 };
+        // Without the `delete` cleanup policy, retention removes only segments below the log start offset. The writer of a
+        // copy sets that offset.
+        let unless_kept = |limit| if topic.cleanup_delete && !topic.headwater_copy { limit } else { -1 };
         let segment_bytes = u32::try_from(topic.segment_bytes).unwrap_or(u32::MAX);
         // The active segment is never compacted, so it must roll within `max.compaction.lag.ms`.
         let must_roll = topic.cleanup_compact && topic.max_compaction_lag_ms > 0;

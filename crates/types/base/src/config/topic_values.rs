@@ -101,6 +101,7 @@ pub struct TopicConfigValues {
     pub flush_ms: i64,
     pub follower_throttled_replicas: ThrottledReplicas,
     pub headwater_acks_all: AcksAll,
+    pub headwater_copy: bool,
     /// `None` if records are not validated.
     pub headwater_schema_validation: Option<SubjectNameStrategy>,
     pub index_interval_bytes: i32,
@@ -144,6 +145,7 @@ impl TopicConfigValues {
                 "memory" => AcksAll::Memory,
                 _ => AcksAll::Disk,
             },
+            headwater_copy: it.boolean("headwater.copy"),
             headwater_schema_validation: (it.text("headwater.schema.validation") == "reject").then(
                 || match it.text("headwater.schema.subject.name.strategy").as_str() {
                     "record" => SubjectNameStrategy::Record,

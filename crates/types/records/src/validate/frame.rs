@@ -45,7 +45,7 @@ pub(super) fn check<'a>(bytes: &'a [u8], rules: &Rules<'_>) -> Result<(BatchView
     Ok((batch, codec))
 }
 
-fn unknown_codec(attributes: Attributes) -> Refusal {
+pub(super) fn unknown_codec(attributes: Attributes) -> Refusal {
     let message = format!("Unknown compression type id: {}", attributes.codec_id());
     Refusal::new(ErrorCode::UnsupportedCompressionType, message)
 }

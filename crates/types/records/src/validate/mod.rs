@@ -15,6 +15,7 @@
 //!
 //! What it does not know: producers' sequences and transactions, offsets, segments. Those are the log's.
 
+mod copied;
 mod frame;
 mod refusal;
 mod walk;
@@ -22,6 +23,7 @@ mod walk;
 use headwater_base::TopicPartition;
 use headwater_base::error_code::ErrorCode;
 
+pub use copied::validate_copied;
 pub use refusal::{MAX_RECORD_ERRORS, RecordError, Refusal};
 
 use crate::batch::BatchView;

@@ -22,6 +22,8 @@ pub(super) struct Walk<'a> {
     /// The batch's timestamp type is invalid.
     wrong_type: bool,
     next: i32,
+    /// The last record's offset delta, in a copied batch that has fewer records than offsets.
+    sparse_delta: Option<i32>,
     /// Largest timestamp so far, −1 without one.
     pub(super) max_timestamp: i64,
     /// A record is invalid or, in the first pass, may be.
@@ -79,6 +81,7 @@ impl<'a> Walk<'a> {
             latest,
             wrong_type,
             next: 0,
+            sparse_delta: (header.record_count <= header.last_offset_delta).then_some(-1),
             max_timestamp: -1,
             faulty: false,
             report: None,
@@ -159,7 +162,7 @@ impl<'a> Walk<'a> {
     fn run(&mut self, bytes: &[u8]) -> Result<usize, Stop> {
         let mut at = 0;
         loop {
-            if self.report.is_none() {
+            if self.report.is_none() && self.sparse_delta.is_none() {
                 at = self.run_ordinary(bytes, at);
             }
             if self.next >= self.header.record_count {
@@ -209,7 +212,12 @@ impl<'a> Walk<'a> {
             Err(RecordParseError::More) => return Err(Stop::More(at)),
             Err(RecordParseError::Malformed(what)) => return Err(Stop::refused(malformed(self.next, what))),
         };
-        if fields.offset_delta != self.next {
+        if let Some(last) = &mut self.sparse_delta {
+            if fields.offset_delta <= *last || fields.offset_delta > self.header.last_offset_delta {
+                return Err(Stop::refused(malformed(self.next, "offsets do not increase within the batch")));
+            }
+            *last = fields.offset_delta;
+        } else if fields.offset_delta != self.next {
             return Err(Stop::refused(malformed(self.next, "offsets are not consecutive")));
         }
         let created = self.header.base_timestamp.wrapping_add(fields.timestamp_delta);

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, missing_docs)]
 
 mod cases;
+mod copies;
 mod hostile;
 mod memory;
 mod old_formats;

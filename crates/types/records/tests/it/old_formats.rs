@@ -7,7 +7,7 @@ use headwater_records::{BatchError, BatchView, Codec, Scratch, batches};
 
 const LIMIT: usize = 1 << 20;
 
-fn file(name: &str) -> Vec<u8> {
+pub fn file(name: &str) -> Vec<u8> {
     std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("testdata").join(name)).unwrap()
 }
 

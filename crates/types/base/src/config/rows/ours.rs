@@ -49,6 +49,10 @@ pub(in crate::config) const TOPIC: &[Definition] = &[
         .doc("Whether share groups may use the topic as their dead-letter topic."),
     text("headwater.acks.all", is("disk")).check(OneOf(&["disk", "memory"])).topic().used()
         .doc("What acks=all waits for: disk (synced on every in-sync replica) or memory (Kafka's promise)."),
+    boolean("headwater.copy", is("false")).topic().extension().used()
+        .doc("Marks an exact copy that a mirror or a restore is filling. It refuses other producers, and retention is suspended."),
+    text("headwater.copy.origin", is("")).topic().extension().used()
+        .doc("The topic id that an exact copy was made from, and each partition's end offset at its promotion."),
     text("headwater.schema.validation", is("none")).check(OneOf(&["none", "reject"])).topic().extension().used()
         .doc("With reject, the broker refuses batches whose records do not fit a schema that is registered for this topic."),
     text("headwater.schema.subject.name.strategy", is("topic")).check(OneOf(&["topic", "record", "topic_record"])).topic().extension().used()

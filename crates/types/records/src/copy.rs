@@ -1,0 +1,166 @@
+//! Prepares the batches of another log for an exact copy, which keeps their offsets.
+//!
+//! Empty batches cover the offsets that are not copied, so a copy has no gaps between batches. Recovery would take such a gap for
+//! lost writes, and a follower for proof that it is out of sync.
+
+use std::ops::Range;
+
+use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
+
+use crate::header::at;
+use crate::{
+    Attributes, BatchBuilder, BatchHeader, BatchOptions, BatchView, RecordsError, Scratch, empty_batch, patch,
+};
+
+/// The `acks` of a Produce request that appends to a copy. It waits as `acks=all` does. A broker without exact copies returns
+/// INVALID_REQUIRED_ACKS, so it never assigns other offsets.
+pub const COPY_ACKS: i16 = -100;
+/// The decompressed size that a copied batch may have, whatever the topic's `max.message.bytes` is.
+pub const MAX_DECOMPRESSED_BYTES: usize = 128 << 20;
+/// The most offsets in one append: a segment's indexes hold relative offsets of 31 bits.
+pub const MAX_APPEND_OFFSETS: i64 = i32::MAX as i64;
+
+/// Appends to `out` the part of a data batch that is within `offsets`, in format 2 and without its producer. Returns its header, or
+/// `None` if it has no such record. The caller must have verified the batch's checksum.
+///
+/// # Errors
+/// The batch has to be rebuilt, and its records cannot be read.
+pub fn write_without_producer(
+    batch: &BatchView<'_>,
+    offsets: &Range<i64>,
+    out: &mut Vec<u8>,
+) -> Result<Option<BatchHeader>, RecordsError> {
+    if batch.record_count == 0 || batch.next_offset().0 <= offsets.start {
+        return Ok(None);
+    }
+    let position = out.len();
+    if batch.magic == 2 && offsets.start <= batch.base_offset.0 && batch.next_offset().0 <= offsets.end {
+        out.extend_from_slice(batch.bytes());
+    } else {
+        out.append(&mut rebuild(batch, offsets)?);
+    }
+    let bytes = &mut out[position..];
+    let Ok(header) = BatchHeader::parse(bytes) else { return Ok(None) };
+    if header.has_producer_id() {
+        let attributes = header.attributes.without_transaction();
+        bytes[at::ATTRIBUTES..][..2].copy_from_slice(&attributes.0.to_be_bytes());
+        patch::set_producer(bytes, ProducerId::NONE, ProducerEpoch::NONE, -1);
+    }
+    Ok(BatchHeader::parse(bytes).ok())
+}
+
+/// The records within `offsets` as a batch with the same codec; no bytes if there are none.
+fn rebuild(batch: &BatchView<'_>, offsets: &Range<i64>) -> Result<Vec<u8>, RecordsError> {
+    let mut space = Vec::new();
+    let records = batch.records(&mut Scratch::new(), &mut space, MAX_DECOMPRESSED_BYTES)?;
+    let mut records = records.collect::<Result<Vec<_>, _>>()?;
+    records.retain(|record| offsets.contains(&record.offset.0));
+    let base_offset = records.first().map_or(Offset::ZERO, |first| first.offset);
+    let mut builder = BatchBuilder::new(BatchOptions { base_offset, ..BatchOptions::of(batch.header()) });
+    let mut last_delta = -1;
+    for (index, record) in (0..).zip(records) {
+        last_delta = i32::try_from(record.offset - base_offset)
+            .ok()
+            .filter(|delta| *delta > last_delta)
+            .ok_or(RecordsError::Malformed { index, what: "offsets do not increase" })?;
+        builder.append_at(
+            last_delta,
+            record.timestamp,
+            record.key,
+            record.value,
+            &Vec::from_iter(record.headers()),
+        );
+    }
+    Ok(builder.build())
+}
+
+/// Consecutive batches that a broker appends to a copy in one write.
+#[derive(Clone, Debug)]
+pub struct Chunk {
+    /// The offsets that the batches cover.
+    pub offsets: Range<i64>,
+    /// The batches.
+    pub bytes: Vec<u8>,
+}
+
+/// Collects the next chunks of one partition's copy.
+#[derive(Debug)]
+pub struct CopyBuffer {
+    next_offset: i64,
+    chunks: Vec<Chunk>,
+    batch: Vec<u8>,
+}
+
+impl CopyBuffer {
+    /// A buffer for a copy with this log end offset.
+    #[must_use]
+    pub fn starting_at(next_offset: i64) -> Self {
+        Self { next_offset, chunks: Vec::new(), batch: Vec::new() }
+    }
+
+    /// The copy's log end offset after all chunks are appended.
+    #[must_use]
+    pub fn next_offset(&self) -> i64 {
+        self.next_offset
+    }
+
+    /// The size of the buffered chunks in bytes.
+    #[must_use]
+    pub fn size(&self) -> usize {
+        self.chunks.iter().map(|chunk| chunk.bytes.len()).sum()
+    }
+
+    /// Adds the records of a committed data batch that the copy lacks, up to `end_offset`.
+    ///
+    /// # Errors
+    /// As [`write_without_producer`].
+    pub fn push(&mut self, batch: &BatchView<'_>, end_offset: i64) -> Result<(), RecordsError> {
+        let mut bytes = std::mem::take(&mut self.batch);
+        bytes.clear();
+        if let Some(header) = write_without_producer(batch, &(self.next_offset..end_offset), &mut bytes)? {
+            self.skip_to(header.base_offset.0);
+            self.add(&bytes, header.next_offset().0);
+        }
+        self.batch = bytes;
+        Ok(())
+    }
+
+    /// Covers the offsets before `offset` with empty batches.
+    pub fn skip_to(&mut self, offset: i64) {
+        while self.next_offset < offset {
+            let count = (offset - self.next_offset).min(MAX_APPEND_OFFSETS);
+            let header = BatchHeader {
+                base_offset: Offset(self.next_offset),
+                batch_length: 0,
+                leader_epoch: LeaderEpoch::NONE,
+                magic: 2,
+                crc: 0,
+                attributes: Attributes(0),
+                last_offset_delta: (count - 1) as i32,
+                base_timestamp: -1,
+                max_timestamp: -1,
+                producer_id: ProducerId::NONE,
+                producer_epoch: ProducerEpoch::NONE,
+                base_sequence: -1,
+                record_count: 0,
+            };
+            self.add(&empty_batch(&header), self.next_offset + count);
+        }
+    }
+
+    /// Removes the buffered chunks.
+    pub fn take(&mut self) -> Vec<Chunk> {
+        std::mem::take(&mut self.chunks)
+    }
+
+    fn add(&mut self, batch: &[u8], end_offset: i64) {
+        match self.chunks.last_mut().filter(|last| end_offset - last.offsets.start <= MAX_APPEND_OFFSETS) {
+            Some(last) => {
+                last.offsets.end = end_offset;
+                last.bytes.extend_from_slice(batch);
+            }
+            None => self.chunks.push(Chunk { offsets: self.next_offset..end_offset, bytes: batch.to_vec() }),
+        }
+        self.next_offset = end_offset;
+    }
+}
