@@ -194,6 +194,11 @@ impl<'a> Letter<'a> {
         !self.has_copy() || self.writer() == Some(Writer::ShareGroup)
     }
 
+    /// The id of the source topic, which only a share group's letter has.
+    pub fn topic_id(&self) -> Option<Uuid> {
+        str::from_utf8(self.dialect?.header(self.record, "topic.id")?).ok()?.parse().ok()
+    }
+
     /// Compares the letter with the record that its offset has now, in the topic with this id.
     pub fn identify(&self, source: &ConsumerRecord, topic_id: Uuid) -> Identity {
         let same_if = |holds| if holds { Identity::Same } else { Identity::Other };

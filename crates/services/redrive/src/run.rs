@@ -266,16 +266,25 @@ impl<'a> Run<'a> {
         else {
             return Ok(None);
         };
-        let topic_id = match self.topics.source(topic).await {
-            Ok(source) if partition < source.partitions => source.id,
+        let source = match self.topics.source(topic).await {
+            Ok(source) if partition < source.partitions => source,
             Ok(_) | Err(NotSent::Skipped(SkipReason::UnknownTopic, _)) => return Ok(None),
             Err(other) => return Err(other),
         };
+        let origin_end = letter
+            .topic_id()
+            .filter(|id| *id != source.id)
+            .and_then(|id| source.origins.end_offset(id, partition));
+        let identify = |record: &ConsumerRecord| match origin_end.filter(|_| !letter.has_copy()) {
+            Some(end) if offset < end => Identity::Same,
+            Some(_) => Identity::Other,
+            None => letter.identify(record, source.id),
+        };
         match self.sources.read(topic, partition, offset).await {
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => Ok(None),
-            read => Ok(read
-                .map_err(about(format!("Topic {topic}")))?
-                .map(|record| (letter.identify(&record, topic_id), record))),
+            read => {
+                Ok(read.map_err(about(format!("Topic {topic}")))?.map(|record| (identify(&record), record)))
+            }
         }
     }
 }

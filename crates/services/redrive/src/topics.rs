@@ -1,8 +1,9 @@
 //! The topics that letters name. Any producer can write a letter's headers, so a name is checked before it is used.
 
 use std::collections::HashMap;
+use std::sync::Arc;
 
-use headwater_client::admin::TopicDescription;
+use headwater_client::admin::{TopicDescription, TopicOrigins};
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{Error, ErrorCode, ErrorKind, Result, Uuid};
 
@@ -17,11 +18,12 @@ const WRITE: i32 = 1 << 4;
 /// Follow `connect-` in the usual names of the storage topics of Kafka Connect.
 const CONNECT_STORAGE: [&str; 5] = ["configs", "offsets", "status", "statuses", "config"];
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Topic {
     pub id: Uuid,
     pub partitions: i32,
     pub is_compacted: Option<bool>,
+    pub origins: Arc<TopicOrigins>,
     authorized_operations: i32,
 }
 
@@ -98,7 +100,7 @@ impl Topics {
             let described = self.describe(name).await.map_err(about(format!("Topic {name}")))?;
             self.cache.insert(name.to_owned(), described);
         }
-        let topic = self.cache[name].map_err(|reason| skip(name, reason))?;
+        let topic = self.cache[name].clone().map_err(|reason| skip(name, reason))?;
         // `i32::MIN` means that the broker did not report them.
         if topic.authorized_operations != i32::MIN && topic.authorized_operations & operation == 0 {
             let message = format!("Not authorized to {verb} the topic {name}.");
@@ -124,15 +126,15 @@ impl Topics {
                     };
                 }
             };
-        let is_compacted = match self.admin.topic_config(name).await {
-            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => None,
-            settings => {
-                let policy =
-                    settings?.into_iter().find(|it| it.name == "cleanup.policy").and_then(|it| it.value);
-                policy.map(|policy| policy.contains("compact"))
-            }
+        let settings = match self.admin.topic_config(name).await {
+            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => Vec::new(),
+            settings => settings?,
         };
-        let topic = Topic { id, partitions: partitions.len() as i32, is_compacted, authorized_operations };
+        let setting = |name: &str| settings.iter().find(|it| it.name == name)?.value.as_deref();
+        let is_compacted = setting("cleanup.policy").map(|policy| policy.contains("compact"));
+        let origins = Arc::new(TopicOrigins::parse(setting(TopicOrigins::SETTING).unwrap_or_default()));
+        let topic =
+            Topic { id, partitions: partitions.len() as i32, is_compacted, origins, authorized_operations };
         Ok(if is_protected(name, is_compacted) { Err(SkipReason::ProtectedTopic) } else { Ok(topic) })
     }
 }

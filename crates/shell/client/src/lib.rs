@@ -68,6 +68,7 @@ mod error;
 #[doc(hidden)]
 pub mod machine;
 mod net;
+mod origin;
 mod position;
 pub mod producer;
 pub mod share;

@@ -1,5 +1,5 @@
 //! Decides whether a stored position still refers to the same records. An offset alone does not: offsets are used again after a
-//! truncation and in a recreated topic.
+//! truncation and in a recreated topic. A position from the origin of an exact copy is valid up to the offset that was copied.
 
 use std::fmt;
 
@@ -22,7 +22,7 @@ pub struct LogPosition {
 pub enum DiscontinuityKind {
     /// The topic has another id. Reading resumes at the start of the new topic.
     TopicRecreated,
-    /// Records that were read are no longer in the log, as after an unclean election. Reading resumes where the logs diverge.
+    /// Records that were read are no longer in the log, as after an unclean election or a restore. Reading resumes where the logs diverge.
     Truncated,
     /// Retention or DeleteRecords removed offsets that were not read. Reading resumes at the log start offset.
     RecordsDeleted,
@@ -61,6 +61,8 @@ pub(crate) struct LogBounds {
     pub(crate) end_offset: i64,
     /// The log's last epoch up to the position's, and the end offset of that epoch (KIP-320).
     pub(crate) epoch_end: Option<(i32, i64)>,
+    /// The end of the copied offsets, if the log is an exact copy of the position's topic.
+    pub(crate) origin_end: Option<i64>,
 }
 
 /// Whether both ids are known and differ.
@@ -71,8 +73,15 @@ pub(crate) fn is_other_topic(stored: Uuid, current: Uuid) -> bool {
 impl LogBounds {
     pub(crate) fn check(&self, partition: &TopicPartition, position: LogPosition) -> PositionCheck {
         let start = LogPosition { topic_id: self.topic_id, offset: self.start_offset, leader_epoch: -1 };
-        let divergence = self.epoch_end.filter(|(_, end)| (0..position.offset).contains(end));
-        let (kind, resume_at) = if is_other_topic(position.topic_id, self.topic_id) {
+        // The leader epochs of a copy are unrelated to those of its origin.
+        let (leader_epoch, shared_end) = match self.origin_end {
+            Some(end) => (-1, Some((-1, end))),
+            None => (position.leader_epoch, self.epoch_end),
+        };
+        let divergence = shared_end.filter(|(_, end)| (0..position.offset).contains(end));
+        let (kind, resume_at) = if self.origin_end.is_none()
+            && is_other_topic(position.topic_id, self.topic_id)
+        {
             (DiscontinuityKind::TopicRecreated, start)
         } else if let Some((leader_epoch, offset)) = divergence {
             (DiscontinuityKind::Truncated, LogPosition { offset, leader_epoch, ..start })
@@ -81,7 +90,7 @@ impl LogBounds {
         } else if position.offset > self.end_offset {
             (DiscontinuityKind::BeyondEnd, start)
         } else {
-            return PositionCheck::Valid(LogPosition { topic_id: self.topic_id, ..position });
+            return PositionCheck::Valid(LogPosition { topic_id: self.topic_id, leader_epoch, ..position });
         };
         PositionCheck::Invalid(Discontinuity { partition: partition.clone(), kind, position, resume_at })
     }
@@ -138,7 +147,13 @@ mod tests {
             (7, 51, None, Some((BeyondEnd, 10))),
         ] {
             let epoch_end = epoch_end.map(|end| (2, end));
-            let log = LogBounds { topic_id: Uuid(7), start_offset: 10, end_offset: 50, epoch_end };
+            let log = LogBounds {
+                topic_id: Uuid(7),
+                start_offset: 10,
+                end_offset: 50,
+                epoch_end,
+                origin_end: None,
+            };
             let position = LogPosition { topic_id: Uuid(id), offset, leader_epoch: 2 };
             let found = match log.check(&partition, position) {
                 PositionCheck::Valid(_) => None,

@@ -33,6 +33,7 @@ use headwater_protocol::Request;
 
 #[doc(inline)]
 pub use crate::machine::metadata::{Partition as PartitionMetadata, Topic as TopicMetadata};
+pub use crate::origin::TopicOrigins;
 pub use cluster::FeatureUpdate;
 pub use configs::{AlterConfig, AlterOperation, ConfigEntries, ConfigResource, ResourceType};
 pub use delegation_tokens::DelegationToken;

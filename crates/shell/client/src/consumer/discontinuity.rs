@@ -8,7 +8,9 @@ use headwater_macros::boxed;
 
 use super::state::{Assigned, Continuity, Position};
 use super::{Consumer, Core};
-use crate::admin::{CommittedOffset, Each, IsolationLevel, OffsetSpec};
+use crate::admin::{
+    Admin, CommittedOffset, ConfigResource, Each, IsolationLevel, OffsetSpec, ResourceType, TopicOrigins,
+};
 use crate::error::{Error, ErrorKind, Result};
 use crate::net::cluster::Topics;
 use crate::position::{Discontinuity, LogBounds, LogPosition, PositionCheck, is_other_topic};
@@ -149,6 +151,9 @@ impl Core {
                 continue;
             };
             match result {
+                Ok(PositionCheck::Valid(position)) if is_other_topic(it.topic_id, position.topic_id) => {
+                    it.seek_to_position(position);
+                }
                 Ok(PositionCheck::Valid(position)) => {
                     it.topic_id = position.topic_id;
                     it.continuity = Continuity::Intact;
@@ -162,6 +167,23 @@ impl Core {
             }
         }
         true
+    }
+
+    /// Without DESCRIBE_CONFIGS, a copy cannot be told from a recreated topic.
+    async fn origins(&self, topics: BTreeSet<&str>) -> BTreeMap<String, Result<TopicOrigins>> {
+        let request = |topic| {
+            (ConfigResource::new(ResourceType::Topic, topic), Some(vec![TopicOrigins::SETTING.to_owned()]))
+        };
+        let admin = Admin { cluster: self.cluster.clone() };
+        let described = admin.describe_configs(topics.into_iter().map(request).collect(), false, false).await;
+        let origins = described.into_iter().map(|(topic, entries)| match entries {
+            Err(error) if error.retriable() => (topic.name, Err(error)),
+            entries => {
+                let entry = entries.into_iter().flatten().find(|it| it.name == TopicOrigins::SETTING);
+                (topic.name, Ok(TopicOrigins::parse(&entry.and_then(|it| it.value).unwrap_or_default())))
+            }
+        });
+        origins.collect()
     }
 
     /// The results are in the order of `positions`.
@@ -181,12 +203,15 @@ impl Core {
         };
         let mut topic_ids = BTreeMap::new();
         let mut epochs = Vec::new();
+        let mut replaced = BTreeSet::new();
         for (key, position) in &positions {
             if let Some(topic) = cluster.inner.metadata.borrow().topic(&key.topic)
                 && let Some(partition) = topic.partition(key.partition.0)
             {
                 topic_ids.insert(key, topic.id);
-                if (0..partition.leader_epoch).contains(&position.leader_epoch) {
+                if is_other_topic(position.topic_id, topic.id) {
+                    replaced.insert(key.topic.as_str());
+                } else if (0..partition.leader_epoch).contains(&position.leader_epoch) {
                     // Without a current epoch, a retry after an election is not fenced.
                     epochs.push((key.clone(), (position.leader_epoch, -1)));
                 }
@@ -199,7 +224,8 @@ impl Core {
         let starts = list(OffsetSpec::Earliest).await;
         let ends = list(OffsetSpec::Latest).await;
         let epoch_ends = self.epoch_end_offsets(epochs).await;
-        let check = |key: &TopicPartition, position| {
+        let origins = self.origins(replaced).await;
+        let check = |key: &TopicPartition, position: LogPosition| {
             let (Some(&topic_id), Some(start), Some(end)) =
                 (topic_ids.get(key), starts.get(key), ends.get(key))
             else {
@@ -213,7 +239,10 @@ impl Core {
             };
             let start_offset = start.clone()?.offset;
             let end_offset = end.clone()?.offset;
-            Ok(LogBounds { topic_id, start_offset, end_offset, epoch_end }.check(key, position))
+            let origins = origins.get(&key.topic).filter(|_| is_other_topic(position.topic_id, topic_id));
+            let origins = origins.map(|it| it.as_ref().map_err(Error::clone)).transpose()?;
+            let origin_end = origins.and_then(|it| it.end_offset(position.topic_id, key.partition.0));
+            Ok(LogBounds { topic_id, start_offset, end_offset, epoch_end, origin_end }.check(key, position))
         };
         positions.iter().map(|(key, position)| (key.clone(), check(key, *position))).collect()
     }
