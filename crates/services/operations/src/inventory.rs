@@ -11,7 +11,7 @@ use headwater_health::unknown::{Unknown, hidden_topics, probed_view};
 use crate::error::{Error, Result, all};
 
 /// Topics in one DescribeConfigs request.
-const TOPICS_PER_REQUEST: usize = 500;
+pub(crate) const TOPICS_PER_REQUEST: usize = 500;
 /// The `config_source` of a setting that is set on the topic itself.
 const TOPIC_SOURCE: i8 = 1;
 

@@ -1,9 +1,11 @@
-//! Operates a cluster from outside, with Kafka's requests, so that all of it also works on Apache Kafka.
+//! Operates a cluster from outside, with Kafka's requests, so that all but the writing of exact copies also works on Apache Kafka.
 //!
 //! - [`balance`] plans and carries out moves of replicas and leaders.
 //! - [`stop_check`] tells what the stop of one node would break.
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`backup`] copies a running cluster to a directory, and restores it.
+//! - [`mirror`] copies another cluster with its offsets, and switches over.
+//! - [`exact`] writes the copies of a restore or a mirror.
 //!
 //! Each reads the cluster into plain data, such as an [`Inventory`], and decides by pure functions. Whatever changes a cluster can be
 //! interrupted and repeated.
@@ -14,7 +16,10 @@ pub mod backup;
 pub mod balance;
 pub mod doctor;
 mod error;
+pub mod exact;
 mod inventory;
+pub mod mirror;
+mod partition_log;
 pub mod stop_check;
 
 pub use error::{Error, Result};

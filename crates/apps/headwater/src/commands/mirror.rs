@@ -1,4 +1,4 @@
-//! `headwater mirror`: MirrorMaker 2's source and checkpoint connectors, without a Connect cluster.
+//! `headwater mirror`: exact copies, or MirrorMaker 2's source and checkpoint connectors without a Connect cluster.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -35,10 +35,19 @@ pub struct MirrorArguments {
     /// A consumer group, or a regular expression for whole names. Can be repeated. Default: all groups.
     #[arg(long, short, value_name = "PATTERN")]
     pub group: Vec<String>,
+    /// Keep every offset. The target must be Headwater, and its copies refuse producers until --switch.
+    #[arg(long, conflicts_with_all = ["prefix", "accept_differences", "apply_settings"])]
+    pub exact: bool,
+    /// With --exact, show the plan of the switch-over: copy the rest, set the groups, promote the copies, create the ACLs.
+    #[arg(long, requires = "exact", conflicts_with_all = ["until_ready", "prefix", "accept_differences", "apply_settings"])]
+    pub switch: bool,
+    /// Carry out the switch-over.
+    #[arg(long, requires = "switch", conflicts_with_all = ["until_ready", "prefix", "accept_differences", "apply_settings"])]
+    pub execute: bool,
     /// Name the copies ALIAS.TOPIC, as a mirror in both directions needs. Default: topics keep their names.
     #[arg(long, value_name = "ALIAS")]
     pub prefix: Option<String>,
-    /// Exit as soon as all consumers can switch. Default: run until interrupted.
+    /// Exit as soon as all consumers can switch, or with --exact when the target has caught up. Default: run until interrupted.
     #[arg(long)]
     pub until_ready: bool,
     /// Let consumers switch although records are missing or a group is ahead in the target.
@@ -63,6 +72,16 @@ pub fn run(arguments: &MirrorArguments) -> Result<ExitCode, Failure> {
     let source = client_properties("--from", &arguments.from, arguments.from_config.as_deref())?;
     let target = client_properties("--to", &arguments.to, arguments.to_config.as_deref())?;
     let MirrorArguments { format, until_ready, accept_differences, verify, apply_settings, .. } = *arguments;
+    if arguments.exact {
+        let steps = services::ExactMirrorSteps {
+            until_ready,
+            verify,
+            switch: arguments.switch,
+            execute: arguments.execute,
+        };
+        return services::run_exact_mirror(source, target, settings, format, steps)
+            .map(|()| ExitCode::SUCCESS);
+    }
     if until_ready || !(verify || apply_settings) {
         let is_ready = services::run_mirror(
             source.clone(),

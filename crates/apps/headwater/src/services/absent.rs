@@ -9,7 +9,7 @@ use headwater_base::config::node::NodeConfig;
 use headwater_broker::schema_validation::RecordValidator;
 use headwater_client::config::Properties;
 
-use super::{DemoFacts, Plan, SqlFormat, SqlTarget};
+use super::{DemoFacts, ExactMirrorSteps, Plan, SqlFormat, SqlTarget};
 use crate::failure::Failure;
 use crate::terminal::OutputFormat;
 
@@ -86,6 +86,16 @@ pub fn run_mirror(
     _: bool,
     _: bool,
 ) -> Result<bool, Failure> {
+    refusal()
+}
+
+pub fn run_exact_mirror(
+    _: Properties,
+    _: Properties,
+    _: Properties,
+    _: OutputFormat,
+    _: ExactMirrorSteps,
+) -> Result<(), Failure> {
     refusal()
 }
 

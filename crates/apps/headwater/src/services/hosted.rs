@@ -10,6 +10,7 @@ pub use headwater_host::Supervisor;
 
 pub use super::connect::{read_connector_file, run_connect_worker};
 pub use super::demo::run_demo;
+pub use super::exact_mirror::run_exact_mirror;
 pub use super::mirror::{finish_mirror, run_mirror};
 pub use super::outbox::{outbox_table, run_outbox};
 pub use super::sql_shell::run_sql;

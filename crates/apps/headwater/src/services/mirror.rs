@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::time::{Duration, Instant};
 
 use headwater_client::config::Properties;
-use headwater_connector_mirror::migration::{self, GroupState, Monitor, Outcome, Progress, Request, Status};
+use headwater_connector_mirror::migration::{self, GroupState, Monitor, Progress, Request, Status};
 use headwater_operations::Observer as _;
 use serde_json::json;
 
@@ -13,7 +13,7 @@ use crate::failure::Failure;
 use crate::terminal::{self, OutputFormat};
 
 /// The least time between two reports in which only the counts differ.
-const REPORT_INTERVAL: Duration = Duration::from_secs(5);
+pub(super) const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// `--until-ready` fails after this many consecutive checks that need the user, because one check is not an atomic snapshot.
 const MAX_BLOCKED_CHECKS: usize = 6;
 
@@ -91,19 +91,23 @@ pub fn finish_mirror(
         let [connector, _] = request.connectors().await.map_err(|error| Failure(error.to_string()))?;
         if verify {
             let outcome = migration::verify(&connector).await.map_err(|error| Failure(error.to_string()))?;
-            print_outcome("records", &outcome, format)?;
+            print_outcome("records", &outcome.results, &outcome.failures, format)?;
         }
         if apply_settings {
             let outcome =
                 migration::apply_settings(&connector).await.map_err(|error| Failure(error.to_string()))?;
-            print_outcome("settings", &outcome, format)?;
+            print_outcome("settings", &outcome.results, &outcome.failures, format)?;
         }
         Ok(())
     })
 }
 
-fn print_outcome(subject: &str, outcome: &Outcome, format: OutputFormat) -> Result<(), Failure> {
-    let Outcome { results, failures, .. } = outcome;
+pub(super) fn print_outcome(
+    subject: &str,
+    results: &[String],
+    failures: &[String],
+    format: OutputFormat,
+) -> Result<(), Failure> {
     let mut output = terminal::Reporter::new(format);
     results.iter().for_each(|result| output.say(result));
     if format == OutputFormat::Json {
@@ -161,17 +165,20 @@ fn as_json(status: &Status) -> String {
     .to_string()
 }
 
-/// The counts, and a line for each change since `last`.
-fn as_text(status: &Status, last: &Status) -> String {
-    let progress = &status.progress;
-    let Progress { topics, partitions, total, lag, .. } = progress;
-    let mut lines = vec![match topics {
+pub(super) fn counts(topics: usize, partitions: usize, total: i64, lag: i64) -> String {
+    match topics {
         0 => "No topic of the source matches. Waiting for one.".to_owned(),
         _ => format!(
             "Topics: {topics}, partitions: {partitions}, mirrored: {} of {total}, lag: {lag}",
             total - lag
         ),
-    }];
+    }
+}
+
+/// The counts, and a line for each change since `last`.
+fn as_text(status: &Status, last: &Status) -> String {
+    let progress = &status.progress;
+    let mut lines = vec![counts(progress.topics, progress.partitions, progress.total, progress.lag)];
     lines.extend(status.notes.difference(&last.notes).map(|note| format!("Note: {note}")));
     let omitted = Vec::from_iter(status.omitted_groups.difference(&last.omitted_groups).map(String::as_str));
     if !omitted.is_empty() {

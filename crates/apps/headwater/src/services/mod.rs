@@ -9,6 +9,8 @@ mod connect;
 #[cfg(feature = "services")]
 mod demo;
 #[cfg(feature = "services")]
+mod exact_mirror;
+#[cfg(feature = "services")]
 mod hosted;
 #[cfg(feature = "services")]
 mod mirror;
@@ -50,6 +52,16 @@ const DENIED_PATHS: &str = "headwater.connect.denied.paths";
 
 /// The value of [`LISTENER`] for a node without services.
 pub const OFF: &str = "off";
+
+/// The flags of `mirror --exact` that select its steps.
+#[derive(Clone, Copy)]
+#[cfg_attr(not(feature = "services"), allow(dead_code))]
+pub struct ExactMirrorSteps {
+    pub until_ready: bool,
+    pub verify: bool,
+    pub switch: bool,
+    pub execute: bool,
+}
 
 /// The configuration of the services. It contains secrets, so it has no `Debug`.
 #[derive(Clone, Default)]

@@ -204,14 +204,10 @@ fn a_restore_that_is_killed_and_repeated_equals_the_original() {
     says(&user.ok("restore saved -b HOST:9093"), &["3,000", "Nothing was changed"]);
     assert!(!user.ok("topics -b HOST:9093").contains("orders"));
 
-    // Small batches under a quota make the first run slow.
+    // A quota makes the first run slow.
     let slow = "kafka-configs --bootstrap-server HOST:9093 --alter --entity-type clients --entity-name slow";
     user.ok(&format!("{slow} --add-config producer_byte_rate=100000"));
-    std::fs::write(
-        user.folder.path().join("slow"),
-        "client.id=slow\nbatch.size=20000\ncompression.type=none\n",
-    )
-    .unwrap();
+    std::fs::write(user.folder.path().join("slow"), "client.id=slow\n").unwrap();
     let mut first = user.spawn("restore saved --execute --command-config slow -b HOST:9093");
     user.until("consume orders -n 1 -b HOST:9093", "\0\0\0");
     first.kill().unwrap();
@@ -224,15 +220,19 @@ fn a_restore_that_is_killed_and_repeated_equals_the_original() {
     for name in [partition("orders", 0), partition("orders", 1)] {
         assert!(contents(&user, 9093, &name) == contents(&user, 9092, &name), "{name}");
     }
-    // The aborted record and its marker are gone, and the group continues at the same record.
-    assert_eq!(committed(&user, 9093), [68, 1_500]);
+    // The aborted record and its marker leave a gap.
+    assert_eq!(committed(&user, 9093), [70, 1_500]);
     let at = |port, offset| {
         read(&user, port, &partition("orders", 0)).into_iter().find(|it| it.0 == offset).unwrap().1
     };
-    assert_eq!(at(9093, 68), at(9092, 70));
+    assert_eq!(at(9093, 70), at(9092, 70));
     let settings =
         |port| user.ok(&format!("kafka-configs --bootstrap-server HOST:{port} --describe --topic orders"));
-    assert_eq!(settings(9093), settings(9092));
+    let restored = settings(9093);
+    assert!(
+        restored.lines().filter(|line| !line.contains("headwater.copy.origin=")).eq(settings(9092).lines()),
+        "{restored}"
+    );
     assert!(!user.ok("groups -b HOST:9093").contains("restore"));
 }
 
@@ -259,7 +259,7 @@ fn a_backup_reports_gaps_and_recreated_topics_and_is_restored_to_a_time() {
 
     let restored = user.ok(&format!("restore saved --until {} --execute -b HOST:9093", FIRST_MS + 149));
     says(&restored, &["orders-1 lacks offsets 1500 to 1504.", "with 150 records."]);
-    assert_eq!(committed(&user, 9093), [68, 75]);
+    assert_eq!(committed(&user, 9093), [70, 75]);
 
     let topics = std::fs::read_dir(user.folder.path().join("saved/topics")).unwrap();
     for file in topics.map(|topic| topic.unwrap().path().join("0/00000000000000000000.log")) {

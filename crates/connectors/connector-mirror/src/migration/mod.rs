@@ -17,7 +17,7 @@ pub use self::settings::apply_settings;
 pub use self::verify::verify;
 use crate::checkpoint;
 use crate::flow::{Cluster, Flow};
-use crate::naming::IDENTITY_POLICY;
+use crate::naming::{Filter, IDENTITY_POLICY};
 use crate::settings::{MIGRATION, SOURCE_DEFAULTS};
 use crate::source::limits::MAX_REQUEST_SIZE;
 use crate::source::topics::Topic;
@@ -87,6 +87,35 @@ impl Request {
                 connector
             },
         ))
+    }
+}
+
+/// The topics and groups that a mirror's settings select.
+pub struct Selection {
+    flow: Flow,
+    groups: Filter,
+}
+
+impl Selection {
+    /// `connector` has the settings of either connector.
+    ///
+    /// # Errors
+    /// A setting is invalid.
+    pub fn new(connector: &Properties) -> Result<Self> {
+        let flow = checkpoint::flow(connector, &context())?;
+        Ok(Self { groups: Filter::new(&flow.config, "groups")?, flow })
+    }
+
+    /// Whether the topic is mirrored.
+    #[must_use]
+    pub fn has_topic(&self, name: &str) -> bool {
+        self.flow.mirrors(name)
+    }
+
+    /// Whether the group is mirrored.
+    #[must_use]
+    pub fn has_group(&self, id: &str) -> bool {
+        self.groups.accepts(id)
     }
 }
 

@@ -21,7 +21,7 @@ const ENTITY_TYPES: [(QuotaEntityType, &str); 3] =
     [(QuotaEntityType::User, "user"), (QuotaEntityType::ClientId, "client-id"), (QuotaEntityType::Ip, "ip")];
 
 /// Returns a sentence for each part that could not be read. The manifest keeps that part of the previous run.
-pub(super) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> {
+pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> {
     let outcomes = [
         ("ACLs", acls(admin).await.map(|acls| manifest.acls = acls)),
         ("quotas", quotas(admin).await.map(|quotas| manifest.quotas = quotas)),
@@ -89,7 +89,7 @@ async fn group_settings(admin: &Admin, groups: &[String]) -> Result<BTreeMap<Str
 }
 
 /// Restores the settings of these groups, or of all. A value that a group has in the cluster is kept. Returns the omissions.
-pub(super) async fn restore_group_settings(
+pub(crate) async fn restore_group_settings(
     admin: &Admin,
     manifest: &Manifest,
     only: Option<&BTreeSet<String>>,
@@ -134,7 +134,7 @@ pub(super) async fn restore_group_settings(
 }
 
 /// Returns the omissions.
-pub(super) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Vec<String>> {
+pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Vec<String>> {
     let change = |quota: &Quota| {
         let parts =
             ENTITY_TYPES.iter().filter_map(|(kind, name)| Some((*kind, quota.entity.get(*name)?.clone())));
@@ -160,7 +160,7 @@ pub(super) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Ve
 }
 
 /// Returns the omission of a cluster without an authorizer.
-pub(super) async fn restore_acls(admin: &Admin, mut acls: Vec<AclBinding>) -> Result<Option<String>> {
+pub(crate) async fn restore_acls(admin: &Admin, mut acls: Vec<AclBinding>) -> Result<Option<String>> {
     // The cluster's own ACLs can take away the permission to create more, so they are in the last request. Denials come before grants.
     acls.sort_by_key(|it| {
         (

@@ -2,23 +2,22 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use headwater_client::Uuid;
 use headwater_client::admin::CommittedOffset;
 use headwater_client::consumer::LogPosition;
-
-use super::manifest::{Commit, Topic};
 
 const STREAMS_VERSION: u8 = 2;
 const EXTENSION_VERSION: u8 = 1;
 
 /// A commit without the old topic's id, with which a consumer would take the restored topic for a recreated one.
-pub(super) fn portable(commit: &Commit, topic: &Topic) -> CommittedOffset {
-    let committed = CommittedOffset { metadata: commit.metadata.clone(), ..commit.offset.into() };
+pub(crate) fn portable(offset: i64, metadata: &str, topic_id: Uuid) -> CommittedOffset {
+    let committed = CommittedOffset { metadata: metadata.to_owned(), ..offset.into() };
     match LogPosition::from(&committed).topic_id {
         id if id.is_zero() => CommittedOffset {
-            metadata: without_streams_extension(&commit.metadata).unwrap_or(committed.metadata),
+            metadata: without_streams_extension(metadata).unwrap_or(committed.metadata),
             ..committed
         },
-        id if id.to_string() == topic.id => commit.offset.into(),
+        id if id == topic_id => offset.into(),
         // The offset belongs to an earlier topic with the same name.
         _ => 0.into(),
     }

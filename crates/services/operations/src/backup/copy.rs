@@ -1,37 +1,35 @@
 //! Reads the committed records that a backup lacks, a few partitions at a time.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
-use std::time::Duration;
 
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::config::Properties;
-use headwater_client::consumer::{Discontinuity, DiscontinuityKind, LogPosition};
-use headwater_client::{Batch, Consumer, Runtime, TopicPartition};
+use headwater_client::{Consumer, ErrorCode, Runtime, TopicPartition};
 
 use super::cut::Cut;
-use super::manifest::RecordFile;
 use super::records::RecordWriter;
 use super::save::Run;
 use super::scan::Uncommitted;
 use crate::Observer;
 use crate::error::{Error, Result};
+use crate::partition_log::{Fetched, FetchedBatch, PartitionLog, truncated};
 
 /// It bounds the memory and the open files.
 const PARTITIONS_AT_ONCE: usize = 16;
-const POLL_TIMEOUT: Duration = Duration::from_millis(100);
 const SAVE_INTERVAL_MS: u64 = 5_000;
-/// Partitions are left out when none of them has advanced for this long.
-const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Offsets of a partition to copy.
 struct Job {
     name: TopicPartition,
     offsets: Range<i64>,
-    /// For a tail, the transactions to leave out. A `read_committed` consumer cannot pass an open one.
+    /// For a tail, the transactions to leave out. A `read_committed` fetch cannot pass an open one.
     uncommitted: Option<Uncommitted>,
     /// The end offset and the leader epoch of the last record in `writer`.
     last_record: Option<(i64, i32)>,
+    /// The leader epoch of the batch before `offsets`, or -1.
+    last_epoch: i32,
     writer: RecordWriter,
 }
 
@@ -40,8 +38,6 @@ impl Job {
         (self.offsets.end - self.offsets.start).max(0).cast_unsigned()
     }
 }
-
-type Jobs = BTreeMap<TopicPartition, Job>;
 
 impl Run<'_> {
     /// Copies the records that are committed in the cut.
@@ -98,7 +94,7 @@ impl Run<'_> {
         let writer = RecordWriter::new(directory, stored.generation);
         // The offsets of a tail are copied again.
         stored.generation += u32::from(uncommitted.is_some());
-        Ok(Job { name: name.clone(), offsets, uncommitted, last_record: None, writer })
+        Ok(Job { name: name.clone(), offsets, uncommitted, last_record: None, last_epoch: -1, writer })
     }
 
     async fn run_jobs(
@@ -110,131 +106,84 @@ impl Run<'_> {
         waiting.retain(|job| !job.offsets.is_empty());
         let total: u64 = waiting.iter().map(Job::remaining).sum();
         let mut done = 0;
-        let mut advance = |count| {
-            done += count;
-            observer.progress("offsets", done, total);
+        let Self { runtime, admin, .. } = *self;
+        let fetch = async |job: Job, topic_id| {
+            let log = PartitionLog { runtime, admin, name: &job.name, topic_id };
+            (log.fetch(job.offsets.start, job.last_epoch, isolation).await, job)
         };
-        let mut shared = consumer(self.runtime, self.client, isolation)?;
-        while !waiting.is_empty() {
-            let jobs = waiting.drain(waiting.len().saturating_sub(PARTITIONS_AT_ONCE)..);
-            let mut active = Jobs::from_iter(jobs.map(|job| (job.name.clone(), job)));
-            match self.read(&shared, &mut active, &mut advance).await {
-                Err(Error::Client(_)) => shared = consumer(self.runtime, self.client, isolation)?,
-                outcome => outcome?,
+        let mut active = FuturesUnordered::new();
+        loop {
+            while active.len() < PARTITIONS_AT_ONCE
+                && let Some(job) = waiting.pop()
+            {
+                let topic_id = self.partitions[&job.name];
+                active.push(fetch(job, topic_id));
             }
-            // A consumer's error does not name its partition, so the remaining ones are read one by one.
-            for (name, job) in active {
-                let own = consumer(self.runtime, self.client, isolation)?;
-                let mut alone = Jobs::from([(name.clone(), job)]);
-                match self.read(&own, &mut alone, &mut advance).await {
-                    Err(Error::Client(error)) => self.fail(&name, &error),
-                    outcome => outcome?,
+            let Some((fetched, mut job)) = active.next().await else { return Ok(()) };
+            let before = job.remaining();
+            let outcome = match fetched {
+                Err(Error::Client(error)) if error.is(ErrorCode::OffsetOutOfRange) => {
+                    self.skip_deleted(&mut job).await
                 }
-                alone.values_mut().try_for_each(|job| self.end_file(job))?;
-            }
-        }
-        Ok(shared.close().await?)
-    }
-
-    /// Reads until `active` is empty, or the consumer fails.
-    async fn read(
-        &mut self,
-        consumer: &Consumer,
-        active: &mut Jobs,
-        advance: &mut dyn FnMut(u64),
-    ) -> Result<()> {
-        consumer.report_discontinuities();
-        consumer.assign(active.keys().cloned().collect());
-        for Job { name, offsets, .. } in active.values() {
-            consumer.seek_to_position(
-                name,
-                LogPosition { topic_id: self.partitions[name], offset: offsets.start, leader_epoch: -1 },
-            )?;
-        }
-        let mut advanced_at = self.runtime.now();
-        while !active.is_empty() {
-            let before: u64 = active.values().map(Job::remaining).sum();
-            self.step(consumer, active).await?;
-            let count = before - active.values().map(Job::remaining).sum::<u64>();
-            advance(count);
-            let now = self.runtime.now();
-            if count > 0 {
-                advanced_at = now;
-            } else if now.since(advanced_at) > STALL_TIMEOUT {
-                for (name, mut job) in std::mem::take(active) {
-                    self.end_file(&mut job)?;
-                    self.fail(&name, &format!("offset {} cannot be read.", job.offsets.start));
+                fetched => fetched.and_then(|fetched| self.write(&fetched, &mut job)),
+            };
+            match outcome {
+                Ok(()) => {}
+                Err(error @ Error::File(..)) => return Err(error),
+                Err(error) => {
+                    self.fail(&job.name, &error);
+                    job.offsets.end = job.offsets.start;
                 }
             }
-            if now.as_millis() > self.saved_at_ms + SAVE_INTERVAL_MS {
-                self.directory.save_progress(&self.manifest)?;
-                self.saved_at_ms = now.as_millis();
-            }
-        }
-        Ok(())
-    }
-
-    /// Polls once, and removes the jobs that have ended.
-    async fn step(&mut self, consumer: &Consumer, active: &mut Jobs) -> Result<()> {
-        match consumer.poll(POLL_TIMEOUT).await {
-            Ok(batch) => self.write(&batch, active)?,
-            Err(error) => {
-                let Some(discontinuity) = error.discontinuity() else { return Err(error.into()) };
-                if let Some(job) = active.get_mut(&discontinuity.partition) {
-                    self.handle_discontinuity(job, discontinuity)?;
-                }
-                consumer.resume_after(discontinuity);
-            }
-        }
-        // Positions also pass transaction markers and aborted records.
-        for (name, position) in consumer.positions() {
-            let Some(job) = active.get_mut(&name) else { continue };
-            job.offsets.start = job.offsets.start.max(position.offset.min(job.offsets.end));
+            done += before - job.remaining();
+            observer.progress("offsets", done, total);
             if job.offsets.is_empty() {
-                self.end_file(job)?;
-                consumer.pause(std::slice::from_ref(&name))?;
-                active.remove(&name);
+                self.end_file(&mut job)?;
+            } else {
+                waiting.push(job);
+            }
+            let now_ms = runtime.now().as_millis();
+            if now_ms > self.saved_at_ms + SAVE_INTERVAL_MS {
+                self.directory.save_progress(&self.manifest)?;
+                self.saved_at_ms = now_ms;
             }
         }
-        Ok(())
     }
 
-    fn handle_discontinuity(&mut self, job: &mut Job, discontinuity: &Discontinuity) -> Result<()> {
-        if discontinuity.kind == DiscontinuityKind::RecordsDeleted {
-            let start = discontinuity.resume_at.offset;
-            self.note_gap(&job.name, job.offsets.start..start);
-            self.stored(&job.name).start_offset = start;
-            job.offsets.start = start;
-        } else {
-            self.fail(&job.name, discontinuity);
-            job.offsets.end = job.offsets.start;
+    /// Continues a job whose offset is out of range at the log start offset.
+    async fn skip_deleted(&mut self, job: &mut Job) -> Result<()> {
+        let start =
+            self.scan(&job.name).list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?;
+        if start <= job.offsets.start {
+            return Err(truncated(job.offsets.end));
         }
+        self.note_gap(&job.name, job.offsets.start..start);
+        self.stored(&job.name).start_offset = start;
+        job.offsets.start = start;
+        job.last_epoch = -1;
         self.end_file(job)
     }
 
-    fn write(&mut self, batch: &Batch, active: &mut Jobs) -> Result<()> {
-        let mut records = batch.records().peekable();
-        while let Some(name) = records.peek().map(|record| record.place()) {
-            let mut job = active.get_mut(&name);
-            while let Some(record) =
-                records.next_if(|it| it.partition == name.partition.0 && it.topic == name.topic)
+    fn write(&mut self, fetched: &Fetched, job: &mut Job) -> Result<()> {
+        for FetchedBatch { batch, is_visible } in fetched.batches()? {
+            let is_uncommitted = job
+                .uncommitted
+                .as_ref()
+                .is_some_and(|it| it.contains(batch.producer_id.0, batch.base_offset.0));
+            if is_visible
+                && !is_uncommitted
+                && let Some(written) = job.writer.append(&batch, &job.offsets)?
             {
-                let Some(job) = job.as_mut().filter(|job| job.offsets.contains(&record.offset())) else {
-                    continue;
-                };
-                job.offsets.start = record.offset() + 1;
-                if job
-                    .uncommitted
-                    .as_ref()
-                    .is_some_and(|it| it.contains(record.batch_info().producer_id, record.offset()))
-                {
-                    continue;
-                }
-                self.added_records += 1;
-                job.last_record = Some((job.offsets.start, record.leader_epoch()));
-                if let Some(file) = job.writer.append(&record)? {
-                    self.store(job, Some(file));
-                }
+                self.added_records += i64::from(written.record_count);
+                job.last_record = Some((written.next_offset().0, batch.leader_epoch.0));
+            }
+            job.offsets.start = batch.next_offset().0.clamp(job.offsets.start, job.offsets.end);
+            job.last_epoch = batch.leader_epoch.0;
+            if job.offsets.is_empty() {
+                break;
+            }
+            if job.writer.is_full() {
+                self.end_file(job)?;
             }
         }
         Ok(())
@@ -252,14 +201,9 @@ impl Run<'_> {
         }
     }
 
+    /// Completes a job's file, and records its progress.
     fn end_file(&mut self, job: &mut Job) -> Result<()> {
         let file = job.writer.end_file()?;
-        self.store(job, file);
-        Ok(())
-    }
-
-    /// Records a job's progress, when all that it has read is in complete files.
-    fn store(&mut self, job: &Job, file: Option<RecordFile>) {
         let stored = self.stored(&job.name);
         stored.last_record = job.last_record.or(stored.last_record);
         if job.uncommitted.is_some() {
@@ -268,6 +212,7 @@ impl Run<'_> {
             stored.files.extend(file);
             stored.next_offset = Some(job.offsets.start);
         }
+        Ok(())
     }
 }
 
@@ -276,21 +221,13 @@ fn is_repartition(name: &TopicPartition) -> bool {
 }
 
 /// A consumer that belongs to no group, and never skips an offset by itself.
-pub(super) fn consumer(
-    runtime: &Runtime,
-    client: &Properties,
-    isolation: IsolationLevel,
-) -> Result<Consumer> {
+pub(super) fn consumer(runtime: &Runtime, client: &Properties) -> Result<Consumer> {
     let mut properties = client.clone();
     properties.remove("group.id");
     let fixed = [
-        (
-            "isolation.level",
-            if isolation == IsolationLevel::ReadCommitted { "read_committed" } else { "read_uncommitted" },
-        ),
+        ("isolation.level", "read_committed"),
         ("auto.offset.reset", "none"),
         ("allow.auto.create.topics", "false"),
-        ("max.poll.records", "10000"),
         ("fetch.max.wait.ms", "100"),
     ];
     properties.extend(fixed.map(|(name, value)| (name.to_owned(), value.to_owned())));

@@ -5,7 +5,7 @@
 //! committed transaction is then either before all end offsets, with its group offsets and its input, or after all of them.
 //!
 //! The interval must be short, so it contains only the groups and producers that were seen to change. The others are read before and
-//! after the whole search.
+//! after the whole search. If busy producers leave no such interval, Headwater's brokers pause their commits for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,6 +14,7 @@ use futures_util::future::join_all;
 use headwater_client::admin::{IsolationLevel, OffsetSpec, TransactionFilter, TransactionState};
 use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
 
+use super::commit_pause::CommitPause;
 use super::groups::{self, Group, GroupOffsets};
 use super::{Losses, SCHEMAS_TOPIC};
 
@@ -106,18 +107,21 @@ impl Search<'_> {
         let deadline = self.runtime.now() + SEARCH_TIMEOUT;
         let mut active_ids = BTreeSet::new();
         let mut active_groups = BTreeSet::new();
+        let mut pause = CommitPause::new(self.runtime, self.admin);
         loop {
             let committing =
                 transactions.iter().filter(|(_, it)| it.state == TransactionState::PrepareCommit);
             active_ids.extend(committing.map(|(id, _)| id.clone()));
             if self.runtime.now() > deadline {
                 let seconds = SEARCH_TIMEOUT.as_secs();
-                self.doubt.get_or_insert(format!("for {seconds} s there was no moment without a commit."));
+                self.doubt.get_or_insert(format!("for {seconds} s there was no moment without a commit. Headwater pauses commits for a user with ALTER on the cluster."));
             }
             let Some(mut cut) = self.attempt(&active_ids, &active_groups).await else {
+                pause.begin_if_due().await;
                 self.runtime.sleep(RETRY_INTERVAL).await;
                 continue;
             };
+            // A pause continues, so that producers which were not seen yet cannot commit before these reads.
             let later_transactions = self.all_transactions().await;
             let knew_all_ids = note_changes(&transactions, &later_transactions, &mut active_ids);
             if !active_ids.is_empty() && self.doubt.is_none() {
@@ -129,9 +133,11 @@ impl Search<'_> {
                 if !(knew_all_ids && knew_all_groups) {
                     transactions = later_transactions;
                     groups = later_groups;
+                    pause.begin_if_due().await;
                     continue;
                 }
             }
+            pause.end().await;
             groups.append(&mut cut.groups);
             let stable_offsets = std::mem::take(&mut self.stable_offsets);
             return Cut { stable_offsets, groups, has_all_groups: self.has_all_groups, ..cut };
@@ -179,7 +185,7 @@ impl Search<'_> {
     async fn all_groups(&mut self) -> BTreeMap<Group, Option<GroupOffsets>> {
         if self.has_all_groups {
             match groups::list(self.admin).await {
-                Ok(listed) => return self.groups(listed).await,
+                Ok(listed) => return self.groups(listed.into_keys().collect()).await,
                 Err(error) => self.losses.insert(format!("The offsets of groups were not copied: {error}")),
             };
         }

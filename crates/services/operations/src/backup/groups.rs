@@ -9,25 +9,29 @@ use super::MARKER_GROUP;
 use super::manifest::{Commit, Partition};
 use crate::error::{Error, Result};
 
-pub(super) type GroupOffsets = BTreeMap<TopicPartition, CommittedOffset>;
+pub(crate) type GroupOffsets = BTreeMap<TopicPartition, CommittedOffset>;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Group {
+pub(crate) struct Group {
     pub id: String,
     pub is_share: bool,
 }
 
-pub(super) async fn list(admin: &Admin) -> Result<Vec<Group>> {
+/// The groups, and whether each has members.
+pub(crate) async fn list(admin: &Admin) -> Result<BTreeMap<Group, bool>> {
     let listed = admin.list_groups(&[], &[]).await?.into_iter().filter(|it| it.group_id != MARKER_GROUP);
-    Ok(listed
-        .map(|it| Group { is_share: it.group_type.eq_ignore_ascii_case("share"), id: it.group_id })
-        .collect())
+    let groups = listed.map(|it| {
+        // Brokers before Kafka 2.6 report no state.
+        let has_members = !["Empty", "Dead", ""].contains(&it.group_state.as_str());
+        (Group { is_share: it.group_type.eq_ignore_ascii_case("share"), id: it.group_id }, has_members)
+    });
+    Ok(groups.collect())
 }
 
 impl Group {
     /// The committed offsets, or a share group's start offsets. Offsets in open transactions are left out.
     /// `earlier_ends` are end offsets from before this call.
-    pub(super) async fn offsets(
+    pub(crate) async fn offsets(
         &self,
         admin: &Admin,
         earlier_ends: &BTreeMap<TopicPartition, i64>,
@@ -51,7 +55,7 @@ impl Group {
         Ok(offsets)
     }
 
-    pub(super) async fn set_offsets(&self, admin: &Admin, offsets: GroupOffsets) -> Result<()> {
+    pub(crate) async fn set_offsets(&self, admin: &Admin, offsets: GroupOffsets) -> Result<()> {
         let id = &self.id;
         let outcomes = if self.is_share {
             admin
@@ -75,14 +79,14 @@ impl Group {
 }
 
 impl Partition {
-    pub(super) fn groups(&self) -> impl Iterator<Item = (Group, &Commit)> {
+    pub(crate) fn groups(&self) -> impl Iterator<Item = (Group, &Commit)> {
         let kinds = [(false, &self.commits), (true, &self.share_starts)].into_iter();
         kinds.flat_map(|(is_share, commits)| {
             commits.iter().map(move |(id, commit)| (Group { id: id.clone(), is_share }, commit))
         })
     }
 
-    pub(super) fn set_offset(&mut self, group: &Group, committed: &CommittedOffset) {
+    pub(crate) fn set_offset(&mut self, group: &Group, committed: &CommittedOffset) {
         let commits = if group.is_share { &mut self.share_starts } else { &mut self.commits };
         commits.insert(
             group.id.clone(),
@@ -90,7 +94,7 @@ impl Partition {
         );
     }
 
-    pub(super) fn retain_groups(&mut self, ids: &BTreeSet<&String>) {
+    pub(crate) fn retain_groups(&mut self, ids: &BTreeSet<&String>) {
         self.commits.retain(|id, _| ids.contains(id));
         self.share_starts.retain(|id, _| ids.contains(id));
     }

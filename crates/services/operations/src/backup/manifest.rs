@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_client::Uuid;
 use headwater_client::admin::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
     ResourcePattern,
@@ -10,12 +11,12 @@ use serde::{Deserialize, Serialize};
 
 use super::Losses;
 
-pub(super) const FORMAT: u32 = 2;
+pub(crate) const FORMAT: u32 = 2;
 
-pub(super) type Settings = BTreeMap<String, String>;
+pub(crate) type Settings = BTreeMap<String, String>;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Manifest {
+pub(crate) struct Manifest {
     pub cluster_id: String,
     /// When the run began, in milliseconds since 1970.
     pub time_ms: i64,
@@ -37,7 +38,7 @@ pub(super) struct Manifest {
 
 impl Manifest {
     /// Completes a manifest of format 1.
-    pub(super) fn upgrade(&mut self) {
+    pub(crate) fn upgrade(&mut self) {
         for stored in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             stored.end_offset = stored.next_offset.unwrap_or(0);
             // Its runs did not look for expired tombstones.
@@ -49,14 +50,14 @@ impl Manifest {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Quota {
+pub(crate) struct Quota {
     /// Names by entity type; `None` is the default entity.
     pub entity: BTreeMap<String, Option<String>>,
     pub values: BTreeMap<String, f64>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Topic {
+pub(crate) struct Topic {
     pub name: String,
     pub id: String,
     /// It grows when copied records are replaced, as after a truncation.
@@ -77,7 +78,7 @@ pub(super) struct Topic {
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Partition {
+pub(crate) struct Partition {
     /// Where the next run continues; `None` before the first.
     pub next_offset: Option<i64>,
     /// The committed records before `next_offset`.
@@ -113,14 +114,14 @@ pub(super) struct Partition {
 }
 
 impl Partition {
-    pub(super) fn all_files(&self) -> impl Iterator<Item = &RecordFile> {
+    pub(crate) fn all_files(&self) -> impl Iterator<Item = &RecordFile> {
         self.files.iter().chain(&self.tail)
     }
 }
 
 /// How far a partition is checked for the effects of compaction.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct Verified {
+pub(crate) struct Verified {
     pub offset: i64,
     /// No record from `offset` on could be compacted before this time.
     pub time_ms: i64,
@@ -129,13 +130,16 @@ pub(super) struct Verified {
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct RecordFile {
-    /// The offset of its first record, which is also its name.
+pub(crate) struct RecordFile {
+    /// The base offset of its first batch, which is also its name.
     pub first_offset: i64,
     #[serde(default)]
     pub generation: u32,
     /// Its records from this offset on are not part of the partition.
     pub end_offset: Option<i64>,
+    /// Only batches that were uncompressed in the cluster were packed. In older files all were.
+    #[serde(default)]
+    pub keeps_codecs: bool,
     pub first_timestamp: i64,
     pub records: u64,
     pub bytes: u64,
@@ -143,39 +147,44 @@ pub(super) struct RecordFile {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Commit {
+pub(crate) struct Commit {
     pub offset: i64,
     pub metadata: String,
 }
 
 impl Topic {
-    pub(super) fn files(&self) -> impl Iterator<Item = &RecordFile> {
+    /// An invalid id is refused where the topic's files are located.
+    pub(crate) fn uuid(&self) -> Uuid {
+        self.id.parse().unwrap_or(Uuid::ZERO)
+    }
+
+    pub(crate) fn files(&self) -> impl Iterator<Item = &RecordFile> {
         self.partitions.iter().flat_map(Partition::all_files)
     }
 
-    pub(super) fn records(&self) -> u64 {
+    pub(crate) fn records(&self) -> u64 {
         self.files().map(|file| file.records).sum()
     }
 
     /// The value of `--topic` that selects this entry.
-    pub(super) fn selector(&self) -> String {
+    pub(crate) fn selector(&self) -> String {
         match self.version {
             0 => format!("{}@{}", self.name, self.id),
             version => format!("{}@{}.{version}", self.name, self.id),
         }
     }
 
-    pub(super) fn setting(&self, name: &str) -> Option<&str> {
+    pub(crate) fn setting(&self, name: &str) -> Option<&str> {
         self.settings.get(name).or(self.inherited_settings.get(name)).map(String::as_str)
     }
 
     /// `delete.retention.ms` of a compacted topic.
-    pub(super) fn tombstone_lifetime_ms(&self) -> Option<i64> {
+    pub(crate) fn tombstone_lifetime_ms(&self) -> Option<i64> {
         self.setting("cleanup.policy").filter(|policy| policy.contains("compact"))?;
         self.setting("delete.retention.ms")?.parse().ok()
     }
 
-    pub(super) fn gaps(&self) -> impl Iterator<Item = String> {
+    pub(crate) fn gaps(&self) -> impl Iterator<Item = String> {
         self.partitions.iter().enumerate().flat_map(move |(index, stored)| {
             stored
                 .gaps
@@ -187,7 +196,7 @@ impl Topic {
 
 /// With the numbers that the protocol has for types and operations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Acl {
+pub(crate) struct Acl {
     resource_type: i8,
     name: String,
     pattern_type: i8,

@@ -8,13 +8,15 @@
 //!
 //! Files are never changed once a manifest names them, so an interrupted run leaves the previous backup whole.
 
-mod cluster_state;
-mod commit_metadata;
+pub(crate) mod cluster_state;
+pub(crate) mod commit_metadata;
+mod commit_pause;
 mod copy;
 mod cut;
 mod directory;
-mod groups;
-mod manifest;
+mod exact;
+pub(crate) mod groups;
+pub(crate) mod manifest;
 mod plan;
 mod reconcile;
 mod records;
@@ -23,7 +25,7 @@ mod replay;
 mod restore;
 mod save;
 mod scan;
-mod settings;
+pub(crate) mod settings;
 mod topics;
 mod verify;
 
@@ -35,7 +37,7 @@ pub use verify::{Verification, verify};
 /// What no backup holds.
 pub const OMITTED: &str =
     "SCRAM credentials, delegation tokens, broker settings, and open or aborted transactions";
-const SCHEMAS_TOPIC: &str = "_schemas";
+pub(crate) const SCHEMAS_TOPIC: &str = "_schemas";
 /// The state of Connect and SQL, under their default names.
 const SERVICE_TOPICS: [&str; 3] =
     ["_headwater-connect-configs", "_headwater-connect-offsets", "_headwater-sql-default_-catalog"];

@@ -50,6 +50,8 @@ pub(super) struct Selection {
     pub topics: Vec<Topic>,
     /// Only the ACLs and group settings that belong to these topics are restored, and no quotas.
     pub is_partial: bool,
+    /// Why the records cannot keep their offsets.
+    pub renumbering_cause: Option<String>,
     notes: Vec<String>,
 }
 
@@ -75,7 +77,7 @@ impl Selection {
         if topics.is_empty() && !notes.is_empty() {
             return Err(Error::Refused(format!("The backup has only deleted topics.\n{}", notes.join("\n"))));
         }
-        Ok(Self { topics: topics.into_iter().cloned().collect(), is_partial, notes })
+        Ok(Self { topics: topics.into_iter().cloned().collect(), is_partial, renumbering_cause: None, notes })
     }
 
     pub(super) fn remove_originals(&mut self, exists: impl Fn(&Topic) -> bool) {
@@ -133,7 +135,12 @@ impl Selection {
             ));
         }
         notes.extend(self.topics.iter().flat_map(Topic::gaps));
-        notes.extend(self.topics.iter().filter_map(retention_note));
+        notes.extend(
+            self.renumbering_cause.iter().map(|cause| format!("Offsets are translated, because {cause}.")),
+        );
+        notes.extend(
+            self.topics.iter().filter_map(|topic| retention_note(topic, self.renumbering_cause.is_none())),
+        );
         notes.extend(
             manifest.failures.iter().map(|failure| format!("The last run of the backup reported: {failure}")),
         );
@@ -158,7 +165,7 @@ impl Selection {
     }
 }
 
-fn retention_note(topic: &Topic) -> Option<String> {
+fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
     let name = &topic.name;
     if topic.setting("cleanup.policy") == Some("compact") {
         return None;
@@ -167,6 +174,9 @@ fn retention_note(topic: &Topic) -> Option<String> {
         return Some(format!(
             "The backup does not have the retention time of {name}, so this cluster's default applies."
         ));
+    }
+    if is_exact && topic.files().all(|file| file.keeps_codecs) {
+        return None;
     }
     let bytes = topic.setting("retention.bytes").filter(|bytes| !bytes.starts_with('-'))?;
     Some(format!(

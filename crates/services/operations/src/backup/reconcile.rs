@@ -69,7 +69,7 @@ impl Run<'_> {
         if positions.is_empty() {
             return Ok(());
         }
-        let consumer = consumer(self.runtime, self.client, IsolationLevel::ReadCommitted)?;
+        let consumer = consumer(self.runtime, self.client)?;
         for (name, check) in consumer.check_positions(positions).await {
             match check {
                 Ok(PositionCheck::Invalid(it))

@@ -1,109 +1,181 @@
-//! Writes the records of one partition to files, and reads them.
+//! Writes the batches of one partition to files, and reads them.
+//!
+//! Batches that are compressed or have a log append time are stored as they are, without their producer. The others are *packed*:
+//! merged into large zstd batches without a leader epoch.
 
 use std::fs::File;
-use std::io::Write as _;
+use std::io::{BufWriter, Write as _};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use headwater_base::Offset;
-use headwater_client::ConsumedRecord;
-use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression, Header, Record, Scratch, batches};
+use headwater_base::LeaderEpoch;
+use headwater_records::copy::{CopyBuffer, MAX_DECOMPRESSED_BYTES, write_without_producer};
+use headwater_records::{
+    BatchBuilder, BatchHeader, BatchOptions, BatchView, Codec, Compression, Record, RecordsError, Scratch,
+    TimestampType, batches,
+};
 use sha2::{Digest as _, Sha256};
 
 use super::directory::{create_directories, damaged, file_path, hex, read_checked, sync_directory};
 use super::manifest::RecordFile;
 use crate::error::{Error, Result};
+use crate::partition_log::invalid_batch;
 
-/// A batch ends at this size before compression.
-const BATCH_BYTES: usize = 512 * 1024;
+/// A packed batch ends at this size before compression.
+const PACKED_BYTES: usize = 512 * 1024;
+const PACKING: Compression = Compression { codec: Codec::Zstd, level: Some(1) };
+/// Packed records are restored in batches of a producer's default size.
+const UNPACKED_BYTES: usize = 16 * 1024;
 /// A file ends at this size. A restore reads one whole, and an interrupted backup repeats at most one a partition.
 const FILE_BYTES: u64 = 32 * 1024 * 1024;
-/// The most that a batch may decompress to: the largest request, and what the batch had before its last record.
-const MAX_BATCH_BYTES: usize = 128 * 1024 * 1024;
-const COMPRESSION: Compression = Compression { codec: Codec::Zstd, level: Some(1) };
+const WRITE_BYTES: usize = 256 * 1024;
+
+/// Builds batches of records that keep their offsets.
+struct Batcher {
+    compression: Compression,
+    max_bytes: usize,
+    /// With the offsets of its records.
+    open: Option<(Range<i64>, BatchBuilder)>,
+}
+
+impl Batcher {
+    /// Returns the previous batch if the record begins a new one, and otherwise no bytes.
+    fn push(&mut self, record: &Record<'_>) -> Vec<u8> {
+        let offset = record.offset.0;
+        // Compaction can leave gaps that are too wide for an offset delta.
+        let fits = self.open.as_ref().is_some_and(|(offsets, batch)| {
+            batch.size() < self.max_bytes
+                && (offsets.end..offsets.start + i64::from(i32::MAX)).contains(&offset)
+        });
+        let ended = if fits { Vec::new() } else { self.end() };
+        let (offsets, batch) = self.open.get_or_insert_with(|| {
+            let options = BatchOptions {
+                base_offset: record.offset,
+                compression: self.compression,
+                ..BatchOptions::default()
+            };
+            (offset..offset, BatchBuilder::new(options))
+        });
+        offsets.end = offset + 1;
+        batch.append_at(
+            (offset - offsets.start) as i32,
+            record.timestamp,
+            record.key,
+            record.value,
+            &Vec::from_iter(record.headers()),
+        );
+        ended
+    }
+
+    fn end(&mut self) -> Vec<u8> {
+        self.open.take().map(|(_, batch)| batch.build()).unwrap_or_default()
+    }
+}
+
+#[derive(Default)]
+struct Decoder {
+    scratch: Scratch,
+    decompressed: Vec<u8>,
+}
+
+impl Decoder {
+    fn records<'a>(
+        &'a mut self,
+        batch: &BatchView<'a>,
+    ) -> std::result::Result<Vec<Record<'a>>, RecordsError> {
+        batch.records(&mut self.scratch, &mut self.decompressed, MAX_DECOMPRESSED_BYTES)?.collect()
+    }
+}
 
 pub(super) struct RecordWriter {
     directory: PathBuf,
     generation: u32,
-    /// With its base offset.
-    batch: Option<(i64, BatchBuilder)>,
+    packer: Batcher,
     file: Option<OpenFile>,
 }
 
 struct OpenFile {
     path: PathBuf,
-    file: File,
+    file: BufWriter<File>,
     hash: Sha256,
     entry: RecordFile,
 }
 
 impl RecordWriter {
     pub(super) fn new(directory: PathBuf, generation: u32) -> Self {
-        Self { directory, generation, batch: None, file: None }
+        let packer = Batcher { compression: PACKING, max_bytes: PACKED_BYTES, open: None };
+        Self { directory, generation, packer, file: None }
     }
 
-    /// Returns the file that this record has completed, if any.
-    pub(super) fn append(&mut self, record: &ConsumedRecord<'_>) -> Result<Option<RecordFile>> {
-        let offset = record.offset();
-        // Compaction can leave gaps that are too wide for an offset delta.
-        if self.batch.as_ref().is_some_and(|(base, _)| i32::try_from(offset - base).is_err()) {
-            self.end_batch()?;
-        }
+    /// Writes the part of a data batch that is within `offsets`, and returns its header.
+    pub(super) fn append(
+        &mut self,
+        batch: &BatchView<'_>,
+        offsets: &Range<i64>,
+    ) -> Result<Option<BatchHeader>> {
+        let invalid = |error| invalid_batch(batch.base_offset.0, error);
+        let mut bytes = Vec::new();
+        write_without_producer(batch, offsets, &mut bytes).map_err(invalid)?;
+        let Ok(batch) = BatchView::parse(&bytes) else { return Ok(None) };
+        let is_packed =
+            batch.codec() == Some(Codec::None) && batch.timestamp_type() == TimestampType::CreateTime;
+        let mut decoder = Decoder::default();
+        let records = if is_packed || self.file.is_none() {
+            decoder.records(&batch).map_err(invalid)?
+        } else {
+            Vec::new()
+        };
         let file = match &mut self.file {
             Some(file) => file,
-            None => self.file.insert(OpenFile::create(&self.directory, self.generation, record)?),
+            None => {
+                let entry = RecordFile {
+                    first_offset: batch.base_offset.0,
+                    generation: self.generation,
+                    keeps_codecs: true,
+                    first_timestamp: records.first().map_or(-1, |first| first.timestamp),
+                    ..RecordFile::default()
+                };
+                self.file.insert(OpenFile::create(&self.directory, entry)?)
+            }
         };
-        let (base, batch) = self.batch.get_or_insert_with(|| {
-            let options = BatchOptions {
-                base_offset: Offset(offset),
-                compression: COMPRESSION,
-                ..BatchOptions::default()
-            };
-            (offset, BatchBuilder::new(options))
-        });
-        let headers: Vec<_> = record.headers().map(|(key, value)| Header { key, value }).collect();
-        batch.append_at((offset - *base) as i32, record.timestamp(), record.key(), record.value(), &headers);
-        file.entry.records += 1;
-        if batch.size() >= BATCH_BYTES {
-            self.end_batch()?;
-        }
-        if self.file.as_ref().is_some_and(|file| file.entry.bytes >= FILE_BYTES) {
-            self.end_file()
+        if is_packed {
+            records.iter().try_for_each(|record| file.write(&self.packer.push(record)))?;
         } else {
-            Ok(None)
+            file.write(&self.packer.end())?;
+            file.write(&bytes)?;
         }
+        file.entry.records += u64::from(batch.record_count.cast_unsigned());
+        Ok(Some(*batch.header()))
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.file.as_ref().is_some_and(|file| file.entry.bytes >= FILE_BYTES)
     }
 
     /// Syncs the open file, if there is one, and returns its description.
     pub(super) fn end_file(&mut self) -> Result<Option<RecordFile>> {
-        self.end_batch()?;
-        let Some(OpenFile { path, file, hash, entry }) = self.file.take() else { return Ok(None) };
-        file.sync_all().map_err(Error::of_file(&path))?;
+        let Some(mut open) = self.file.take() else { return Ok(None) };
+        open.write(&self.packer.end())?;
+        let OpenFile { path, mut file, hash, entry } = open;
+        file.flush().and_then(|()| file.get_ref().sync_all()).map_err(Error::of_file(&path))?;
         sync_directory(&self.directory)?;
         Ok(Some(RecordFile { sha256: hex(hash), ..entry }))
-    }
-
-    fn end_batch(&mut self) -> Result<()> {
-        let (Some((_, batch)), Some(open)) = (self.batch.take(), &mut self.file) else { return Ok(()) };
-        let bytes = batch.build();
-        open.hash.update(&bytes);
-        open.entry.bytes += bytes.len() as u64;
-        open.file.write_all(&bytes).map_err(Error::of_file(&open.path))
     }
 }
 
 impl OpenFile {
     /// Replaces the file that an interrupted run may have left.
-    fn create(directory: &Path, generation: u32, first: &ConsumedRecord<'_>) -> Result<Self> {
+    fn create(directory: &Path, entry: RecordFile) -> Result<Self> {
         create_directories(directory)?;
-        let entry = RecordFile {
-            first_offset: first.offset(),
-            generation,
-            first_timestamp: first.timestamp(),
-            ..RecordFile::default()
-        };
         let path = file_path(directory, &entry);
         let file = File::create(&path).map_err(Error::of_file(&path))?;
-        Ok(Self { path, file, hash: Sha256::new(), entry })
+        Ok(Self { path, file: BufWriter::with_capacity(WRITE_BYTES, file), hash: Sha256::new(), entry })
+    }
+
+    fn write(&mut self, bytes: &[u8]) -> Result<()> {
+        self.hash.update(bytes);
+        self.entry.bytes += bytes.len() as u64;
+        self.file.write_all(bytes).map_err(Error::of_file(&self.path))
     }
 }
 
@@ -113,8 +185,17 @@ pub(super) struct RecordReader {
     bytes: Vec<u8>,
     position: usize,
     end_offset: i64,
-    scratch: Scratch,
-    decompressed: Vec<u8>,
+    /// The codec with which packed records are restored.
+    unpacked_codec: Codec,
+    decoder: Decoder,
+}
+
+/// The part of a batch that belongs to a restored partition.
+pub(super) struct CopiedBatch {
+    pub records: u64,
+    pub end_offset: i64,
+    /// The record at `end_offset` is after the chosen time.
+    pub is_last: bool,
 }
 
 impl RecordReader {
@@ -124,22 +205,67 @@ impl RecordReader {
             bytes: read_checked(directory, file)?,
             position: 0,
             end_offset: file.end_offset.unwrap_or(i64::MAX),
-            scratch: Scratch::default(),
-            decompressed: Vec::new(),
+            unpacked_codec: if file.keeps_codecs { Codec::None } else { Codec::Lz4 },
+            decoder: Decoder::default(),
         })
     }
 
     pub(super) fn next_batch(&mut self) -> Result<Option<Vec<Record<'_>>>> {
-        let Some(batch) = batches(&self.bytes[self.position..]).next() else { return Ok(None) };
-        let batch = batch.map_err(|error| damaged(&self.path, error))?;
-        self.position += batch.bytes().len();
-        let records = batch
-            .records(&mut self.scratch, &mut self.decompressed, MAX_BATCH_BYTES)
-            .and_then(Iterator::collect);
-        let mut records: Vec<Record<'_>> = records.map_err(|error| damaged(&self.path, error))?;
+        let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else { return Ok(None) };
+        let mut records = self.decoder.records(&batch).map_err(|error| damaged(&self.path, error))?;
         records.retain(|record| record.offset.0 < self.end_offset);
         Ok(Some(records))
     }
+
+    /// Adds the next batch to `buffer`, up to its first record after `until_ms`.
+    pub(super) fn copy_batch(
+        &mut self,
+        buffer: &mut CopyBuffer,
+        until_ms: i64,
+    ) -> Result<Option<CopiedBatch>> {
+        let Some(batch) = advance(&self.path, &self.bytes, &mut self.position)? else { return Ok(None) };
+        let invalid = |error| damaged(&self.path, error);
+        let is_packed = batch.codec() == Some(PACKING.codec) && batch.leader_epoch == LeaderEpoch::NONE;
+        let end_offset = batch.next_offset().0;
+        if !is_packed && batch.max_timestamp <= until_ms && end_offset <= self.end_offset {
+            buffer.push(&batch, end_offset).map_err(invalid)?;
+            return Ok(Some(CopiedBatch {
+                records: batch.record_count.cast_unsigned().into(),
+                end_offset,
+                is_last: false,
+            }));
+        }
+        let mut records = self.decoder.records(&batch).map_err(invalid)?;
+        let later = records
+            .iter()
+            .find(|it| it.timestamp > until_ms && it.offset.0 < self.end_offset)
+            .map(|it| it.offset.0);
+        let end_offset = later.unwrap_or(end_offset.min(self.end_offset));
+        records.retain(|record| record.offset.0 < end_offset);
+        if is_packed {
+            let mut batcher = Batcher {
+                compression: Compression::of(self.unpacked_codec),
+                max_bytes: UNPACKED_BYTES,
+                open: None,
+            };
+            let mut bytes = Vec::new();
+            records.iter().for_each(|record| bytes.append(&mut batcher.push(record)));
+            bytes.append(&mut batcher.end());
+            batches(&bytes)
+                .flatten()
+                .try_for_each(|batch| buffer.push(&batch, end_offset))
+                .map_err(invalid)?;
+        } else {
+            buffer.push(&batch, end_offset).map_err(invalid)?;
+        }
+        Ok(Some(CopiedBatch { records: records.len() as u64, end_offset, is_last: later.is_some() }))
+    }
+}
+
+fn advance<'a>(path: &Path, bytes: &'a [u8], position: &mut usize) -> Result<Option<BatchView<'a>>> {
+    let batch = batches(&bytes[*position..]).next().transpose().map_err(|error| damaged(path, error))?;
+    *position += batch.map_or(0, |batch| batch.size());
+    Ok(batch)
 }
 
 pub(super) fn for_each_record(

@@ -49,6 +49,7 @@ pub(super) struct References<'a> {
     /// The ids of the restored topics, by their ids in the backup.
     new_ids: BTreeMap<&'a str, Uuid>,
     until_ms: i64,
+    keeps_offsets: bool,
     /// Read from the backup at the first reference to a partition.
     maps: BTreeMap<TopicPartition, OffsetMap>,
 }
@@ -60,8 +61,9 @@ impl<'a> References<'a> {
         targets: &'a BTreeMap<TopicPartition, Target>,
         new_ids: BTreeMap<&'a str, Uuid>,
         until_ms: i64,
+        keeps_offsets: bool,
     ) -> Self {
-        Self { directory, topics, targets, new_ids, until_ms, maps: BTreeMap::new() }
+        Self { directory, topics, targets, new_ids, until_ms, keeps_offsets, maps: BTreeMap::new() }
     }
 
     /// `None` unless the record is a dead letter from a restored partition.
@@ -145,7 +147,7 @@ impl<'a> References<'a> {
                 match map.last_mut() {
                     _ if has_ended => {}
                     Some((old, _)) if old.end == offset => old.end += 1,
-                    _ => map.push((offset..offset + 1, next)),
+                    _ => map.push((offset..offset + 1, if self.keeps_offsets { offset } else { next })),
                 }
                 next += 1;
             })?;

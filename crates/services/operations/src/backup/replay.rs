@@ -1,4 +1,4 @@
-//! Sends the records of a backup to their partitions, and translates group offsets.
+//! Sends the records of a backup to their partitions, and translates group offsets, where an exact copy is not possible.
 //!
 //! A restored partition has no gaps, so the nth record of the backup has the offset `base + n`. That tells a repeated run where to
 //! continue, and gives the new offset of a group: `base` plus the number of records before its old one.
@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use headwater_client::admin::{CommittedOffset, IsolationLevel};
+use headwater_client::admin::CommittedOffset;
 use headwater_client::config::Properties;
 use headwater_client::producer::RecordRef;
 use headwater_client::{Consumer, Delivery, Producer, Runtime, TopicPartition};
@@ -88,7 +88,7 @@ impl<'a> Replayer<'a> {
         properties.extend(client.clone().into_iter().chain(fixed.map(owned)));
         Ok(Self {
             producer: Producer::from_properties(runtime, &properties)?,
-            consumer: consumer(runtime, client, IsolationLevel::ReadCommitted)?,
+            consumer: consumer(runtime, client)?,
             directory,
             references,
             until_ms,
@@ -98,17 +98,19 @@ impl<'a> Replayer<'a> {
 
     pub(super) async fn replay(
         &mut self,
-        topics: &[Topic],
+        topics: &[&Topic],
         targets: &BTreeMap<TopicPartition, Target>,
+        replayed: &mut Replayed,
         observer: &mut dyn Observer,
-    ) -> Result<Replayed> {
-        let total = topics.iter().map(Topic::records).sum();
-        let mut replayed = Replayed::default();
+    ) -> Result<()> {
+        let total = replayed.records + topics.iter().map(|topic| topic.records()).sum::<u64>();
         for topic in topics {
             for (index, stored) in topic.partitions.iter().enumerate() {
                 let name = partition(&topic.name, index as i32);
                 let mut groups =
-                    Vec::from_iter(stored.groups().map(|(group, commit)| (group, portable(commit, topic))));
+                    Vec::from_iter(stored.groups().map(|(group, commit)| {
+                        (group, portable(commit.offset, &commit.metadata, topic.uuid()))
+                    }));
                 groups.sort_by_key(|(_, commit)| std::cmp::Reverse(commit.offset));
                 let target = targets[&name];
                 let mut cursor = Cursor {
@@ -140,8 +142,7 @@ impl<'a> Replayer<'a> {
                 }
             }
         }
-        self.await_deliveries(0).await?;
-        Ok(replayed)
+        self.await_deliveries(0).await
     }
 
     /// Sends records that are not in the backup, and closes the producer.

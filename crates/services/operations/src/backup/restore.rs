@@ -1,4 +1,5 @@
-//! Restores topics, groups, quotas and ACLs from a backup.
+//! Restores topics, groups, quotas and ACLs from a backup. Topics are exact copies (`exact.rs`) if all can be, and are renumbered
+//! otherwise (`replay.rs`).
 //!
 //! While a topic is filled it has settings under which the broker changes and refuses no record; it gets its own at the end. A consumer
 //! group of the restore marks its partitions with the offset at which they began. So a repeated run knows which topics are its own,
@@ -9,27 +10,30 @@ use std::path::Path;
 use std::time::Duration;
 
 use headwater_client::admin::{
-    CommittedOffset, IsolationLevel, NewPartitions, NewTopic, OffsetSpec, TopicDescription,
+    CommittedOffset, IsolationLevel, NewPartitions, NewTopic, OffsetSpec, TopicDescription, TopicOrigins,
 };
 use headwater_client::config::Properties;
 use headwater_client::{Admin, ErrorCode, ErrorKind, Runtime, TopicPartition, Uuid};
 use headwater_redrive::LEDGER_TOPIC;
 
 use super::directory::BackupDirectory;
+use super::exact::ExactRestore;
 use super::groups::{Group, GroupOffsets};
 use super::manifest::{Manifest, Topic};
 use super::plan::{RestoreOptions, RestorePlan, Selection};
 use super::references::References;
-use super::replay::{Replayer, Target, foreign_records};
+use super::replay::{Replayed, Replayer, Target, foreign_records};
 use super::settings::{self, WHILE_FILLED};
 use super::verify::damaged_files;
 use super::{MARKER_GROUP, SERVICE_TOPICS, cluster_state};
-use crate::Observer;
 use crate::error::{Error, Result, all};
-use crate::inventory::{offsets, partition};
+use crate::inventory::{TopicSettings, offsets, partition};
+use crate::{Observer, exact};
 
 const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+const REUSED_OFFSETS: &str = "Records keep their offsets, and later offsets will be used again. Lower those that are stored outside \
+     the cluster, as by `claim_offset`, to the restored end offsets.";
 
 /// `show` gets the plan before anything is changed.
 pub async fn restore(
@@ -109,6 +113,7 @@ impl<'a> Restore<'a> {
             )));
         }
         selection.remove_files(&self.directory, &damaged)?;
+        selection.renumbering_cause = self.renumbering_cause(&selection.topics, &existing).await?;
         let mut plan = selection.plan(&self.manifest, brokers);
         show(&plan, observer);
         if self.options.execute {
@@ -126,23 +131,16 @@ impl<'a> Restore<'a> {
         plan: &mut RestorePlan,
         observer: &mut dyn Observer,
     ) -> Result<()> {
-        let Self { admin, directory, manifest, .. } = self;
+        let Self { admin, manifest, .. } = self;
         let topics = &selection.topics;
         let omissions = &mut plan.omissions;
-        let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
-        let references = References::new(directory, topics, targets, self.new_ids(topics).await?, until_ms);
-        let mut replayer = Replayer::new(self.runtime, self.client, directory, references, until_ms)?;
-        let replayed = replayer.replay(topics, targets, observer).await?;
-        let ledger = self.ledger_records(&mut replayer.references).await.unwrap_or_else(|error| {
-            omissions.push(format!("`redrive` may send dead letters again that it has sent before: {error}"));
-            Vec::new()
-        });
-        replayer.finish(ledger).await?;
-        omissions.extend(settings::restore(admin, topics).await?);
+        let replayed = self.fill(selection, targets, omissions, observer).await?;
         let groups =
             selection.is_partial.then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
-        omissions.extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
+        // A group with members fails the run. Its repetition compares the records, so they must not be compacted yet.
         omissions.extend(self.commit_offsets(replayed.commits).await?);
+        omissions.extend(settings::restore(admin, topics).await?);
+        omissions.extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
         if !selection.is_partial {
             omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
         }
@@ -151,12 +149,71 @@ impl<'a> Restore<'a> {
         if let Err(error) = self.remove_marks(targets).await {
             omissions.push(format!("Delete the group {MARKER_GROUP}, or backups will skip the restored topics. It was not deleted: {error}"));
         }
+        omissions.extend(selection.renumbering_cause.is_none().then(|| REUSED_OFFSETS.to_owned()));
         omissions.extend(renumbering_note(&replayed.renumbered));
         if topics.iter().any(|topic| SERVICE_TOPICS.contains(&topic.name.as_str())) {
             omissions.push("Restart the nodes that run Connect and SQL, so that the restored connectors and queries start.".to_owned());
         }
         plan.restored_records = Some(replayed.records);
         Ok(())
+    }
+
+    /// Why the topics cannot be exact copies.
+    async fn renumbering_cause(
+        &self,
+        topics: &[Topic],
+        existing: &BTreeMap<String, TopicDescription>,
+    ) -> Result<Option<String>> {
+        let names =
+            Vec::from_iter(topics.iter().map(|it| it.name.clone()).filter(|name| name != LEDGER_TOPIC));
+        if let Some(obstacle) = exact::obstacle(&self.admin, &names).await? {
+            return Ok(Some(obstacle));
+        }
+        let settings =
+            TopicSettings::of_readable(&self.admin, &names, Some(&[TopicOrigins::SETTING])).await?;
+        let is_copy = |it: &&Topic| {
+            settings.get(&it.name).is_some_and(|own| exact::origins(&own.values).nearest() == Some(it.uuid()))
+        };
+        let copies = BTreeSet::from_iter(topics.iter().filter(is_copy).map(|it| &it.name));
+        let partitions = names
+            .iter()
+            .flat_map(|name| partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len())));
+        let targets = self.targets(topics, &Vec::from_iter(partitions)).await?;
+        let used =
+            targets.iter().find(|(name, it)| it.base > 0 || (it.end > 0 && !copies.contains(&name.topic)));
+        Ok(used.map(|(name, _)| {
+            format!("the topic {} has had records. Delete it first to keep the offsets", name.topic)
+        }))
+    }
+
+    /// Restores the records, and returns the groups' offsets.
+    async fn fill(
+        &self,
+        selection: &Selection,
+        targets: &Targets,
+        omissions: &mut Vec<String>,
+        observer: &mut dyn Observer,
+    ) -> Result<Replayed> {
+        let Self { runtime, admin, directory, .. } = self;
+        let topics = &selection.topics;
+        let until_ms = self.options.until_ms.unwrap_or(i64::MAX);
+        let new_ids = self.new_ids(topics).await?;
+        let is_exact = selection.renumbering_cause.is_none();
+        // The ledger's keys have topic ids, so its records are replaced.
+        let (copies, renumbered): (Vec<_>, _) =
+            topics.iter().partition(|it| is_exact && it.name != LEDGER_TOPIC);
+        let mut replayed = ExactRestore { runtime, admin, directory, new_ids: &new_ids, until_ms }
+            .run(&copies, observer)
+            .await?;
+        let references = References::new(directory, topics, targets, new_ids, until_ms, is_exact);
+        let mut replayer = Replayer::new(runtime, self.client, directory, references, until_ms)?;
+        replayer.replay(&renumbered, targets, &mut replayed, observer).await?;
+        let ledger = self.ledger_records(&mut replayer.references).await.unwrap_or_else(|error| {
+            omissions.push(format!("`redrive` may send dead letters again that it has sent before: {error}"));
+            Vec::new()
+        });
+        replayer.finish(ledger).await?;
+        Ok(replayed)
     }
 
     /// The ids of the restored topics, by their ids in the backup.

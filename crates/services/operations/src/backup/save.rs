@@ -16,11 +16,11 @@ use serde::Serialize;
 use super::cut::{self, Cut};
 use super::directory::{BackupDirectory, check_length};
 use super::manifest::{Manifest, Partition, Topic};
-use super::scan::Scan;
 use super::topics::Listing;
 use super::{Losses, cluster_state};
 use crate::Observer;
 use crate::error::{Error, Result};
+use crate::partition_log::PartitionLog;
 
 const MAX_ROUNDS: usize = 5;
 
@@ -144,8 +144,8 @@ impl Run<'_> {
         self.directory.of_partition(&self.topic(name).id, name.partition.0 as usize)
     }
 
-    pub(super) fn scan<'a>(&'a self, name: &'a TopicPartition) -> Scan<'a> {
-        Scan { runtime: self.runtime, admin: self.admin, name, topic_id: self.partitions[name] }
+    pub(super) fn scan<'a>(&'a self, name: &'a TopicPartition) -> PartitionLog<'a> {
+        PartitionLog { runtime: self.runtime, admin: self.admin, name, topic_id: self.partitions[name] }
     }
 
     /// Leaves a partition out of the rest of the round.

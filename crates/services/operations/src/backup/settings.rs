@@ -5,10 +5,11 @@ use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, NewTo
 
 use super::manifest::{Settings, Topic};
 use crate::error::{Error, Result};
+use crate::exact::{MARK, is_copy_setting};
 use crate::inventory::TopicSettings;
 
 /// Under these settings a broker changes, refuses and deletes no record.
-pub(super) const WHILE_FILLED: [(&str, &str); 7] = [
+pub(crate) const WHILE_FILLED: [(&str, &str); 7] = [
     ("cleanup.policy", "delete"),
     ("retention.ms", "-1"),
     ("retention.bytes", "-1"),
@@ -22,24 +23,28 @@ pub(super) const WHILE_FILLED: [(&str, &str); 7] = [
 const INHERITED: [&str; 4] =
     ["delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "compression.type"];
 
-pub(super) fn save(TopicSettings { values, overridden }: &TopicSettings, topic: &mut Topic) {
+pub(crate) fn save(TopicSettings { values, overridden }: &TopicSettings, topic: &mut Topic) {
     (topic.settings, topic.inherited_settings) =
         values.clone().into_iter().partition(|(name, _)| overridden.contains(name));
-    topic.settings.retain(|name, _| !name.ends_with(".replication.throttled.replicas"));
+    topic.settings.retain(|name, _| name != MARK && !name.ends_with(".replication.throttled.replicas"));
     topic.inherited_settings.retain(|name, _| {
         INHERITED.contains(&name.as_str()) || WHILE_FILLED.iter().any(|(it, _)| it == name)
     });
 }
 
 /// Gives topics their own settings, and the inherited ones for which this cluster has other defaults. Returns the omissions.
-pub(super) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<String>> {
+pub(crate) async fn restore(admin: &Admin, topics: &[Topic]) -> Result<Vec<String>> {
     let defaults = defaults(admin).await?;
     let mut omissions = Vec::new();
     for topic in topics {
         let inherited =
             topic.inherited_settings.iter().filter(|(name, value)| defaults.get(*name) != Some(value));
-        let saved =
-            topic.settings.iter().chain(inherited).map(|(name, value)| (name.as_str(), value.as_str()));
+        let saved = topic
+            .settings
+            .iter()
+            .filter(|(name, _)| !is_copy_setting(name))
+            .chain(inherited)
+            .map(|(name, value)| (name.as_str(), value.as_str()));
         if replace(admin, &topic.name, saved.clone()).await.is_ok() {
             continue;
         }
@@ -74,8 +79,8 @@ async fn defaults(admin: &Admin) -> Result<Settings> {
     Ok(validated.flatten().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
-/// Afterwards the topic has exactly these settings.
-pub(super) async fn replace<'s>(
+/// Afterwards the topic has exactly these settings, and those that describe it as a copy.
+pub(crate) async fn replace<'s>(
     admin: &Admin,
     topic: &str,
     settings: impl IntoIterator<Item = (&'s str, &'s str)>,
@@ -85,7 +90,7 @@ pub(super) async fn replace<'s>(
         TopicSettings::of(admin, &[topic.to_owned()], None).await?.remove(topic).unwrap_or_default();
     // A broker may not know yet of the settings that the topic has while it is filled.
     for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned())) {
-        if changes.iter().all(|change| change.name != name) {
+        if !is_copy_setting(&name) && changes.iter().all(|change| change.name != name) {
             changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });
         }
     }
@@ -96,6 +101,6 @@ pub(super) async fn replace<'s>(
     }
 }
 
-pub(super) fn set(name: &str, value: &str) -> AlterConfig {
+pub(crate) fn set(name: &str, value: &str) -> AlterConfig {
     AlterConfig { name: name.to_owned(), operation: AlterOperation::Set, value: Some(value.to_owned()) }
 }

@@ -7,6 +7,7 @@ mod combined_faults;
 mod compacted_replicas;
 mod cores;
 mod damaged_replicas;
+mod exact_copies;
 mod failover_times;
 mod failure_rows;
 mod follower_moves;

@@ -1,9 +1,12 @@
 //! `mirror`, `backup` and `restore` between two nodes.
 
 mod backup;
+mod exact;
 #[cfg(feature = "services")]
 mod mirror;
 mod restore;
+#[cfg(feature = "services")]
+mod switch;
 
 use std::ops::Range;
 use std::time::Duration;
@@ -12,7 +15,9 @@ use headwater_client::admin::{CommittedOffset, IsolationLevel, OffsetSpec};
 use headwater_client::config::{Properties, properties};
 use headwater_client::consumer::LogPosition;
 use headwater_client::producer::TransactionalProducer;
-use headwater_client::{Admin, Consumer, PartitionIndex, Producer, Record, Result, Runtime, TopicPartition};
+use headwater_client::{
+    Admin, Consumer, PartitionIndex, Producer, Record, Result, Runtime, TopicPartition, Uuid,
+};
 
 use crate::membership::User;
 
@@ -119,6 +124,16 @@ impl<'a> Node<'a> {
         self.client(async |_, admin| {
             admin.delete_records(vec![(partition(topic), offset)]).await.remove(0).1
         });
+    }
+
+    fn topic_id(self, topic: &str) -> Uuid {
+        self.client(async |_, admin| admin.describe_topics(&[topic.to_owned()]).await?.remove(0).1).id
+    }
+
+    /// Makes a restore translate offsets: the topic is empty, but has had a record.
+    fn use_first_offset(self, topic: &str) {
+        self.fill(topic, 0..1);
+        self.delete_before(topic, 1);
     }
 
     /// Commits as a service does, with the topic id.

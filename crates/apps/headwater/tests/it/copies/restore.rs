@@ -65,6 +65,19 @@ fn inherited_retention_quotas_and_many_acls_are_restored() {
 
 #[test]
 fn a_queue_keeps_its_backlog_and_redrive_sends_the_right_job() {
+    says(&restore_queue(|_| {}), &["Records keep their offsets"]);
+}
+
+#[test]
+fn a_queue_and_its_dead_letters_are_translated_if_offsets_change() {
+    says(
+        &restore_queue(|target| target.use_first_offset("jobs")),
+        &["Records have new offsets in dlq.jobs, jobs."],
+    );
+}
+
+/// Returns the output of the restore.
+fn restore_queue(prepare: impl FnOnce(Node<'_>)) -> String {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
     let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 --max-messages";
@@ -81,13 +94,14 @@ fn a_queue_keeps_its_backlog_and_redrive_sends_the_right_job() {
     source.ok("redrive dlq.jobs -n 1 --execute");
     source.ok("backup saved");
 
+    prepare(target);
     let output = target.ok("restore saved --execute");
     target.ok("redrive dlq.jobs --execute");
     assert_eq!(target.values("jobs"), [numbers(10..30), numbers(10..12)].concat());
-    says(&output, &["Records have new offsets in dlq.jobs, jobs."]);
     says(&target.ok("kafka-configs --describe --group workers"), &["topic.name=dlq.jobs"]);
     // The two jobs that were acknowledged last may be delivered again.
     assert!(target.ok(&format!("{work} 3")).lines().any(|job| job == "12"));
+    output
 }
 
 #[test]
@@ -112,11 +126,7 @@ fn an_interrupted_restore_continues_after_another_backup() {
 fn only_a_letter_with_the_id_of_the_restored_topic_is_translated() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
-    let id = |node: Node<'_>| {
-        node.client(async |_, admin| admin.describe_topics(&["jobs".to_owned()]).await?.remove(0).1)
-            .id
-            .to_string()
-    };
+    target.use_first_offset("letters");
     source.fill("jobs", 0..20);
     source.delete_before("jobs", 10);
     let letter = |(id, offset): (&str, &str)| {
@@ -125,12 +135,12 @@ fn only_a_letter_with_the_id_of_the_restored_topic_is_translated() {
             record.with_header(format!("__dlq.errors.{name}").as_str(), value)
         })
     };
-    let old = id(source);
+    let old = source.topic_id("jobs").to_string();
     source.send("none", [(old.as_str(), "12"), (old.as_str(), "3"), ("other", "12")].map(letter));
     source.ok("backup saved");
     target.ok("restore saved --execute");
     let letters = target.ok("kafka-console-consumer --topic letters --partition 0 --offset 0 --max-messages 3 --formatter-property print.headers=true");
-    let new = id(target);
+    let new = target.topic_id("jobs").to_string();
     for (id, offset) in [(new.as_str(), 2), (new.as_str(), -1), ("other", 12)] {
         says(&letters, &[&format!("offset:{offset},__dlq.errors.topic.id:{id}")]);
     }

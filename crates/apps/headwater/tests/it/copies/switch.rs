@@ -1,0 +1,104 @@
+//! `mirror --exact` and its switch-over.
+
+use headwater_client::Record;
+use headwater_testkit::wait_until;
+
+use super::{AUTHORIZER, Node, exits, numbers};
+use crate::membership::{User, says};
+
+#[track_caller]
+fn mirror(user: &User, code: i32, flags: &str) -> String {
+    exits(user, code, &format!("mirror --from HOST:9092 --to HOST:9093 --exact {flags}"))
+}
+
+#[test]
+fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
+    let user = User::with_own_address();
+    let [source, target] =
+        [9092, 9093].map(|port| Node::start(&user, port, &[AUTHORIZER, "super.users=User:ANONYMOUS"]));
+    source.create("orders", &["message.timestamp.type=LogAppendTime"]);
+    source.fill_with_gaps();
+    source.commit("billing", "orders", 5);
+    source.ok("kafka-acls --add --allow-principal User:ann --operation Write --topic orders");
+    says(&mirror(&user, 0, "--until-ready --verify"), &["orders-0: 8 records are equal."]);
+    target.assert_has_gaps();
+    assert_eq!(target.committed("billing", "orders"), 5.into());
+    target.commit("billing", "orders", 14);
+
+    source.client(async |runtime, _| {
+        let mut producer = source.transactional(runtime, "late").await?;
+        let open = producer.begin().await?;
+        open.send(Record::new("orders", "14")).await?;
+        let refusal = mirror(&user, 1, "--switch --execute");
+        says(
+            &refusal,
+            &["open transaction at offset 14", "Group billing is ahead in the target", "User:ann"],
+        );
+        open.commit().await
+    });
+    wait_until("the marker is written", || source.extent("orders") == [3, 16]);
+    says(&mirror(&user, 1, "--verify"), &["3..16 in the source, and 3..14 in the target"]);
+    mirror(&user, 0, "--switch --execute");
+    assert_eq!(target.committed("billing", "orders"), 5.into());
+    target.fill("orders", 16..17);
+    assert_eq!(target.values_from("orders", 14), ["14", "16"]);
+    says(&target.ok("kafka-configs --describe --topic orders"), &["LogAppendTime"]);
+    user.until("kafka-acls --list --bootstrap-server HOST:9093", "User:ann");
+    assert!(!target.ok("groups").contains("mirror"));
+
+    target.commit("billing", "orders", 17);
+    mirror(&user, 0, "--switch --execute");
+    assert_eq!(target.committed("billing", "orders").offset, 17);
+    source.fill("orders", 0..1);
+    says(&mirror(&user, 1, "--until-ready"), &["promoted at offset 16, but the source now ends at 17"]);
+}
+
+#[test]
+fn a_truncated_recreated_or_conflicting_topic_stops_only_itself() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    for topic in ["healthy", "recreated", "truncated"] {
+        source.fill(topic, 0..5);
+    }
+    source.fill("truncated", 5..6);
+    mirror(&user, 0, "--until-ready");
+    source.ok("topics delete recreated");
+    source.lose_last_batch("truncated");
+    for topic in ["healthy", "recreated", "truncated", "_schemas"] {
+        source.fill(topic, 100..110);
+    }
+    target.fill("_schemas", 0..1);
+    let causes = [
+        "it was recreated in the source",
+        "truncated-0 is not mirrored: it was truncated",
+        "its own schemas",
+    ];
+    says(&mirror(&user, 1, "--until-ready"), &causes);
+    assert_eq!(target.values("healthy").len(), 15);
+    assert_eq!(target.values("truncated"), numbers(0..6));
+    for topic in ["recreated", "truncated"] {
+        target.ok(&format!("topics delete {topic}"));
+    }
+    mirror(&user, 0, "--until-ready --verify --set topics.exclude=_schemas");
+    assert_eq!(target.values("truncated"), [numbers(0..5), numbers(100..110)].concat());
+}
+
+#[test]
+fn a_copy_that_missed_a_tombstone_is_not_promoted() {
+    let user = User::with_own_address();
+    let (source, _) = Node::pair(&user, &["log.cleaner.backoff.ms=50"]);
+    source.create(
+        "users",
+        &["cleanup.policy=compact", "delete.retention.ms=1", "segment.ms=1", "min.cleanable.dirty.ratio=0"],
+    );
+    let record = |key: &str| Record::new("users", key).with_key(key);
+    source.send("none", ["ann", "bob"].map(record));
+    mirror(&user, 0, "--until-ready");
+    source.send("none", [Record { value: None, ..record("bob") }]);
+    wait_until("the tombstone has expired", || {
+        source.send("none", [record("cem")]);
+        !source.values("users").contains(&"null".to_owned())
+    });
+    mirror(&user, 0, "--until-ready");
+    says(&mirror(&user, 1, "--switch --execute"), &["No topic was promoted", "has 2 keys, and the target 3"]);
+}

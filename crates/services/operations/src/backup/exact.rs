@@ -1,0 +1,137 @@
+//! Restores topics as [exact copies](crate::exact), with their original offsets.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::Path;
+
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_client::{Admin, Runtime, Uuid};
+use headwater_records::copy::CopyBuffer;
+
+use super::commit_metadata::portable;
+use super::directory::BackupDirectory;
+use super::manifest::{Partition, Topic};
+use super::records::{RecordReader, for_each_record};
+use super::replay::{Replayed, foreign_records};
+use crate::Observer;
+use crate::error::{Error, Result};
+use crate::exact::digest::{Digest, checksum};
+use crate::exact::{self, PartitionLog};
+use crate::inventory::partition;
+
+/// Each holds one file in memory.
+const PARTITIONS_AT_ONCE: usize = 4;
+const APPEND_BYTES: usize = 1024 * 1024;
+
+pub(super) struct ExactRestore<'a> {
+    pub runtime: &'a Runtime,
+    pub admin: &'a Admin,
+    pub directory: &'a BackupDirectory,
+    /// The ids of the restored topics, by their ids in the backup.
+    pub new_ids: &'a BTreeMap<&'a str, Uuid>,
+    pub until_ms: i64,
+}
+
+impl ExactRestore<'_> {
+    /// Marks, fills and promotes the topics.
+    pub(super) async fn run(&self, topics: &[&Topic], observer: &mut dyn Observer) -> Result<Replayed> {
+        let marks = Vec::from_iter(topics.iter().map(|topic| (topic.name.clone(), topic.uuid())));
+        exact::mark(self.runtime, self.admin, &marks).await?;
+        let total = topics.iter().map(|topic| topic.records()).sum();
+        let records = Cell::new(0);
+        let observer = RefCell::new(observer);
+        let advance = |count| {
+            records.set(records.get() + count);
+            observer.borrow_mut().progress("records", records.get(), total);
+        };
+        let partitions =
+            topics.iter().flat_map(|topic| (0..topic.partitions.len()).map(move |index| (*topic, index)));
+        let fills = stream::iter(partitions).map(async |(topic, index)| {
+            let name = partition(&topic.name, index as i32);
+            let topic_id = self.new_ids[topic.id.as_str()];
+            let log = PartitionLog { runtime: self.runtime, admin: self.admin, name: &name, topic_id };
+            let directory = self.directory.of_partition(&topic.id, index)?;
+            match self.fill(log, &directory, &topic.partitions[index], &advance).await {
+                Err(Error::Client(error)) => Err(Error::about(&name, &error)),
+                offsets => Ok((name, offsets?)),
+            }
+        });
+        let extents: BTreeMap<_, _> = fills.buffer_unordered(PARTITIONS_AT_ONCE).try_collect().await?;
+        let mut replayed = Replayed { records: records.get(), ..Replayed::default() };
+        let mut promoted = Vec::new();
+        for topic in topics {
+            let mut ends = Vec::new();
+            for (index, stored) in (0..).zip(&topic.partitions) {
+                let name = partition(&topic.name, index);
+                let Range { start, end } = extents[&name];
+                ends.push(end);
+                for (group, commit) in stored.groups() {
+                    let mut commit = portable(commit.offset, &commit.metadata, topic.uuid());
+                    commit.offset = commit.offset.clamp(start, end);
+                    replayed.commits.entry(group).or_default().insert(name.clone(), commit);
+                }
+            }
+            promoted.push((topic.name.clone(), exact::origins(&topic.settings).of_copy(topic.uuid(), &ends)));
+        }
+        exact::promote(self.runtime, self.admin, &promoted).await?;
+        Ok(replayed)
+    }
+
+    /// Appends what the copy lacks, and returns its log start and end offsets.
+    async fn fill(
+        &self,
+        log: PartitionLog<'_>,
+        directory: &Path,
+        stored: &Partition,
+        advance: &dyn Fn(u64),
+    ) -> Result<Range<i64>> {
+        let present = log.list_offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
+        if present > 0 {
+            check_present(log, directory, stored, present).await?;
+        }
+        // A backup keeps the records that retention has deleted since they were copied.
+        let start = stored.all_files().map(|file| file.first_offset).fold(stored.start_offset, i64::min);
+        let mut end = stored.next_offset.unwrap_or(start).max(start);
+        let mut buffer = CopyBuffer::starting_at(present);
+        buffer.skip_to(start);
+        'files: for file in stored.all_files() {
+            let mut reader = RecordReader::open(directory, file)?;
+            while let Some(copied) = reader.copy_batch(&mut buffer, self.until_ms)? {
+                advance(copied.records);
+                if copied.is_last {
+                    end = copied.end_offset;
+                    break 'files;
+                }
+                end = end.max(copied.end_offset);
+                if buffer.size() >= APPEND_BYTES {
+                    log.append_copied(&mut buffer).await?;
+                }
+            }
+        }
+        if present > end {
+            return Err(foreign_records(log.name));
+        }
+        buffer.skip_to(end);
+        log.append_copied(&mut buffer).await?;
+        if start > 0 {
+            log.start_at(start).await?;
+        }
+        Ok(start..end)
+    }
+}
+
+/// Compares all that an interrupted run has restored. A later run of the backup may have added a transaction before `end`.
+async fn check_present(log: PartitionLog<'_>, directory: &Path, stored: &Partition, end: i64) -> Result<()> {
+    let offsets = log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await?..end;
+    let mut expected = Digest::default();
+    for file in stored.all_files().filter(|file| file.first_offset < end) {
+        for_each_record(directory, file, |record| {
+            if offsets.contains(&record.offset.0) {
+                expected.add(checksum(record));
+            }
+        })?;
+    }
+    if log.digest(offsets).await? == expected { Ok(()) } else { Err(foreign_records(log.name)) }
+}

@@ -1,0 +1,110 @@
+//! What a copy does not show about its source. It is stored in the target, as the offset metadata of a consumer group.
+
+use headwater_client::admin::CommittedOffset;
+use headwater_client::{Admin, TopicPartition};
+use serde::{Deserialize, Serialize};
+
+use super::Mirror;
+use crate::error::Result;
+use crate::exact::PartitionLog;
+
+pub(super) const CHECKPOINT_GROUP: &str = "headwater-mirror";
+const PARTITIONS_PER_REQUEST: usize = 1_000;
+
+/// It is stored before the first batch of a leader epoch is copied, so it gives the epoch of the copy's end after any crash.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Checkpoint {
+    /// The source's leader epoch from `epoch_start` on; -1 if it is unknown.
+    pub epoch: i32,
+    epoch_start: i64,
+    previous_epoch: i32,
+    /// When the copy last had all committed records of the source, or none.
+    pub caught_up_ms: i64,
+    /// The copy may differ from the source, so the switch-over compares their records.
+    pub needs_verification: bool,
+}
+
+impl Checkpoint {
+    /// The checkpoint of a copy with this log end offset.
+    pub(super) async fn load(copy: PartitionLog<'_>, end_offset: i64) -> Result<Self> {
+        let new = Self {
+            epoch: -1,
+            epoch_start: end_offset,
+            previous_epoch: -1,
+            caught_up_ms: copy.runtime.wall_clock_ms(),
+            needs_verification: end_offset > 0,
+        };
+        if end_offset == 0 {
+            return Ok(new);
+        }
+        let mut listed = copy
+            .admin
+            .list_group_offsets(CHECKPOINT_GROUP, Some(std::slice::from_ref(copy.name)), false)
+            .await?;
+        let committed = listed.pop().map(|(_, committed)| committed).transpose()?.flatten();
+        Ok(match committed.and_then(|it| serde_json::from_str::<Self>(&it.metadata).ok()) {
+            Some(stored) if end_offset > stored.epoch_start => stored,
+            Some(stored) if end_offset == stored.epoch_start => {
+                Self { epoch: stored.previous_epoch, ..stored }
+            }
+            _ => new,
+        })
+    }
+
+    /// The checkpoint for a batch of `epoch` at the copy's log end offset.
+    pub(super) fn in_epoch(self, epoch: i32, end_offset: i64) -> Self {
+        if epoch == self.epoch {
+            self
+        } else {
+            Self { epoch, epoch_start: end_offset, previous_epoch: self.epoch, ..self }
+        }
+    }
+
+    pub(super) fn at(&self, end_offset: i64) -> CommittedOffset {
+        CommittedOffset {
+            metadata: serde_json::to_string(self).expect("it has only numbers"),
+            ..end_offset.into()
+        }
+    }
+}
+
+pub(super) async fn store(target: &Admin, checkpoints: &[(TopicPartition, CommittedOffset)]) -> Result<()> {
+    for checkpoints in checkpoints.chunks(PARTITIONS_PER_REQUEST) {
+        let outcomes = target.alter_group_offsets(CHECKPOINT_GROUP, checkpoints.to_vec()).await?;
+        outcomes.into_iter().try_for_each(|(_, outcome)| outcome)?;
+    }
+    Ok(())
+}
+
+impl Mirror<'_> {
+    /// Stores the times of the checkpoints, which also keeps the group's offsets from expiring.
+    pub(super) async fn store_checkpoints(&self) -> Result<()> {
+        let copying = self.partitions.iter().filter(|(name, _)| self.topics[&name.topic].is_copying());
+        let checkpoints =
+            copying.filter_map(|(name, it)| Some((name.clone(), it.checkpoint?.at(it.copy.end))));
+        store(&self.clusters.target, &Vec::from_iter(checkpoints)).await
+    }
+
+    /// Another mirror may have checkpoints in the same group.
+    pub(super) async fn delete_checkpoints(&self) -> Result<()> {
+        let target = &self.clusters.target;
+        let stored =
+            target.list_group_offsets(CHECKPOINT_GROUP, None, false).await?.into_iter().map(|(name, _)| name);
+        let (own, others): (Vec<_>, Vec<_>) = stored.partition(|name| self.partitions.contains_key(name));
+        if own.is_empty() {
+            Ok(())
+        } else if others.is_empty() {
+            Ok(target
+                .delete_groups(&[CHECKPOINT_GROUP.to_owned()])
+                .await
+                .into_iter()
+                .try_for_each(|(_, it)| it)?)
+        } else {
+            Ok(target
+                .delete_group_offsets(CHECKPOINT_GROUP, &own)
+                .await?
+                .into_iter()
+                .try_for_each(|(_, it)| it)?)
+        }
+    }
+}

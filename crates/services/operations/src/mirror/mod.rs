@@ -1,0 +1,187 @@
+//! `headwater mirror --exact`: keeps [exact copies](crate::exact) of another cluster's topics up to date, and switches over to them.
+//!
+//! | File | Job |
+//! | --- | --- |
+//! | `topics.rs` | creates the copies, and copies topic settings |
+//! | `records.rs` | one pass over the partitions |
+//! | `checkpoint.rs` | what a restarted mirror must know about the source's log |
+//! | `groups.rs` | compares and sets group offsets |
+//! | `verify.rs` | compares records by checksums |
+//! | `switch.rs` | the plan and the steps of a switch-over |
+//!
+//! The source is only read. A failure of one topic stops only that topic.
+
+mod checkpoint;
+mod groups;
+mod records;
+mod switch;
+mod topics;
+mod verify;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use headwater_client::config::Properties;
+use headwater_client::{Admin, Runtime, TopicPartition};
+use serde::Serialize;
+
+use self::records::Mirrored;
+pub use self::switch::SwitchPlan;
+use self::topics::MirroredTopic;
+pub use self::verify::Comparison;
+use crate::error::{Error, Result};
+use crate::exact::PartitionLog;
+
+/// How often topics, settings and groups are read.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
+const IDLE_INTERVAL: Duration = Duration::from_millis(200);
+/// It bounds the memory: each has one Fetch response and its copy.
+const PARTITIONS_AT_ONCE: usize = 16;
+const COPY_AGAIN: &str = "To copy the topic again, delete it in the target.";
+
+pub struct MirrorOptions<'a> {
+    pub has_topic: &'a dyn Fn(&str) -> bool,
+    pub has_group: &'a dyn Fn(&str) -> bool,
+    /// The user has named topics, so only the ACLs of those topics and their groups are copied, and no quotas.
+    pub is_partial: bool,
+    /// Of new copies; `None` is the target's default.
+    pub replication_factor: Option<i16>,
+}
+
+/// The state of a mirror after a pass.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct MirrorStatus {
+    pub topics: usize,
+    pub partitions: usize,
+    /// The offsets that the source has.
+    pub total: i64,
+    /// The offsets that the target has not committed yet.
+    pub lag: i64,
+    /// Whether the target has all that was committed in the source at the start of the pass.
+    pub caught_up: bool,
+    /// Whether all topics have switched over.
+    pub promoted: bool,
+    /// Topics that are stopped until the user acts.
+    pub failures: BTreeSet<String>,
+    /// Errors that are retried.
+    pub outages: BTreeSet<String>,
+    /// What differs or is left out.
+    pub notes: BTreeSet<String>,
+    /// Every partition has caught up or is stopped.
+    #[serde(skip)]
+    pub is_settled: bool,
+}
+
+struct Clusters {
+    runtime: Runtime,
+    source: Admin,
+    target: Admin,
+}
+
+impl Clusters {
+    /// A partition in the source and in the target.
+    fn logs<'a>(&'a self, name: &'a TopicPartition, topic: &MirroredTopic) -> [PartitionLog<'a>; 2] {
+        [(&self.source, topic.source_id), (&self.target, topic.copy_id)]
+            .map(|(admin, topic_id)| PartitionLog { runtime: &self.runtime, admin, name, topic_id })
+    }
+}
+
+pub struct Mirror<'a> {
+    clusters: Clusters,
+    options: MirrorOptions<'a>,
+    topics: BTreeMap<String, MirroredTopic>,
+    partitions: BTreeMap<TopicPartition, Mirrored>,
+    /// Since the last refresh of the topics.
+    notes: BTreeSet<String>,
+    /// Since the offsets were last listed.
+    outages: BTreeSet<String>,
+}
+
+impl<'a> Mirror<'a> {
+    /// `source` and `target` are client properties.
+    pub fn new(
+        runtime: &Runtime,
+        source: &Properties,
+        target: &Properties,
+        options: MirrorOptions<'a>,
+    ) -> Result<Self> {
+        let source = Admin::from_properties(runtime, source)?;
+        let target = Admin::from_properties(runtime, target)?;
+        Ok(Self {
+            clusters: Clusters { runtime: runtime.clone(), source, target },
+            options,
+            topics: BTreeMap::new(),
+            partitions: BTreeMap::new(),
+            notes: BTreeSet::new(),
+            outages: BTreeSet::new(),
+        })
+    }
+
+    /// Mirrors until `report` breaks, and returns the last status. Outages are reported and retried.
+    pub async fn run(
+        &mut self,
+        mut report: impl FnMut(&MirrorStatus) -> ControlFlow<()>,
+    ) -> Result<MirrorStatus> {
+        let runtime = self.clusters.runtime.clone();
+        let mut refresh_at = runtime.now();
+        let mut has_settled = false;
+        // An outage or a deleted topic can cause any error in the middle of a pass, so an error must repeat to end the mirror.
+        let mut tolerates_error = false;
+        loop {
+            let pass = async {
+                let is_due = runtime.now() >= refresh_at;
+                if is_due {
+                    self.update_topics().await?;
+                }
+                self.copy_records().await;
+                let is_settled = self.status().is_settled;
+                if is_due || (is_settled && !has_settled) {
+                    self.store_checkpoints().await?;
+                    self.advance_groups().await?;
+                    refresh_at = runtime.now() + REFRESH_INTERVAL;
+                }
+                has_settled |= is_settled;
+                Ok(())
+            };
+            match pass.await {
+                Err(Error::Client(error)) if error.retriable() => self.outages.extend([error.to_string()]),
+                Err(error) if std::mem::take(&mut tolerates_error) => {
+                    self.outages.extend([error.to_string()])
+                }
+                Err(error) => return Err(error),
+                Ok(()) => tolerates_error = true,
+            }
+            let status = self.status();
+            if report(&status).is_break() {
+                return Ok(status);
+            }
+            if status.is_settled || !status.outages.is_empty() {
+                runtime.sleep(IDLE_INTERVAL).await;
+            }
+        }
+    }
+
+    fn status(&self) -> MirrorStatus {
+        let mut status = MirrorStatus {
+            topics: self.topics.len(),
+            partitions: self.partitions.len(),
+            promoted: !self.topics.is_empty() && self.topics.values().all(|topic| topic.is_promoted),
+            failures: self.topics.values().filter_map(|topic| topic.failure.clone()).collect(),
+            outages: self.outages.clone(),
+            notes: self.notes.clone(),
+            is_settled: self.outages.is_empty(),
+            ..MirrorStatus::default()
+        };
+        status.notes.extend(self.topics.values().flat_map(|topic| &topic.refused_settings).cloned());
+        for (name, mirrored) in &self.partitions {
+            status.total += mirrored.source.end - mirrored.source.start;
+            status.lag += mirrored.lag();
+            status.is_settled &=
+                self.topics[&name.topic].failure.is_some() || mirrored.copy.end >= mirrored.stable_offset;
+        }
+        status.caught_up = status.is_settled && status.failures.is_empty() && status.topics > 0;
+        status
+    }
+}

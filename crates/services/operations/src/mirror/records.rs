@@ -1,0 +1,210 @@
+//! One pass of the mirror: lists the offsets of both clusters, and copies the committed batches that the target lacks.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use futures_util::{StreamExt as _, stream};
+use headwater_client::admin::IsolationLevel::{ReadCommitted, ReadUncommitted};
+use headwater_client::admin::OffsetSpec::{Earliest, Latest};
+use headwater_client::{ErrorCode, TopicPartition};
+use headwater_records::copy::CopyBuffer;
+
+use super::checkpoint::{self, Checkpoint};
+use super::{COPY_AGAIN, Mirror, PARTITIONS_AT_ONCE};
+use crate::error::{Error, Result};
+use crate::partition_log::{FetchedBatch, PartitionLog, invalid_batch, truncated};
+
+/// A partition with a backlog yields to the others after this many fetches.
+const FETCHES_PER_PASS: usize = 32;
+
+/// A partition in both clusters.
+#[derive(Default)]
+pub(super) struct Mirrored {
+    /// From the log start offset to the high watermark.
+    pub source: Range<i64>,
+    /// The source's last stable offset.
+    pub stable_offset: i64,
+    /// A promoted copy counts as ending where it was promoted.
+    pub copy: Range<i64>,
+    /// `None` until it is loaded for the end of `copy`, and checked against the source.
+    pub checkpoint: Option<Checkpoint>,
+    /// The offsets are from this pass.
+    is_listed: bool,
+}
+
+impl Mirror<'_> {
+    pub(super) async fn list_offsets(&mut self) {
+        self.outages.clear();
+        let running = self.partitions.keys().filter(|name| self.topics[&name.topic].failure.is_none());
+        let mut listed = BTreeMap::from_iter(running.map(|name| (name.clone(), [0; 5])));
+        // In this order, no offset exceeds a later one of the same log, and a copy never ends after its source.
+        let lookups = [
+            (true, Earliest, ReadUncommitted),
+            (true, Latest, ReadUncommitted),
+            (false, Earliest, ReadUncommitted),
+            (false, Latest, ReadCommitted),
+            (false, Latest, ReadUncommitted),
+        ];
+        for (index, (is_target, spec, isolation)) in lookups.into_iter().enumerate() {
+            let admin = if is_target { &self.clusters.target } else { &self.clusters.source };
+            let exists = |name: &&TopicPartition| {
+                !is_target || (name.partition.0 as usize) < self.topics[&name.topic].target_partition_count
+            };
+            let requests = listed.keys().filter(exists).map(|name| (name.clone(), spec)).collect();
+            for (name, found) in admin.list_offsets_of_existing_topics(requests, isolation).await {
+                match found {
+                    Ok(found) => listed.entry(name).or_default()[index] = found.offset,
+                    Err(error) => {
+                        listed.remove(&name);
+                        self.note_error(&name, &error.into());
+                    }
+                }
+            }
+        }
+        for (name, mirrored) in &mut self.partitions {
+            mirrored.is_listed = false;
+            let (Some([copy_start, mut copy_end, start, stable_offset, end]), Some(topic)) =
+                (listed.remove(name), self.topics.get_mut(&name.topic))
+            else {
+                continue;
+            };
+            if topic.is_promoted {
+                copy_end =
+                    topic.origins.end_offset(topic.source_id, name.partition.0).unwrap_or(copy_end.min(end));
+                if copy_end != end {
+                    topic.failure = Some(format!(
+                        "{name} was promoted at offset {copy_end}, but the source now ends at {end}. The target lacks that change."
+                    ));
+                }
+            }
+            let checkpoint = mirrored.checkpoint.filter(|_| mirrored.copy.end == copy_end);
+            *mirrored = Mirrored {
+                source: start..end,
+                stable_offset,
+                copy: copy_start..copy_end,
+                checkpoint,
+                is_listed: true,
+            };
+        }
+    }
+
+    pub(super) async fn copy_records(&mut self) {
+        let listed_ms = self.clusters.runtime.wall_clock_ms();
+        self.list_offsets().await;
+        let Self { clusters, topics, partitions, .. } = self;
+        let copying =
+            partitions.iter_mut().filter(|(name, it)| it.is_listed && topics[&name.topic].is_copying());
+        let copies = stream::iter(copying).map(async |(name, mirrored)| {
+            let topic = &topics[&name.topic];
+            let outcome = mirrored
+                .catch_up(clusters.logs(name, topic), topic.saved.tombstone_lifetime_ms(), listed_ms)
+                .await;
+            outcome.err().map(|error| (name.clone(), error))
+        });
+        let errors: Vec<_> = copies.buffer_unordered(PARTITIONS_AT_ONCE).collect().await;
+        for (name, error) in errors.into_iter().flatten() {
+            self.note_error(&name, &error);
+        }
+    }
+
+    fn note_error(&mut self, name: &TopicPartition, error: &Error) {
+        let remedy = match error {
+            // The next passes find the new offsets, or that another process has promoted the topic.
+            Error::Client(it)
+                if it.retriable()
+                    || it.is(ErrorCode::OffsetOutOfRange)
+                    || it.is(ErrorCode::PolicyViolation) =>
+            {
+                self.outages.insert(format!("{name}: {error}"));
+                return;
+            }
+            Error::Client(_) => "Correct that, and restart the mirror.",
+            _ => COPY_AGAIN,
+        };
+        if let Some(topic) = self.topics.get_mut(&name.topic) {
+            topic.failure = Some(format!("{name} is not mirrored: {error} {remedy}"));
+        }
+    }
+}
+
+impl Mirrored {
+    pub(super) fn lag(&self) -> i64 {
+        (self.source.end - self.copy.end.max(self.source.start)).max(0)
+    }
+
+    /// After an error there is no checkpoint, so the next pass loads the stored one.
+    async fn catch_up(
+        &mut self,
+        [source, copy]: [PartitionLog<'_>; 2],
+        tombstone_lifetime_ms: Option<i64>,
+        listed_ms: i64,
+    ) -> Result<()> {
+        if self.copy.end > self.source.end {
+            return Err(truncated(self.copy.end));
+        }
+        let mut checkpoint = match self.checkpoint.take() {
+            Some(checkpoint) => checkpoint,
+            None => {
+                let loaded = Checkpoint::load(copy, self.copy.end).await?;
+                source.check_not_truncated(self.copy.end, loaded.epoch).await?;
+                loaded
+            }
+        };
+        if self.copy.start > self.source.start {
+            let start = self.copy.start;
+            return Err(Error::Refused(format!(
+                "the target has deleted the records before offset {start}, which the source still has."
+            )));
+        }
+        if self.copy.end < self.source.start {
+            checkpoint = checkpoint.in_epoch(-1, self.copy.end);
+            checkpoint::store(copy.admin, &[(copy.name.clone(), checkpoint.at(self.copy.end))]).await?;
+            self.append(copy, &[], self.source.start).await?;
+        }
+        if self.copy.start < self.source.start {
+            copy.start_at(self.source.start).await?;
+            self.copy.start = self.source.start;
+        }
+        for _ in 0..FETCHES_PER_PASS {
+            if self.copy.end >= self.stable_offset {
+                break;
+            }
+            let fetched = source.fetch(self.copy.end, checkpoint.epoch, ReadCommitted).await?;
+            // The source may have removed a tombstone for a key that the copy has.
+            let behind_ms = source.runtime.wall_clock_ms() - checkpoint.caught_up_ms;
+            let may_lack_tombstones =
+                !self.copy.is_empty() && tombstone_lifetime_ms.is_some_and(|ms| behind_ms >= ms);
+            for batches in fetched.batches()?.chunk_by(|a, b| a.batch.leader_epoch == b.batch.leader_epoch) {
+                let last = batches[batches.len() - 1].batch;
+                let mut next = checkpoint.in_epoch(last.leader_epoch.0, self.copy.end);
+                next.needs_verification |= may_lack_tombstones;
+                if next != checkpoint {
+                    checkpoint::store(copy.admin, &[(copy.name.clone(), next.at(self.copy.end))]).await?;
+                    checkpoint = next;
+                }
+                self.append(copy, batches, last.next_offset().0).await?;
+            }
+        }
+        if self.copy.end >= self.stable_offset {
+            checkpoint.caught_up_ms = listed_ms;
+        }
+        self.checkpoint = Some(checkpoint);
+        Ok(())
+    }
+
+    async fn append(
+        &mut self,
+        copy: PartitionLog<'_>,
+        batches: &[FetchedBatch<'_>],
+        end_offset: i64,
+    ) -> Result<()> {
+        let mut buffer = CopyBuffer::starting_at(self.copy.end);
+        for FetchedBatch { batch, .. } in batches.iter().filter(|it| it.is_visible) {
+            buffer.push(batch, end_offset).map_err(|error| invalid_batch(batch.base_offset.0, error))?;
+        }
+        buffer.skip_to(end_offset);
+        copy.append_copied(&mut buffer).await?;
+        self.copy.end = buffer.next_offset();
+        Ok(())
+    }
+}

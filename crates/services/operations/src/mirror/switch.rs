@@ -1,0 +1,233 @@
+//! The switch-over. Groups are set before the topics are promoted, so a repeated run never moves a group of a promoted topic.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use headwater_client::TopicPartition;
+use headwater_client::admin::{AclBinding, AclResourceType, PatternType};
+use headwater_health::words::things;
+use serde::Serialize;
+
+use super::groups::MirroredGroup;
+use super::{Clusters, Comparison, Mirror};
+use crate::backup::cluster_state;
+use crate::backup::manifest::Manifest;
+use crate::error::{Error, Result};
+use crate::inventory::partition;
+use crate::partition_log::RETRY_TIMEOUT;
+use crate::{Observer, exact};
+
+/// Producers count as stopped if no end offset changes for this long.
+const QUIET_TIME: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct SwitchPlan {
+    /// The topics to promote.
+    pub topics: Vec<String>,
+    /// The offsets that are left to copy.
+    pub lag: i64,
+    /// The groups that get the source's offsets.
+    pub groups: Vec<String>,
+    /// The ACLs to create.
+    pub acls: Vec<String>,
+    pub quotas: usize,
+    /// What differs or is left out.
+    pub notes: BTreeSet<String>,
+    /// What the user must change first.
+    pub blockers: BTreeSet<String>,
+    /// The source's ACLs, quotas and group settings that are copied.
+    #[serde(skip)]
+    state: Manifest,
+    #[serde(skip)]
+    end_offsets: BTreeMap<TopicPartition, i64>,
+}
+
+fn refuse_if_any(heading: &str, causes: impl IntoIterator<Item = String>) -> Result<()> {
+    let causes = Vec::from_iter(causes);
+    if causes.is_empty() { Ok(()) } else { Err(Error::Refused(format!("{heading}\n{}", causes.join("\n")))) }
+}
+
+const NOT_SWITCHED: &str = "The switch-over is not possible yet. No topic was promoted.";
+
+impl SwitchPlan {
+    /// Fails with the blockers, if there are any.
+    pub fn check(&self) -> Result<()> {
+        refuse_if_any(NOT_SWITCHED, self.blockers.clone())
+    }
+}
+
+impl Mirror<'_> {
+    /// Changes neither cluster.
+    pub async fn plan_switch(&mut self) -> Result<SwitchPlan> {
+        self.read_topics().await?;
+        self.list_offsets().await;
+        let end_offsets = self.partitions.iter().map(|(name, it)| (name.clone(), it.source.end)).collect();
+        let mut plan = SwitchPlan { end_offsets, ..SwitchPlan::default() };
+        self.clusters.runtime.sleep(QUIET_TIME).await;
+        self.list_offsets().await;
+        let groups = self.read_groups().await?;
+        plan.blockers = self.blockers(&plan, &groups);
+        plan.topics =
+            self.topics.iter().filter(|(_, it)| !it.is_promoted).map(|(name, _)| name.clone()).collect();
+        plan.groups = groups.iter().map(|it| it.group.id.clone()).collect();
+        let status = self.status();
+        plan.lag = status.lag;
+        plan.notes = status.notes;
+        for group in &groups {
+            let topics = Vec::from_iter(BTreeSet::from_iter(group.ahead().map(|name| name.topic.as_str())));
+            if !topics.is_empty() {
+                plan.notes.insert(format!(
+                    "Group {} is ahead in the target in {}, and is moved back. To keep its offsets, add it to --set groups.exclude.",
+                    group.group.id,
+                    topics.join(", ")
+                ));
+            }
+        }
+        self.plan_cluster_state(&mut plan).await;
+        Ok(plan)
+    }
+
+    async fn plan_cluster_state(&self, plan: &mut SwitchPlan) {
+        let SwitchPlan { state, notes, groups, .. } = plan;
+        notes.extend(cluster_state::save(&self.clusters.source, state).await);
+        notes.insert("Users, delegation tokens and broker settings are not copied.".to_owned());
+        state.group_settings.retain(|id, _| {
+            (self.options.has_group)(id) && (!self.options.is_partial || groups.contains(id))
+        });
+        if self.options.is_partial {
+            let count = state.acls.len();
+            state.acls.retain(|acl| {
+                let pattern = AclBinding::from(acl.clone()).pattern;
+                match (pattern.pattern_type, pattern.resource_type) {
+                    (PatternType::Literal, AclResourceType::Topic) => self.topics.contains_key(&pattern.name),
+                    (PatternType::Literal, AclResourceType::Group) => groups.contains(&pattern.name),
+                    _ => false,
+                }
+            });
+            let acls = things((count - state.acls.len()) as u64, "other ACL");
+            let quotas = things(std::mem::take(&mut state.quotas).len() as u64, "quota");
+            notes.insert(format!("Not copied, because only some topics are selected: {acls} and {quotas}."));
+        }
+        plan.acls = state.acls.iter().map(|acl| AclBinding::from(acl.clone()).to_string()).collect();
+        plan.quotas = state.quotas.len();
+    }
+
+    fn blockers(&self, plan: &SwitchPlan, groups: &[MirroredGroup]) -> BTreeSet<String> {
+        let status = self.status();
+        let mut blockers = BTreeSet::from_iter(status.failures.into_iter().chain(status.outages));
+        if self.topics.is_empty() {
+            blockers.insert("No topic of the source matches.".to_owned());
+        }
+        for (name, mirrored) in
+            self.partitions.iter().filter(|(name, _)| self.topics[&name.topic].failure.is_none())
+        {
+            if plan.end_offsets.get(name) != Some(&mirrored.source.end) {
+                blockers
+                    .insert(format!("Topic {} still changes in the source. Stop its producers.", name.topic));
+            } else if mirrored.stable_offset < mirrored.source.end {
+                blockers.insert(format!(
+                    "{name} has an open transaction at offset {} in the source.",
+                    mirrored.stable_offset
+                ));
+            }
+        }
+        for MirroredGroup { group, source, target } in groups {
+            for (cluster, _) in
+                [("source", source), ("target", target)].iter().filter(|(_, it)| it.has_members)
+            {
+                blockers.insert(format!("Group {} has members in the {cluster}. Stop them.", group.id));
+            }
+        }
+        blockers
+    }
+
+    /// Carries out a plan. Returns what the target did not accept.
+    pub async fn switch(
+        &mut self,
+        plan: &SwitchPlan,
+        verifies_all: bool,
+        observer: &mut dyn Observer,
+    ) -> Result<Vec<String>> {
+        plan.check()?;
+        self.drain(plan.lag, observer).await?;
+        let mut comparison = Comparison::default();
+        for (name, mirrored) in &self.partitions {
+            let topic = &self.topics[&name.topic];
+            let was_promoted = topic.origins.end_offset(topic.source_id, 0).is_some();
+            if topic.is_copying()
+                && (verifies_all
+                    || was_promoted
+                    || mirrored.checkpoint.is_none_or(|it| it.needs_verification))
+            {
+                self.compare_records(name, &mut comparison).await;
+            }
+        }
+        comparison.results.iter().for_each(|result| observer.say(result));
+        refuse_if_any(NOT_SWITCHED, comparison.failures)?;
+
+        self.list_offsets().await;
+        let groups = self.read_groups().await?;
+        let short = self.partitions.iter().filter(|(_, it)| it.copy.end != it.source.end);
+        let short = short.map(|(name, it)| {
+            format!("{name} ends at {} in the source and at {} in the target.", it.source.end, it.copy.end)
+        });
+        refuse_if_any(NOT_SWITCHED, self.blockers(plan, &groups).into_iter().chain(short))?;
+        let mut omissions = Vec::from_iter(self.topics.values().flat_map(|it| &it.refused_settings).cloned());
+        let target = self.clusters.target.clone();
+        omissions.extend(cluster_state::restore_group_settings(&target, &plan.state, None).await?);
+        for group in &groups {
+            let failure = group.overwrite(&target).await.err();
+            refuse_if_any(NOT_SWITCHED, failure.map(|error| format!("Group {}: {error}", group.group.id)))?;
+        }
+        self.promote().await?;
+
+        self.read_topics().await?;
+        self.list_offsets().await;
+        // The ACLs are last, because they can deny this user the other steps.
+        omissions.extend(cluster_state::restore_quotas(&target, &plan.state.quotas).await?);
+        let acls = plan.state.acls.iter().cloned().map(AclBinding::from).collect();
+        omissions.extend(cluster_state::restore_acls(&target, acls).await?);
+        refuse_if_any(
+            "The topics are promoted, but the last check of the source failed.",
+            self.blockers(plan, &[]),
+        )?;
+        Ok(omissions)
+    }
+
+    async fn drain(&mut self, lag: i64, observer: &mut dyn Observer) -> Result<()> {
+        let runtime = self.clusters.runtime.clone();
+        let mut deadline = runtime.now() + RETRY_TIMEOUT;
+        // Loading a checkpoint checks the source for a truncation.
+        self.partitions.values_mut().for_each(|it| it.checkpoint = None);
+        let status = self
+            .run(|status| {
+                observer.progress("offsets", (lag - status.lag).max(0).cast_unsigned(), lag.cast_unsigned());
+                if status.outages.is_empty() {
+                    deadline = runtime.now() + RETRY_TIMEOUT;
+                }
+                if status.is_settled || runtime.now() > deadline {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            })
+            .await?;
+        refuse_if_any(NOT_SWITCHED, status.failures.into_iter().chain(status.outages))
+    }
+
+    async fn promote(&self) -> Result<()> {
+        let Clusters { runtime, target, .. } = &self.clusters;
+        let topics = self.topics.iter().filter(|(_, it)| !it.is_promoted).map(|(name, topic)| {
+            let ends = (0..topic.partition_count as i32)
+                .map(|index| self.partitions[&partition(name, index)].copy.end);
+            (
+                name.clone(),
+                exact::origins(&topic.saved.settings).of_copy(topic.source_id, &Vec::from_iter(ends)),
+            )
+        });
+        exact::promote(runtime, target, &Vec::from_iter(topics)).await?;
+        self.delete_checkpoints().await
+    }
+}

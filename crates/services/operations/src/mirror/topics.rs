@@ -1,0 +1,233 @@
+//! Finds the topics to mirror, creates their copies, and copies their settings.
+
+use std::collections::BTreeMap;
+
+use headwater_client::admin::{
+    IsolationLevel, NewPartitions, NewTopic, OffsetSpec, TopicDescription, TopicOrigins,
+};
+use headwater_client::{Admin, ErrorCode, Uuid};
+
+use super::{COPY_AGAIN, Clusters, Mirror};
+use crate::backup::{SCHEMAS_TOPIC, manifest, settings};
+use crate::error::{Error, Result, all};
+use crate::exact;
+use crate::inventory::{TopicSettings, offsets, partition};
+
+#[derive(Default)]
+pub(super) struct MirroredTopic {
+    pub source_id: Uuid,
+    /// Zero until the target has a copy.
+    pub copy_id: Uuid,
+    pub partition_count: usize,
+    /// Of the target's topic with this name, whether or not it is a copy.
+    pub target_partition_count: usize,
+    /// The name and the settings in the source.
+    pub saved: manifest::Topic,
+    /// The origins of the copy.
+    pub origins: TopicOrigins,
+    pub is_promoted: bool,
+    /// Why the topic is stopped. It stays until either topic is replaced.
+    pub failure: Option<String>,
+    pub refused_settings: Vec<String>,
+    has_current_settings: bool,
+}
+
+impl MirroredTopic {
+    pub(super) fn is_copying(&self) -> bool {
+        self.failure.is_none() && !self.is_promoted && !self.copy_id.is_zero()
+    }
+
+    fn stop(&mut self, cause: &str) {
+        self.failure = Some(format!("Topic {} is not mirrored: {cause}", self.saved.name));
+    }
+}
+
+/// The settings are `None` if the user may not read them.
+type Described = (TopicDescription, Option<TopicSettings>);
+
+/// The selected topics of a cluster, and the names of the others.
+async fn describe(
+    admin: &Admin,
+    is_selected: &dyn Fn(&str) -> bool,
+) -> Result<(BTreeMap<String, Described>, Vec<String>)> {
+    let names =
+        admin.list_topics(false).await?.into_iter().map(|it| it.name).filter(|name| !name.starts_with("__"));
+    let (selected, others): (Vec<_>, _) = names.partition(|name| is_selected(name));
+    let mut topics = BTreeMap::new();
+    if !selected.is_empty() {
+        let mut settings = TopicSettings::of_readable(admin, &selected, None).await?;
+        for (name, described) in admin.describe_topics(&selected).await? {
+            topics.insert(name.clone(), (described?, settings.remove(&name)));
+        }
+    }
+    Ok((topics, others))
+}
+
+impl Mirror<'_> {
+    /// Reads the topics of both clusters, and changes neither.
+    pub(super) async fn read_topics(&mut self) -> Result<()> {
+        let (sources, mut omitted) = describe(&self.clusters.source, self.options.has_topic).await?;
+        let (mut targets, _) = describe(&self.clusters.target, self.options.has_topic).await?;
+        self.topics.retain(|name, _| sources.contains_key(name));
+        for (name, source) in sources {
+            let mut topic = self.compare(&name, source, targets.remove(&name)).await?;
+            let identity = |it: &MirroredTopic| (it.source_id, it.copy_id, it.is_promoted);
+            let known = self
+                .topics
+                .remove(&name)
+                .filter(|it| identity(it) == identity(&topic) && !it.copy_id.is_zero());
+            for index in 0..topic.partition_count as i32 {
+                let mirrored = self.partitions.entry(partition(&name, index)).or_default();
+                if known.is_none() {
+                    mirrored.checkpoint = None;
+                }
+            }
+            if let Some(known) = known {
+                topic.failure = topic.failure.or(known.failure);
+                topic.refused_settings = known.refused_settings;
+                topic.has_current_settings = known.has_current_settings
+                    && known.saved.settings == topic.saved.settings
+                    && known.saved.inherited_settings == topic.saved.inherited_settings;
+            }
+            self.topics.insert(name, topic);
+        }
+        self.partitions.retain(|name, _| {
+            self.topics.get(&name.topic).is_some_and(|it| (name.partition.0 as usize) < it.partition_count)
+        });
+        targets.retain(|_, (_, settings)| settings.as_ref().is_some_and(TopicSettings::is_marked));
+        self.notes = targets
+            .keys()
+            .map(|name| format!("The source has no topic {name}, so its copy is not promoted."))
+            .collect();
+        if !omitted.is_empty() {
+            omitted.sort();
+            self.notes.insert(format!("These topics are not mirrored: {}.", omitted.join(", ")));
+        }
+        Ok(())
+    }
+
+    async fn compare(
+        &self,
+        name: &str,
+        (source, settings): Described,
+        target: Option<Described>,
+    ) -> Result<MirroredTopic> {
+        let mut topic = MirroredTopic {
+            source_id: source.id,
+            partition_count: source.partitions.len(),
+            saved: manifest::Topic { name: name.to_owned(), ..manifest::Topic::default() },
+            ..MirroredTopic::default()
+        };
+        match settings {
+            Some(settings) => settings::save(&settings, &mut topic.saved),
+            None => topic.stop("the user lacks DESCRIBE_CONFIGS in the source."),
+        }
+        let Some((target, settings)) = target else { return Ok(topic) };
+        // Cluster ids do not show this: many clusters are formatted with the id from an example.
+        if target.id == source.id {
+            return Err(Error::Refused(format!(
+                "The source and the target are the same cluster: {name} has the same topic id in both."
+            )));
+        }
+        let Some(settings) = settings else {
+            topic.stop("the user lacks DESCRIBE_CONFIGS in the target.");
+            return Ok(topic);
+        };
+        topic.target_partition_count = target.partitions.len();
+        topic.origins = exact::origins(&settings.values);
+        if topic.origins.nearest() == Some(source.id) {
+            topic.copy_id = target.id;
+            topic.is_promoted = !settings.is_marked();
+        } else if let Some(id) = topic.origins.nearest().filter(|_| settings.is_marked()) {
+            topic.stop(&format!("it was recreated in the source, or the copy has another source: its origin is {id}. {COPY_AGAIN}"));
+        } else {
+            let partitions = Vec::from_iter(target.partitions.iter().map(|it| partition(name, it.index)));
+            let ends = offsets(
+                &self.clusters.target,
+                &partitions,
+                OffsetSpec::Latest,
+                IsolationLevel::ReadUncommitted,
+            )
+            .await?;
+            if ends.values().any(|end| end.offset > 0) {
+                let conflict =
+                    if name == SCHEMAS_TOPIC { "schemas, whose ids may conflict" } else { "records" };
+                topic.stop(&format!("the target has its own {conflict}. Delete the topic there, or leave it out with --set topics.exclude={name}."));
+            }
+        }
+        if topic.failure.is_none()
+            && !topic.is_promoted
+            && topic.target_partition_count > topic.partition_count
+        {
+            topic.stop(&format!("it has more partitions in the target, so keys would move. {COPY_AGAIN}"));
+        }
+        Ok(topic)
+    }
+
+    /// Gives each topic a copy with its partitions and settings.
+    pub(super) async fn update_topics(&mut self) -> Result<()> {
+        self.read_topics().await?;
+        self.create_copies().await?;
+        for topic in self.topics.values_mut().filter(|it| it.is_copying() && !it.has_current_settings) {
+            topic.refused_settings =
+                settings::restore(&self.clusters.target, std::slice::from_ref(&topic.saved)).await?;
+            topic.has_current_settings = true;
+        }
+        Ok(())
+    }
+
+    async fn create_copies(&mut self) -> Result<()> {
+        let Clusters { runtime, target, .. } = &self.clusters;
+        let incomplete = self.topics.iter().filter(|(_, it)| {
+            it.failure.is_none()
+                && !it.is_promoted
+                && (it.copy_id.is_zero() || it.target_partition_count < it.partition_count)
+        });
+        let names = Vec::from_iter(incomplete.map(|(name, _)| name.clone()));
+        if names.is_empty() {
+            return Ok(());
+        }
+        if let Some(obstacle) = exact::obstacle(target, &names).await? {
+            return Err(Error::Refused(format!("The target cannot keep the source's offsets: {obstacle}.")));
+        }
+        let mut created = Vec::new();
+        let mut refused = BTreeMap::new();
+        for name in names {
+            match self.create_copy(&name).await {
+                Err(Error::Refused(cause)) => refused.extend([(name, cause)]),
+                outcome => created.push(outcome.map(|()| (name.clone(), self.topics[&name].source_id))?),
+            }
+        }
+        exact::mark(runtime, target, &created).await?;
+        self.read_topics().await?;
+        for (name, cause) in refused {
+            if let Some(topic) = self.topics.get_mut(&name) {
+                topic.stop(&format!("the target cannot create {cause}"));
+            }
+        }
+        Ok(())
+    }
+
+    async fn create_copy(&self, name: &str) -> Result<()> {
+        let target = &self.clusters.target;
+        let topic = &self.topics[name];
+        let total = topic.partition_count as i32;
+        if topic.target_partition_count == 0 {
+            let new = NewTopic {
+                partitions: Some(total),
+                replication_factor: self.options.replication_factor,
+                configs: vec![(exact::MARK.to_owned(), Some(true.to_string()))],
+                ..NewTopic::new(name)
+            };
+            all(target.create_topics(vec![new], false).await?)?;
+        } else if topic.target_partition_count < topic.partition_count {
+            let more = NewPartitions { topic: name.to_owned(), total, assignments: None };
+            let mut outcomes = target.create_partitions(vec![more], false).await?;
+            // The broker that described the topic may not have known the partitions yet.
+            outcomes
+                .retain(|(_, it)| !it.as_ref().is_err_and(|error| error.is(ErrorCode::InvalidPartitions)));
+            all(outcomes)?;
+        }
+        Ok(())
+    }
+}
