@@ -278,6 +278,25 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Named { names: &["handover"], run: "conformance/services/postgres/run $part" },
     },
     Area {
+        name: "disaster",
+        what: "a platform with 30 transactional producers is backed up under load, destroyed and restored",
+        build: &[RELEASE],
+        parts: Parts::Counted {
+            total: 50,
+            count: 10,
+            run: "conformance/scenarios/copies/run disaster $from $count 30",
+        },
+    },
+    Area {
+        name: "migration",
+        what: "an exact mirror and its switch-over from Apache Kafka, under load and with kills",
+        build: &[RELEASE],
+        parts: Parts::Named {
+            names: &["reference", "3.9.1"],
+            run: "conformance/scenarios/copies/run migration $part",
+        },
+    },
+    Area {
         name: "operations",
         what: "balancing, a restart, the doctor, backup and restore on four brokers of either kind, under load from librdkafka",
         build: &[RELEASE],

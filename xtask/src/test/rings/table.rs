@@ -370,6 +370,7 @@ pub const RINGS: &[Suite] = &[
         run: "conformance/services/connectors/run mariadb redis http salesforce mirror registry",
         ..RING
     },
+    Suite { name: "disaster", run: "conformance/scenarios/copies/run disaster", ..RING },
     Suite {
         name: "jdbc",
         after: WITH_TESTS,
