@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use headwater_change_events::{Batch, POLL_WAIT, partition};
 use headwater_connect_data::{Record, Result};
-use headwater_connector_api::{Boundary, Context, SourceBatch, SourceOffsets, SourceTask, async_trait};
+use headwater_connector_api::{
+    Boundary, Context, Fields, Signal, SignalTopic, SourceBatch, SourceOffsets, SourceTask, async_trait,
+};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::events::Events;
@@ -17,7 +19,7 @@ use crate::server::{Connection, Server};
 use crate::settings::Settings;
 use crate::snapshot::Snapshot;
 use crate::stream::Stream;
-use crate::{inspection, startup};
+use crate::{inspection, selection, startup};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -45,11 +47,14 @@ pub struct Task {
     /// The last offset that went into `ready`.
     reported: Option<Offset>,
     next_poll: Option<Instant>,
+    /// The value of [`selection::FIELD`].
+    selection: String,
 }
 
 impl Task {
     pub async fn start(settings: Settings, offsets: &SourceOffsets, context: Context) -> Result<Self> {
-        let stored = offsets.get(&partition(settings.common.prefix())).map(Offset::parse).transpose()?;
+        let fields = offsets.get(&partition(settings.common.prefix()));
+        let stored = fields.map(Offset::parse).transpose()?;
         let mut schemas = Schemas::load(
             offsets,
             settings.common.prefix(),
@@ -70,7 +75,19 @@ impl Task {
             (offset, Some(snapshot)) => Phase::Snapshot(snapshot, offset),
             (offset, None) => Phase::BeforeStream(offset),
         };
-        Ok(Self { session, schemas, phase, ready: VecDeque::new(), reported: None, next_poll: None })
+        if let (Phase::BeforeStream(_), Some(fields)) = (&phase, fields) {
+            selection::warn_of_added_tables(fields, &session).await?;
+        }
+        let selection = selection::to_text(&session.settings);
+        Ok(Self {
+            session,
+            schemas,
+            phase,
+            selection,
+            ready: VecDeque::new(),
+            reported: None,
+            next_poll: None,
+        })
     }
 
     async fn advance(&mut self) -> Result<()> {
@@ -115,7 +132,8 @@ impl Task {
         let prefix = self.session.settings.common.prefix();
         let position = |offset: &Offset| {
             let mut offsets = SourceOffsets::new();
-            offsets.set(partition(prefix), offset.to_fields());
+            offsets
+                .set(partition(prefix), offset.to_fields().with(selection::FIELD, self.selection.as_str()));
             offsets
         };
         if let Some(definitions) = self.schemas.take_changes(prefix) {
@@ -148,6 +166,26 @@ impl SourceTask for Task {
             _ => Boundary::Commit,
         };
         Ok(self.ready.pop_front().unwrap_or(SourceBatch { boundary, ..SourceBatch::default() }))
+    }
+
+    async fn end_position(&mut self) -> Result<Fields> {
+        let position = Connection::open(&self.session.settings).await?.position(&self.session.server).await?;
+        Ok(Offset { position, ..Offset::default() }.to_fields())
+    }
+
+    async fn has_reached(&mut self, position: &Fields) -> Result<bool> {
+        let Phase::Stream(stream) = &mut self.phase else { return Ok(false) };
+        Ok(self.ready.is_empty() && stream.has_reached(&Offset::parse(position)?.position).await?)
+    }
+
+    fn signal_topic(&self) -> Option<SignalTopic> {
+        let Phase::Stream(stream) = &self.phase else { return None };
+        stream.signal_topic()
+    }
+
+    async fn signal(&mut self, signal: Signal) -> Result<()> {
+        let Phase::Stream(stream) = &mut self.phase else { return Ok(()) };
+        stream.signal(signal).await
     }
 
     async fn stop(&mut self) {

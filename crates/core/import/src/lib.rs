@@ -7,22 +7,26 @@
 //!
 //! **It does not know** topics, producers or the registry: the caller passes the schemas.
 
+mod checksum;
 mod csv;
 mod error;
 mod export;
 mod importer;
 mod json;
 mod options;
+mod row_parser;
 mod table;
 #[cfg(test)]
 mod tests;
 mod text;
 
+pub use checksum::checksum;
 pub use error::{Error, ErrorKind, Warning};
 pub use export::is_export;
 pub use headwater_schema::DecimalSeparator;
 pub use importer::Importer;
 pub use options::{Format, KeySource, Options, RegisteredSchema};
+pub use row_parser::{RowParser, RowState, declared_delimiter, detect_delimiter};
 
 /// The longest line, CSV row or JSON value. An array counts as one value.
 const MAX_ITEM_BYTES: usize = 64 << 20;

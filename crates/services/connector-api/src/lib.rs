@@ -19,26 +19,32 @@
 
 mod connector;
 mod context;
+mod file_path;
 mod files;
 mod numbers;
 mod offsets;
 mod problem;
 mod put;
 pub mod reporter;
+mod signals;
 mod sink;
 mod source;
 pub mod suite;
+pub mod tables;
+mod warnings;
 
 pub use async_trait::async_trait;
 pub use headwater_connect_data::{ConnectError, Properties, Result};
 
 pub use connector::{Connector, Plugin};
 pub use context::{Context, Progress, Report};
+pub use file_path::FilePath;
 pub use files::FileAccess;
 pub use numbers::first_inexact_number;
 pub use offsets::{Fields, SourceOffsets};
 pub use problem::Problem;
 pub use put::{BadRecords, PutContext, PutHost};
+pub use signals::{Signal, SignalTopic};
 pub use sink::{Durable, Flush, Partition, SinkConnector, SinkRecord, SinkTask, TopicInfo};
 pub use source::{
     Boundary, RecordFailure, SourceBatch, SourceConnector, SourceTask, WriteObserver, WrittenRun,

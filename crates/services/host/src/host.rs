@@ -9,7 +9,9 @@ use headwater_client::{ErrorCode, Target};
 use tokio::runtime::Runtime;
 use tokio::sync::OnceCell;
 
+use crate::audit::AuditLog;
 use crate::authentication::{Authenticator, basic_authorization};
+use crate::base_path;
 use crate::caller::metadata_request;
 use crate::clients::Clients;
 use crate::config::{Config, Options};
@@ -21,7 +23,9 @@ use crate::http::request::Handler;
 use crate::http::routes::{Mount, Routes};
 use crate::listener::{Listeners, usual_ports};
 use crate::metrics::Metrics;
+use crate::oidc::RelyingParty;
 use crate::peers::Peers;
+use crate::reports::Reporters;
 use crate::service::Service;
 use crate::sessions::Sessions;
 use crate::settings::Settings;
@@ -66,6 +70,7 @@ impl Config {
     /// # Errors
     /// What cannot be used, and why.
     pub fn check_files(&self) -> Result<(), StartError> {
+        RelyingParty::new(self, 0)?;
         Loaded::of(self).map(drop)
     }
 }
@@ -86,6 +91,8 @@ impl Host {
     /// Invalid client properties, an unusable key store, or the system refuses threads.
     pub fn start(config: &Config, listeners: Listeners) -> Result<Self, StartError> {
         let Loaded { base, tls, peers } = Loaded::of(config)?;
+        let relying_party = RelyingParty::new(config, listeners.port())?;
+        let uses_https = config.encrypts() || relying_party.as_ref().is_some_and(RelyingParty::is_encrypted);
         let runtime = new_runtime().map_err(|error| StartError::about("the services' threads", error))?;
         let handle = runtime.handle().clone();
         let _entered = handle.enter();
@@ -98,19 +105,26 @@ impl Host {
                 .then(|| Authenticator::new(Clients::new(&base, "callers"), &config.host)),
             own_authorization: basic_authorization(&config.options.client),
             client_properties: config.options.client.clone(),
-            sessions: Sessions::new(listeners.port(), config.encrypts()),
+            sessions: Sessions::new(listeners.port(), uses_https),
+            relying_party,
+            audit: AuditLog::new(&config.host, listeners.advertised(config).to_string()),
             prefixes: config
                 .services
                 .iter()
                 .map(|(service, _)| (service.name, config.prefix(service)))
                 .collect(),
             metrics: Metrics::default(),
+            reporters: Reporters::default(),
+            base_path: base_path::normalize(&config.host),
             scheme: config.scheme(),
             advertised: listeners.advertised(config),
             directory: config.host.text("dir").map(PathBuf::from),
             state: OnceCell::new(),
             stored_work: Mutex::new(Some(Vec::new())),
         });
+        if let Some(audit) = common.audit.clone() {
+            audit.start(&common, Clients::new(&base, "audit"));
+        }
         let server = Server::new(&config.host, Handler::new(config, Arc::clone(&common)), tls);
         common.metrics.add_collector(Box::new(server.collector()));
         let host = Self {

@@ -69,7 +69,7 @@ const MEMBERS: &[Client] = &[
 ];
 
 /// All suites.
-pub const RINGS: &[Suite] = &[
+pub const SUITES: &[Suite] = &[
     Suite {
         name: "install",
         after: &[],
@@ -297,6 +297,7 @@ pub const RINGS: &[Suite] = &[
         run: "conformance/services/console/run headwater connectors",
         ..RING
     },
+    Suite { name: "console-sign-on", run: "conformance/services/console/run headwater sign-on", ..RING },
     Suite {
         name: "console-clusters",
         run: "conformance/services/console/run headwater secured outage",
@@ -367,7 +368,7 @@ pub const RINGS: &[Suite] = &[
     },
     Suite {
         name: "connectors",
-        run: "conformance/services/connectors/run mariadb redis http salesforce mirror registry",
+        run: "conformance/services/connectors/run mariadb redis http salesforce mirror mirror-msk registry",
         ..RING
     },
     Suite { name: "disaster", run: "conformance/scenarios/copies/run disaster", ..RING },
@@ -399,7 +400,7 @@ pub const RINGS: &[Suite] = &[
     },
     Suite {
         name: "round-trip",
-        run: "conformance/services/round-trip/run postgresql && conformance/services/round-trip/run mariadb --seeds 2",
+        run: "conformance/services/round-trip/run postgresql --planted && conformance/services/round-trip/run mariadb --seeds 2",
         ..RING
     },
     Suite {

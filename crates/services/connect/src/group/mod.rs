@@ -53,9 +53,8 @@ pub(crate) struct Membership<'a> {
 impl<'a> Membership<'a> {
     /// It joins when it is run.
     pub(crate) fn new(worker: &'a Worker) -> Result<Self> {
-        let machine = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
         let own = Member {
-            identity: format!("{}/{}", machine.trim(), worker.id),
+            identity: format!("{}/{}", headwater_host::host_name(), worker.id),
             url: worker.url.clone(),
             tasks: BTreeSet::new(),
         };
@@ -224,6 +223,14 @@ async fn describe(admin: &SharedAdmin, group: &str) -> Option<DescribedGroup> {
         DescribeGroupsRequest { groups: vec![group.to_owned()], ..Default::default() },
     );
     admin.run(async move |admin| admin.call(&target, &request).await).await.flatten().ok()?.groups.pop()
+}
+
+/// The ids of the group's workers; none during a rebalance, or if the coordinator does not respond.
+pub(crate) async fn worker_ids(worker: &Worker) -> Vec<String> {
+    let members =
+        describe(&worker.admin, worker.config.text("group.id")).await.into_iter().flat_map(|it| it.members);
+    let members = members.filter_map(|it| serde_json::from_slice::<Member>(&it.member_metadata).ok());
+    members.filter_map(|it| Some(it.identity.split_once('/')?.1.to_owned())).collect()
 }
 
 /// The message for the operator, if Java workers are members of the group.
