@@ -81,6 +81,7 @@ mod audit_writer;
 pub mod authorizer;
 pub mod broker;
 pub mod client_quotas;
+mod commit_pause;
 mod concurrent;
 pub mod connection;
 mod controller_calls;

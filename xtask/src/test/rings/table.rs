@@ -371,6 +371,7 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/services/connectors/run mariadb redis http salesforce mirror mirror-msk registry",
         ..RING
     },
+    Suite { name: "disaster", run: "conformance/scenarios/copies/run disaster", ..RING },
     Suite {
         name: "jdbc",
         after: WITH_TESTS,
