@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import org.apache.kafka.common.utils.Exit;
+// Kafka 4.4 moved Exit from the first of these packages to the second.
+import org.apache.kafka.common.utils.*;
+import org.apache.kafka.common.utils.internals.*;
 
 /** Runs Apache Kafka's tools inside this JVM, several at a time: an exit becomes a number, what is printed a text. */
 final class Tool {
@@ -28,7 +30,7 @@ final class Tool {
     private static final Map<String, String> CLASSES = Map.ofEntries(
         Map.entry("kafka-acls", "org.apache.kafka.tools.AclCommand"),
         Map.entry("kafka-topics", "org.apache.kafka.tools.TopicCommand"),
-        Map.entry("kafka-configs", "kafka.admin.ConfigCommand"),
+        Map.entry("kafka-configs", Tool.class.getResource("/kafka/admin/ConfigCommand.class") != null ? "kafka.admin.ConfigCommand" : "org.apache.kafka.tools.ConfigCommand"),
         Map.entry("kafka-get-offsets", "org.apache.kafka.tools.GetOffsetShell"),
         Map.entry("kafka-delete-records", "org.apache.kafka.tools.DeleteRecordsCommand"),
         Map.entry("kafka-log-dirs", "org.apache.kafka.tools.LogDirsCommand"),

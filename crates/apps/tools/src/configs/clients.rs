@@ -91,7 +91,7 @@ fn refused(what: &str, names: &str) -> Stop {
         .into()
 }
 
-/// Rejects keys that are neither quotas nor, for users, SCRAM mechanisms. Lists in the error use Scala's formatting.
+/// Rejects keys that are neither quotas nor, for users, SCRAM mechanisms.
 fn check(changes: &Changes, of_client: bool) -> Result<(), Stop> {
     let what = |verb: &str| match of_client {
         true => format!("Only quota configs can be {verb} for 'clients'"),
@@ -115,11 +115,11 @@ fn check(changes: &Changes, of_client: bool) -> Result<(), Stop> {
     let added = hash_order(changes.added.iter().map(|(key, _)| key).collect(), |key| string_hash(key));
     let added = unexpected(added);
     if !added.is_empty() {
-        return Err(refused(&what("added"), &format!("Set({})", added.join(", "))));
+        return Err(refused(&what("added"), &added.join(",")));
     }
     let deleted = unexpected(changes.deleted.iter().collect());
     if !deleted.is_empty() {
-        return Err(refused(&what("deleted"), &format!("ArrayBuffer({})", deleted.join(", "))));
+        return Err(refused(&what("deleted"), &deleted.join(",")));
     }
     Ok(())
 }
