@@ -27,7 +27,7 @@ public class Choices {
         int dice;
 
         Loaded(int batchSize) {
-            super(new LogContext(), "t", batchSize);
+            super(new LogContext(), "t", batchSize, false, "");
         }
 
         @Override
@@ -56,7 +56,7 @@ public class Choices {
                         queued[i] = Integer.parseInt(words[i + 2]);
                         ids[i] = i;
                     }
-                    sticky.updatePartitionLoadStats(queued, ids, words.length - 2);
+                    sticky.updatePartitionLoadStats(queued, ids, new String[ids.length], words.length - 2);
                 }
                 case "key" -> {
                     byte[] key = HexFormat.of().parseHex(words[1].substring(1));

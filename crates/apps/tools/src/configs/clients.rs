@@ -63,7 +63,7 @@ pub(super) async fn alter(
         let unknown: Vec<&str> =
             keys.iter().filter(|key| !quotas::is_ip_key(key)).map(|key| key.as_str()).collect();
         if !unknown.is_empty() {
-            return Err(refused("Only connection quota configs can be added for 'ips'", &unknown.join(",")));
+            return Err(refused("Only connection quota configs can be added for 'ips'", &unknown.join(", ")));
         }
         return quotas::alter(admin, kinds, names, &changes.added, &changes.deleted).await;
     }
