@@ -89,8 +89,7 @@ async fn add_java_connectors(
     // A request that is forwarded to the leader lists the native connectors too.
     worker.configs.table.read(|configs| listing.retain(|name, _| !configs.connectors.contains_key(name)));
     for (name, connector) in listing {
-        let location = connectors::location(instance, &name);
-        let path = format!("{}/topics", location.trim_start_matches(&instance.context.advertised_url()));
+        let path = format!("/connectors/{}/topics", headwater_http::percent_encode(&name));
         // Topic tracking can be disabled.
         let mut used: BTreeMap<String, ActiveTopics> =
             get(java, worker, &headers, &path).await.unwrap_or_default();
