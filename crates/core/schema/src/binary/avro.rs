@@ -64,7 +64,7 @@ impl<'a> Reader<'a> {
 
     pub fn boolean(&mut self) -> Result<bool, DecodeError> {
         match self.array()? {
-            [byte @ 2..] if self.is_strict() => Err(stop(format_args!("{byte} is not a boolean"))),
+            [byte @ 2..=255] if self.is_strict() => Err(stop(format_args!("{byte} is not a boolean"))),
             [byte] => Ok(byte != 0),
         }
     }
