@@ -92,7 +92,7 @@ settings! {
         time_zone: Named<Zone> = string(flavor.name("db.timezone", "use.time.zone")).default("UTC");
         .group("Writes");
         /// How a record is written. Only upsert and update tolerate repeated records.
-        insert_mode: InsertMode = insert_mode.default("insert").high();
+        insert_mode: InsertMode = string("insert.mode").default("insert").high();
         /// Where the primary key comes from.
         key_mode: KeyMode = string(flavor.key_mode()).default("none").high();
         /// The fields of the primary key; by default all fields of the key or value.
@@ -183,7 +183,7 @@ impl Settings {
         let settings = Self::new(flavor, &config, connection::database(&config.connection, context)?);
         let (key_mode, key_fields) = (flavor.key_mode(), flavor.key_fields());
         if settings.insert_mode != InsertMode::Insert && settings.key_mode == KeyMode::None {
-            let mode = config.string("insert.mode");
+            let mode = config.insert_mode;
             return Err(Problem::error(
                 key_mode,
                 format!("insert.mode={mode} needs a primary key: set {key_mode}."),
