@@ -28,6 +28,7 @@ use headwater_protocol::messages::offset_delete_request::OffsetDeleteRequest;
 use headwater_protocol::messages::remove_raft_voter_request::RemoveRaftVoterRequest;
 use headwater_protocol::messages::renew_delegation_token_request::RenewDelegationTokenRequest;
 use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerRequest;
+use headwater_protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use headwater_protocol::messages::update_features_request::UpdateFeaturesRequest;
 
 use crate::changes::{Audited, Change, ChangeList, Changes, Results};
@@ -69,6 +70,7 @@ pub(crate) fn reader(api: ApiKey) -> Option<ReadRequest> {
         ApiKey::DeleteShareGroupOffsets => Changes::read::<DeleteShareGroupOffsetsRequest>,
         ApiKey::UpdateFeatures => Changes::read::<UpdateFeaturesRequest>,
         ApiKey::UnregisterBroker => Changes::read::<UnregisterBrokerRequest>,
+        ApiKey::UnregisterController => Changes::read::<UnregisterControllerRequest>,
         ApiKey::AddRaftVoter => Changes::read::<AddRaftVoterRequest>,
         ApiKey::RemoveRaftVoter => Changes::read::<RemoveRaftVoterRequest>,
         _ => return None,
@@ -523,6 +525,12 @@ impl Audited for UpdateFeaturesRequest {
 impl Audited for UnregisterBrokerRequest {
     fn changes(&self) -> ChangeList {
         ChangeList::from_iter([change(format!("BROKER {}", self.broker_id), String::new())])
+    }
+}
+
+impl Audited for UnregisterControllerRequest {
+    fn changes(&self) -> ChangeList {
+        ChangeList::from_iter([change(format!("CONTROLLER {}", self.controller_id), String::new())])
     }
 }
 
