@@ -1,1 +1,0 @@
-import"./CrYSCej8.js";import{o,s}from"./CnP_yob_.js";import{f as n}from"./40AaUhm7.js";var r={name:`search`,size:24,node:[[`path`,{d:`m21 21-4.34-4.34`}],[`circle`,{cx:`11`,cy:`11`,r:`8`}]]};r.node;var i=new Set([`$$slots`,`$$events`,`$$legacy`]);function a(a,e){let t=o(e,i);n(a,s(()=>t,{get icon(){return r}}))}export{a as t};

@@ -1,1 +1,0 @@
-import"./CrYSCej8.js";import{B as e,R as n}from"./CnP_yob_.js";import{t}from"./BmvkFH-t.js";var r=e(`<p>Run the service <code>registry</code> beside the console, or set <code>headwater.console.schema.registry.url</code> to yours.</p>`);function i(e){t(e,{title:`No Schema Registry`,children:(e,t)=>{var i=r();n(e,i)},$$slots:{default:!0}})}export{i as t};

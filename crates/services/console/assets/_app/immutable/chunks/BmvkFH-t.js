@@ -1,1 +1,0 @@
-import"./CrYSCej8.js";import{B as e,Dt as s,R as n,dt as r,j as i,kt as a,st as o}from"./CnP_yob_.js";import{t}from"./tCiQLIme.js";var c=e(`<div class="ss8lswq"><h2 class="lead ss8lswq"><!></h2> <!></div>`);function l(e,l){var u=c(),d=o(u),f=o(d);t(f,{get text(){return l.title}}),s(d);var p=r(d,2);i(p,()=>l.children??a),s(u),n(e,u)}export{l as t};

@@ -1,1 +1,0 @@
-import{lt as e}from"./CnP_yob_.js";e(),typeof window<`u`&&((globalThis.__svelte??={}).v??=new Set).add(`5`);

@@ -1,1 +1,0 @@
-import"./CrYSCej8.js";import{o,s}from"./CnP_yob_.js";import{f as n}from"./40AaUhm7.js";var r={name:`chevron-down`,size:24,node:[[`path`,{d:`m6 9 6 6 6-6`}]]};r.node;var i=new Set([`$$slots`,`$$events`,`$$legacy`]);function a(a,e){let t=o(e,i);n(a,s(()=>t,{get icon(){return r}}))}export{a as t};

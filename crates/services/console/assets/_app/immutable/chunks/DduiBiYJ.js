@@ -1,1 +1,0 @@
-import{St as e}from"./CnP_yob_.js";var[t,n]=e();export{t as n,n as t};

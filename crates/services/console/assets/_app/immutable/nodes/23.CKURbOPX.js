@@ -1,1 +1,0 @@
-import"../chunks/CrYSCej8.js";import{Tt as e,q as i,wt as a,xt as r}from"../chunks/CnP_yob_.js";import{t}from"../chunks/DoEc1OPJ.js";import{n}from"../chunks/DduiBiYJ.js";function o(o,s){e(s,!0);let c=n();{let e=r(()=>c.forbidden(`ALTER_CONFIGS`));t(o,{get api(){return c.api},get forbidden(){return i(e)},onsaved:()=>c.details.refresh()})}a()}export{o as component};
