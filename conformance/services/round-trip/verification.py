@@ -56,7 +56,9 @@ class Scenario:
         self.worker.stop_connector("source")
         self.worker.put("source", self.source | settings)
         self.worker.request("PUT", "/connectors/source/resume")
-        self.await_change()
+        # The last poll of the previous task may get the first change.
+        for _ in range(2):
+            self.await_change()
 
     def await_change(self) -> None:
         """Returns when the source has written all earlier changes."""

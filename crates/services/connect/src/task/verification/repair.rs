@@ -65,8 +65,11 @@ impl<'a> Repair<'a> {
             }
             Ok(())
         })?;
+        let reads = self.encoded.records.len();
         // The deletes get a present log position, and a table that has been renamed or dropped gets none.
         self.plan_deletes(keys, tables.list(properties, context).await?).await?;
+        // Deletes go first, because an extra row may hold a unique value that a missing row needs in a sink.
+        self.encoded.records.rotate_left(reads);
         self.write().await
     }
 
