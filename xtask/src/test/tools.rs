@@ -77,8 +77,8 @@ mod tests {
     use super::super::rings::with_prerequisites;
     use super::*;
 
-    fn reported(suite: &str, absent: &[&str]) -> Vec<String> {
-        missing(&with_prerequisites(|suite| suite.name == suite), |probe| {
+    fn reported(name: &str, absent: &[&str]) -> Vec<String> {
+        missing(&with_prerequisites(|suite| suite.name == name), |probe| {
             !absent.iter().any(|word| probe.contains(word))
         })
     }
