@@ -15,10 +15,11 @@ use crate::kafka::Kafka;
 pub(crate) use dead_letters::LetterCounts;
 
 /// The internal topics that no service of the host owns.
-const OTHER_OWNERS: [(&str, &str); 4] = [
+const OTHER_OWNERS: [(&str, &str); 5] = [
     ("__consumer_offsets", "group coordinator"),
     ("__transaction_state", "transaction coordinator"),
     ("__share_group_state", "share coordinator"),
+    ("__headwater_audit", "audit log"),
     (headwater_redrive::LEDGER_TOPIC, "redrive"),
 ];
 
