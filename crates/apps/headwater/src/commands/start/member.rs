@@ -120,12 +120,12 @@ mod tests {
     fn the_stored_path_of_shared_services_is_relative_to_the_cluster() {
         const STORED: &str = include_str!("../../../tests/released/3592779/headwater_member");
         let cluster = headwater_testkit::TempDir::new("member");
-        let directory = cluster.path().join("node-2");
+        let directory = cluster.join("node-2");
         files::put(&directory, FILE, PUBLIC, STORED).expect("a directory");
         let identity = "version=1\nnode.id=2\ncluster.id=DEQ3MB8GQ1eitChbS7PASQ\n";
         fs::write(directory.join("meta.properties"), identity).expect("a directory");
         let member = Member::of(&directory, &StartArguments::default()).expect("a member");
-        assert_eq!(member.shared_services, Some(cluster.path().join("node-1.services")));
+        assert_eq!(member.shared_services, Some(cluster.join("node-1.services")));
         member.save(&directory).expect("a directory");
         assert_eq!(fs::read_to_string(directory.join(FILE)).expect("a file"), STORED);
     }

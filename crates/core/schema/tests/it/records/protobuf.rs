@@ -181,9 +181,11 @@ fn a_group_has_the_declarations_of_a_message_and_can_be_an_extension() {
         "message M { extensions 9; optional group A = 1 [deprecated = true] { option deprecated = true;
                   enum E { X = 7; } repeated group B = 2 { optional E e = 3; } } }
                 extend M { optional group C = 9 { optional int32 n = 1; } }";
-    let schema = Schema::parse(Protobuf, text, &[]).unwrap();
+    let schema = Schema::parse(Protobuf, text, &[]).expect("valid");
     let record = from_hex("0b 13 1807 14 0c 4b 0801 4c");
-    for text in [text, schema.canonical(), &schema.normalized(), &schema.formatted("serialized").unwrap()] {
+    for text in
+        [text, schema.canonical(), &schema.normalized(), &schema.formatted("serialized").expect("valid")]
+    {
         let json = to_json(&codec(Protobuf, text), &record);
         assert_eq!(json.as_deref(), Ok(r#"{"a":{"b":[{"e":"X"}]},"[c]":{"n":1}}"#), "{text}");
     }
