@@ -26,6 +26,7 @@ const WITH_CYCLES: &[&str] = &[
     "crates/services/console",
     "crates/services/host",
     "crates/services/query",
+    "crates/services/streams",
     "crates/shell/runtime",
     "crates/testing/lean",
     "crates/testing/sim",
