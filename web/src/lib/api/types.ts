@@ -354,7 +354,7 @@ title: string,
 /**
  * Such as "Broker 2 is down."
  */
-cause: string, link: Link, };
+cause: string, link: Link, record: import('./platform').RecordLocation | null, };
 
 export type FindingsQuery = {
 /**
@@ -374,7 +374,19 @@ command: string | null, };
 /**
  * The page that shows more.
  */
-export type Link = { "type": "topic", name: string, } | { "type": "group", id: string, } | { "type": "broker", id: number, } | { "type": "brokers" } | { "type": "transactions" };
+export type Link = { "type": "topic", name: string, } | { "type": "group", id: string, } | { "type": "broker", id: number, } | { "type": "brokers" } | { "type": "transactions" } | { "type": "pipeline" } | { "type": "connector", name: string, } | { "type": "query", name: string, } | { "type": "dead_letters", name: string, };
+
+/**
+ * Records per second at the last sample: written to each topic, and read by each group.
+ */
+export type Rates = { topics: { [key in string]: number }, groups: { [key in string]: number }, };
+
+export type ReassignmentTarget = { brokers: Array<number>, replication_factor: number, };
+
+/**
+ * The first replica is the preferred leader.
+ */
+export type ReplicaChange = { partition: number, old: Array<number>, new: Array<number>, };
 
 export type BusyTopic = { name: string,
 /**
@@ -612,7 +624,7 @@ export type DownloadFormat = "jsonl" | "csv";
 /**
  * To choose a format, `avro`, `protobuf` and `json_schema` all mean "through the registry".
  */
-export type Format = "null" | "empty" | "json" | "avro" | "protobuf" | "json_schema" | "msgpack" | "text" | "integer" | "hex";
+export type Format = "null" | "empty" | "json" | "avro" | "protobuf" | "json_schema" | "msgpack" | "text" | "integer" | "hex" | "group_record";
 
 /**
  * `start` comes first and `end` or `error` last.
