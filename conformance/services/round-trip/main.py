@@ -113,10 +113,18 @@ class RoundTrip:
             self.sql(*workload.widen_column(), *workload.changes(80), *(workload.prune_tree() for _ in range(6)))
             self.worker.request("PUT", f"/connectors/{paused}/resume")
             self.await_equal()
-            for name in self.connectors if verifies else ():
-                report = verification.verify(self.worker, name)
-                counts = report["destinations"].values()
-                must(len(counts) == len(workload.tables) + 1 and sum(it["equal"] for it in counts) == report["rows_read"], f"{name}: {report}")
+            if verifies:
+                self.verify()
+
+    def verify(self) -> None:
+        # Records from before the column was widened have its old representation.
+        repaired = verification.verify(self.worker, f"{self.name}-source", "--repair")
+        must(all(it["columns"] == ["narrow"] for it in repaired["differences"]), str(repaired))
+        self.await_equal()
+        for name in self.connectors:
+            report = verification.verify(self.worker, name)
+            counts = report["destinations"].values()
+            must(len(counts) == len(self.workload.tables) + 1 and sum(it["equal"] for it in counts) == report["rows_read"], f"{name}: {report}")
 
 
 def main() -> int:
