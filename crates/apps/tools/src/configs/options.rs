@@ -60,7 +60,7 @@ pub(super) const OPTIONS: &[Row] = &[
 
 /// The valid entity types.
 const TYPES: [&str; 8] =
-    ["topics", "clients", "users", "brokers", "ips", "client-metrics", "groups", "broker-loggers"];
+    ["broker-loggers", "topics", "clients", "users", "brokers", "ips", "client-metrics", "groups"];
 
 /// Options that name an entity with its type.
 const FLAGS: [(&str, &str); 8] = [

@@ -36,7 +36,7 @@ fn parse(text: &str) -> Result<Vec<(String, String)>, Thrown> {
         let sides = split(part, '=');
         let [key, value] = sides[..] else {
             return Err(Thrown::illegal_argument(
-                "requirement failed: Invalid entity config: all configs to be added must be in the format \"key=val\" or  \
+                "Invalid entity config: all configs to be added must be in the format \"key=val\" or  \
                  \"key=[val1,val2]\" to group values which contain commas.",
             ));
         };
