@@ -23,7 +23,7 @@
   </div>
   <div class="what">
     <p><b><Text text={action} {marks} /></b> <Text text={resource} {marks} /></p>
-    <p class="note"><Text text={join(event.error, event.detail)} {marks} /></p>
+    <p class="note"><Text text={join(event.error, event.detail)} {marks} />{event.value.truncated ? '…' : ''}</p>
   </div>
   <p class="outcome right {TONES[outcome] ?? 'warn'}">
     <Text text={outcome} />
