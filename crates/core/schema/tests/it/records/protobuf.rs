@@ -182,7 +182,7 @@ fn a_group_has_the_declarations_of_a_message_and_can_be_an_extension() {
                   enum E { X = 7; } repeated group B = 2 { optional E e = 3; } } }
                 extend M { optional group C = 9 { optional int32 n = 1; } }";
     let schema = Schema::parse(Protobuf, text, &[]).expect("valid");
-    let record = from_hex("0b 13 1807 14 0c 4b 0801 4c");
+    let record = from_hex("0b131807140c4b08014c");
     for text in
         [text, schema.canonical(), &schema.normalized(), &schema.formatted("serialized").expect("valid")]
     {
