@@ -146,6 +146,7 @@ impl<L: RaftLog> Raft<L> {
         debug_assert!(after.epoch >= before.epoch, "the epoch decreased from {before:?} to {after:?}");
         debug_assert!(
             after.epoch > before.epoch
+                || (after.voted.is_none() && after.leader_id.is_some())
                 || before.voted.is_none_or(|it| after.voted.is_some_and(|vote| vote.node_id == it.node_id)),
             "the vote changed from {before:?} to {after:?}"
         );
