@@ -2,6 +2,7 @@
 import contextlib
 import functools
 import itertools
+import json
 import random
 import signal
 import subprocess
@@ -60,12 +61,18 @@ def read_with_java(bootstrap: str, count: int) -> list[bytes]:
     return subprocess.run([*tool, *options], check=True, capture_output=True, timeout=TIMEOUT_S).stdout.split()
 
 
+def has_backlog(bootstrap: str) -> bool:
+    rows = json.loads(command("kafka-share-groups", "--bootstrap-server", bootstrap, "--describe", "--group", "queue", "--format", "json").stdout)
+    return any(row["lag"] != 0 for row in rows)
+
+
 def read_as_queue(bootstrap: str, count: int) -> list[Any]:
+    """Reads at least `count` records, and until the lag is 0."""
     values: list[Any] = []
     deadline = time.monotonic() + TIMEOUT_S
     with ShareConsumer({**client(bootstrap), "group.id": "queue"}) as queue:
         queue.subscribe(["payments"])
-        while len(values) < count:
+        while len(values) < count or has_backlog(bootstrap):
             must(time.monotonic() < deadline, f"the share consumer has {len(values)} of {count} records")
             values += [it.value() for it in queue.poll(0.5)]
         queue.commit_sync()
@@ -146,9 +153,15 @@ class Migration:
             self.target.ready(node)
         self.target.in_sync()
 
+    def drain_queue(self) -> None:
+        """Only a share group's start offsets are copied, so one with a backlog would repeat its last records."""
+        if self.has_share_groups:
+            self.consumed["queue"] += read_as_queue(self.source, len(read(self.source, "payments")) - len(self.consumed["queue"]))
+
     def switch(self) -> None:
         # The last transaction's markers may still be on their way.
         eventually(lambda: command(*self.mirror, "--switch"), TIMEOUT_S)
+        self.drain_queue()
         command(*self.mirror, "--switch", "--execute")
         self.target.brokers[1].kill()
         self.must_equal_source()

@@ -76,6 +76,14 @@ impl Mirror<'_> {
         plan.lag = status.lag;
         plan.notes = status.notes;
         for group in &groups {
+            let mut offsets = group.source.offsets.iter();
+            if group.group.is_share && offsets.any(|(name, it)| it.offset < self.partitions[name].source.end)
+            {
+                plan.notes.insert(format!(
+                    "Share group {} has a backlog, so it may repeat records that it has acknowledged. To avoid that, let it reach lag 0.",
+                    group.group.id
+                ));
+            }
             let topics = Vec::from_iter(BTreeSet::from_iter(group.ahead().map(|name| name.topic.as_str())));
             if !topics.is_empty() {
                 plan.notes.insert(format!(
