@@ -38,10 +38,8 @@ impl Connector for LambdaSink {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let config = match LambdaConfig::declaration().parse(properties) {
-            Ok(config) => config,
-            Err(problem) => return vec![problem.into()],
-        };
+        // The worker reports what the definitions refuse.
+        let Ok(config) = LambdaConfig::declaration().parse(properties) else { return Vec::new() };
         config.aws.validate(context).err().into_iter().chain(config.reporter.cluster_warning()).collect()
     }
 

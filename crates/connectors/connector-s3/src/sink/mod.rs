@@ -34,10 +34,8 @@ impl Connector for S3Sink {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let config = match SinkConfig::declaration().parse(properties) {
-            Ok(config) => config,
-            Err(problem) => return vec![problem.into()],
-        };
+        // The worker reports what the definitions refuse.
+        let Ok(config) = SinkConfig::declaration().parse(properties) else { return Vec::new() };
         [config.bucket.validate(context).err(), Settings::new(&config).err()].into_iter().flatten().collect()
     }
 

@@ -31,10 +31,8 @@ impl Connector for S3Source {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        let config = match SourceConfig::declaration().parse(properties) {
-            Ok(config) => config,
-            Err(problem) => return vec![problem.into()],
-        };
+        // The worker reports what the definitions refuse.
+        let Ok(config) = SourceConfig::declaration().parse(properties) else { return Vec::new() };
         config.bucket.validate(context).err().into_iter().collect()
     }
 
