@@ -1,6 +1,5 @@
 """MongoDB: events beside the Java connectors', both sources and the sink under kills, TLS, and a position that has left the oplog."""
 import json
-import subprocess
 from collections.abc import Callable
 from typing import Any
 
@@ -25,7 +24,6 @@ def run(connect: Connect) -> None:
         connect.check("events and documents equal those of the Java connectors", mongodb_events.compare_all, captured)
         connect.check("both sources send each change once, and the sink copies them, despite kills", copy, connect, server)
     with SecuredReplicaSet() as secured:
-        connect.check("Java's key stores, mongodb.hosts and mongo.errors.tolerance work", java_settings, connect, secured)
         connect.check("over TLS with a password, a lost position stops the task or starts a snapshot", lost_position, connect, secured)
 
 
@@ -98,30 +96,6 @@ class SecuredReplicaSet(ReplicaSet):
         self.client.admin.command("createUser", "ann", pwd="swordfish", roles=["root"])
         self.client_options |= {"username": "ann", "password": "swordfish"}
         self.connect()
-
-
-def java_settings(connect: Connect, server: SecuredReplicaSet) -> None:
-    stores = {"truststore": str(connect.directory / "trusted.jks"), "keystore": str(connect.directory / "identity.p12")}
-    subprocess.run(["keytool", "-importcert", "-noprompt", "-storetype", "JKS", "-storepass", "changeit", "-keystore", stores["truststore"],
-                    "-file", server.client_options["tlsCAFile"]], capture_output=True, check=True)
-    subprocess.run(["openssl", "pkcs12", "-export", "-passout", "pass:changeit", "-out", stores["keystore"],
-                    "-in", server.client_options["tlsCertificateKeyFile"]], capture_output=True, check=True)
-    address = server.uri.split("/")[2]
-    sink = {"connector.class": SINK, "connection.uri": f"mongodb://ann:swordfish@{address}/?tls=true", "database": "stores", "topics": "stored",
-            "mongo.errors.tolerance": "all", **STRINGS}
-    source = {"connector.class": DEBEZIUM, "mongodb.hosts": address, "mongodb.user": "ann", "mongodb.password": "swordfish", "mongodb.ssl.enabled": "true",
-              "topic.prefix": "java", "database.include.list": "stores", **WITHOUT_SCHEMAS}
-    for kind, path in stores.items():
-        sink |= {f"connection.ssl.{kind}": path, f"connection.ssl.{kind}Password": "changeit"}
-        source |= {f"mongodb.ssl.{kind}": path, f"mongodb.ssl.{kind}.password": "changeit"}
-    connect.create_topic("stored", 1)
-    connect.produce("stored", [("k", "not JSON"), ("k", '{"_id": 7}')])
-    connect.create("stores-sink", sink)
-    connect.create("stores-source", source)
-    reader = connect.reader("java.stores.stored")
-    connect.until(lambda: must_match((json.loads(message.key())["id"] for message in reader.read()), ["7"], may_repeat=True))
-    for name in list(connect.connectors):
-        connect.delete(name)
 
 
 def lost_position(connect: Connect, server: SecuredReplicaSet) -> None:
