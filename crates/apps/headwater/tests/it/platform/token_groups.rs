@@ -30,8 +30,8 @@ fn start() -> Platform {
     Platform::start(&format!("--cluster 3 --override {}", overrides.join(" --override ")))
 }
 
-/// Sends a request to one broker, as ann with these groups.
-fn call<R: Request>(platform: &Platform, groups: &str, broker: i32, request: &R) -> R::Response {
+/// Sends a request as ann with these groups.
+fn call<R: Request>(platform: &Platform, groups: &str, target: &Target, request: &R) -> R::Response {
     let mut properties =
         headwater_base::properties::read(&fs::read(platform.data.join("client.properties")).unwrap())
             .unwrap();
@@ -42,7 +42,7 @@ fn call<R: Request>(platform: &Platform, groups: &str, broker: i32, request: &R)
         ("sasl.jaas.config", &format!("{PACKAGE}.OAuthBearerLoginModule required {claims};")),
     ]));
     headwater_client::run(async |runtime| {
-        Admin::from_properties(&runtime, &properties)?.call(&Target::Node(broker), request).await
+        Admin::from_properties(&runtime, &properties)?.call(target, request).await
     })
     .unwrap()
 }
@@ -64,7 +64,7 @@ fn groups_apply_to_forwarded_requests_and_to_regular_expressions() {
             validate_only,
             ..Default::default()
         };
-        let results = call(&platform, groups, broker, &request).topics;
+        let results = call(&platform, groups, &Target::Node(broker), &request).topics;
         Vec::from_iter(results.into_iter().filter(|it| it.error_code == 0).map(|it| it.name))
     };
     // Two of the three forward the requests.
@@ -80,11 +80,9 @@ fn groups_apply_to_forwarded_requests_and_to_regular_expressions() {
             &format!("User:ann|denied|CreateTopics|TOPIC hr{broker}"),
         ]);
     }
-    let response = call(&platform, "ops", 1, &CreateDelegationTokenRequest::default());
+    let response = call(&platform, "ops", &Target::Any, &CreateDelegationTokenRequest::default());
     assert_eq!(response.error_code, ErrorCode::DelegationTokenRequestNotAllowed.code());
 
-    // This creates the offsets topic.
-    platform.run("groups describe readers", b"");
     let join = ConsumerGroupHeartbeatRequest {
         group_id: "readers".to_owned(),
         member_id: "one".to_owned(),
@@ -94,9 +92,8 @@ fn groups_apply_to_forwarded_requests_and_to_regular_expressions() {
         ..Default::default()
     };
     wait_until("the member is assigned one topic", || {
-        let mut assignments =
-            (1..=3).filter_map(|broker| call(&platform, "ops,interns", broker, &join).assignment);
-        assignments.any(|assignment| assignment.topic_partitions.len() == 1)
+        let response = call(&platform, "ops,interns", &Target::Group("readers".to_owned()), &join);
+        response.assignment.is_some_and(|assignment| assignment.topic_partitions.len() == 1)
     });
 }
 
