@@ -22,7 +22,7 @@
   const { places, routes, layers, lanes } = $derived(layout(ids, edges))
   const isVertical = $derived(available < 560)
   const fit = (columns: number, gap: number) => Math.floor((available + gap) / columns) - gap
-  const width = $derived(Math.min(200, isVertical ? Math.max(140, fit(lanes, LANE_GAP)) : Math.max(132, fit(layers, LAYER_GAP))))
+  const width = $derived(Math.min(200, isVertical ? Math.max(103, fit(lanes, LANE_GAP)) : Math.max(132, fit(layers, LAYER_GAP))))
   // A node's size along the flow and across it.
   const length = $derived(isVertical ? HEIGHT : width)
   const breadth = $derived(isVertical ? width : HEIGHT)
@@ -96,6 +96,11 @@
     border-radius: var(--radius);
     background: var(--bg);
     line-height: 18px;
+  }
+  @media (max-width: 600px) {
+    a {
+      padding-inline: 5px;
+    }
   }
   .topic {
     border-color: transparent;

@@ -1,7 +1,7 @@
 <!-- @component The live pipeline: the nodes that `focus` accepts, with all that is upstream and downstream of them. -->
 <script lang="ts">
   import type { Snippet } from 'svelte'
-  import type { Subject } from '$lib/api/platform'
+  import type { Job, Subject } from '$lib/api/platform'
   import { REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { api } from '$lib/api/routes'
   import { useFrame } from '$lib/frame/context'
@@ -11,7 +11,13 @@
   import { buildGraph } from './graph'
   import { components, lineage } from './layout'
 
-  let { focus, empty }: { focus: (subject: Subject) => boolean; empty?: Snippet } = $props()
+  interface Props {
+    focus: (subject: Subject) => boolean
+    /** Jobs that the services' report does not have. */
+    unreported?: Job[]
+    empty?: Snippet
+  }
+  let { focus, unreported = [], empty }: Props = $props()
 
   const MAX_NODES = 300
 
@@ -21,8 +27,9 @@
   const rates = new Resource(api.rates, { everyMs: REFRESH_MS })
   let width = $state(0)
 
+  const platform = $derived({ ...frame.platform, jobs: [...frame.platform.jobs, ...unreported] })
   // By name, so that no node moves when the lags change.
-  const graph = $derived(buildGraph(frame.platform, groups.data?.toSorted((a, b) => a.id.localeCompare(b.id)) ?? [], rates.data))
+  const graph = $derived(buildGraph(platform, groups.data?.toSorted((a, b) => a.id.localeCompare(b.id)) ?? [], rates.data))
   const related = $derived(
     lineage(
       [...graph.nodes].filter(([, node]) => focus(node.subject)).map(([id]) => id),

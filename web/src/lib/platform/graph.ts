@@ -80,8 +80,9 @@ export function buildGraph(platform: Platform, groups: GroupSummary[], rates: Ra
     for (const topic of inputs) edges.push({ from: addTopic(topic), to: id, style: style(topic) })
     for (const topic of outputs) edges.push({ from: id, to: addTopic(topic), style: style(topic) })
   }
+  const jobGroups = new Set(platform.jobs.map(job => job.group))
   for (const { id, kind, topics, members, lag } of groups.filter(
-    ({ id, topics }) => topics.length && !platform.owner('group', id),
+    ({ id, topics }) => topics.length && !jobGroups.has(id) && !platform.owner('group', id),
   )) {
     const to = add({
       subject: { kind: 'group', name: id },

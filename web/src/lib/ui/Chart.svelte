@@ -8,7 +8,7 @@
 </script>
 
 <script lang="ts">
-  import { byteRate, bytes, duration, largest } from '$lib/text/numbers'
+  import { byteRate, bytes, count, duration, largest } from '$lib/text/numbers'
   import { clock, day, minute, moment } from '$lib/text/time'
 
   interface Props {
@@ -44,6 +44,8 @@
   const last = $derived(times.findLastIndex((_, index) => lines.some(line => typeof line.values[index] === 'number')))
   const top = $derived.by(() => {
     const most = largest(lines, line => largest(line.values, value => value)) || 2
+    // The middle line of a count needs a whole number.
+    if (format === count && most <= 4) return 4
     const units = format === duration ? TIME_UNITS_MS : format === bytes || format === byteRate ? SIZE_UNITS : []
     const unit = units.find(unit => most >= 0.8 * unit) ?? 1
     const power = unit * 10 ** Math.floor(Math.log10(most / unit))

@@ -22,7 +22,7 @@
     {#if parent}<a class="muted parent" href={parent[1]}>{parent[0]} /</a>{/if}
     <h1 class="clip"><Text text={title} /></h1>
     <p class="muted clip grow"><Text text={facts.filter(Boolean).join(' · ')} /></p>
-    {@render children?.()}
+    <span class="inline">{@render children?.()}</span>
   </div>
   {#if tabs}
     <nav aria-label="Sections">

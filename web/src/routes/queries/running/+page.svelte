@@ -2,7 +2,7 @@
   import { goto } from '$app/navigation'
   import { base } from '$app/paths'
   import { groupAddress, parameter, withQuery } from '$lib/address'
-  import type { Subject } from '$lib/api/platform'
+  import type { Job, Subject } from '$lib/api/platform'
   import { Action, REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import { sql, type RunningQuery } from '$lib/api/sql'
   import { useFrame } from '$lib/frame/context'
@@ -31,7 +31,22 @@
 
   const search = $derived(parameter('q'))
   const isListed = ({ kind, name }: Subject) => kind === 'query' && matches(name, search)
-  const problems = $derived(frame.platform.problems.filter(problem => isListed(problem.subject)))
+  // The report does not have the queries of a server that `sql.url` names.
+  const unreported = $derived(queries.data?.filter(query => !frame.platform.jobs.some(job => job.group === query.group)) ?? [])
+  const problems = $derived([
+    ...frame.platform.problems.filter(problem => isListed(problem.subject)),
+    ...unreported.flatMap(({ id, error }) =>
+      error ? { severity: 'critical', title: `Query ${id} has failed`, detail: error, record: null } : [],
+    ),
+  ])
+  const asJob = ({ id, state, sourceTopics, sinkTopic, group }: RunningQuery): Job => ({
+    subject: { kind: 'query', name: id },
+    state: ({ RUNNING: 'running', PAUSED: 'paused', ERROR: 'failed' } as const)[state],
+    inputs: sourceTopics,
+    outputs: sinkTopic ? [sinkTopic] : [],
+    dead_letter_topic: null,
+    group,
+  })
 
   const columns: Column<RunningQuery>[] = [
     { title: 'Query', sort: query => query.id },
@@ -87,7 +102,7 @@
           {/snippet}
         </Table>
         <h2 class="heading">Pipeline</h2>
-        <Graph focus={isListed} />
+        <Graph focus={isListed} unreported={unreported.map(asJob)} />
       {:else if all.length}
         <Empty title="No query matches “{search}”" />
       {:else}
