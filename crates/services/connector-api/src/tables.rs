@@ -34,7 +34,7 @@ pub struct CapturedTable {
     pub obstacle: Option<&'static str>,
     /// A read event whose columns are null or zero.
     pub blank: Record,
-    /// The same event with a placeholder in each column that the log can omit.
+    /// The same event with the unavailable-value marker in each column that the log can omit.
     pub placeholders: Option<Record>,
     /// The records for a delete of the blank row.
     pub deletion: Vec<Record>,

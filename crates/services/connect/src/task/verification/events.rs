@@ -20,7 +20,7 @@ pub(super) const KEY_FORMAT: Options = Options { replace_null_with_default: fals
 pub(super) struct Topic {
     pub tables: Vec<CapturedTable>,
     path: &'static [&'static str],
-    /// With the placeholder that an event has if the value is unchanged and not in the log.
+    /// With the marker that an event has if the value is unchanged and not in the log.
     columns: BTreeMap<Arc<str>, Option<Value>>,
 }
 
@@ -101,8 +101,8 @@ impl Events {
                 ));
                 continue;
             };
-            let placeholder = placeholders.as_ref().and_then(|record| row_at(record, path)?.get(&field.name));
-            topic.columns.insert(Arc::clone(&field.name), placeholder.filter(|it| *it != blank).cloned());
+            let marker = placeholders.as_ref().and_then(|record| row_at(record, path)?.get(&field.name));
+            topic.columns.insert(Arc::clone(&field.name), marker.filter(|it| *it != blank).cloned());
         }
         topic.tables.push(table);
         Ok(())
@@ -148,8 +148,8 @@ impl Events {
         let Some(row) = row.filter(|row| topic.columns.keys().any(|name| row.get(name).is_some())) else {
             return Ok(Effect::Invalid);
         };
-        let columns = topic.columns.iter().filter_map(|(name, placeholder)| {
-            let value = row.get(name).filter(|value| Some(*value) != placeholder.as_ref())?;
+        let columns = topic.columns.iter().filter_map(|(name, marker)| {
+            let value = row.get(name).filter(|value| Some(*value) != marker.as_ref())?;
             Some((Arc::clone(name), value.clone()))
         });
         Ok(Effect::Write(TableRow { table, key, columns: columns.collect() }))
