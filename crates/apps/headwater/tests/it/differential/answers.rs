@@ -130,9 +130,7 @@ pub fn read(key: ApiKey, reader: &mut Reader<'_>, version: i16) -> Result<Vec<St
         ApiKey::CreateAcls => lines::<m::create_acls_response::CreateAclsResponse>(reader, version),
         ApiKey::DescribeAcls => lines::<m::describe_acls_response::DescribeAclsResponse>(reader, version),
         ApiKey::DeleteAcls => lines::<m::delete_acls_response::DeleteAclsResponse>(reader, version),
-        ApiKey::DescribeClientQuotas => {
-            lines::<m::describe_client_quotas_response::DescribeClientQuotasResponse>(reader, version)
-        }
+        ApiKey::DescribeClientQuotas => client_quotas_lines(reader, version),
         ApiKey::AlterClientQuotas => {
             lines::<m::alter_client_quotas_response::AlterClientQuotasResponse>(reader, version)
         }
@@ -314,4 +312,15 @@ fn fetch_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, Str
         lines.push(format!("{path}.rest = {rest}"));
     }
     Ok(lines)
+}
+
+/// Kafka returns the entries in the order of a hash map.
+fn client_quotas_lines(reader: &mut Reader<'_>, version: i16) -> Result<Vec<String>, String> {
+    let mut message =
+        m::describe_client_quotas_response::DescribeClientQuotasResponse::decode(reader, version)
+            .map_err(|error| error.to_string())?;
+    if let Some(entries) = &mut message.entries {
+        entries.sort_by_key(|entry| format!("{:?}", entry.entity));
+    }
+    Ok(flatten(&format!("{message:#?}")))
 }

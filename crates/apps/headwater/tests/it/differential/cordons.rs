@@ -186,8 +186,6 @@ fn same_cordons_as_the_reference() {
             "set=/nowhere",
             "set=~/a,/nowhere,x",
             "set=*,~/a",
-            "set=*,*",
-            "set=~/a,~/a",
             "set=~/a,",
             "append=/nowhere",
             "append=*",

@@ -68,7 +68,8 @@ fn same_levels_as_the_reference() {
 }
 
 fn send<R: Request>(target: &mut Target, name: &str, request: &R) {
-    target.ask_raw(name, R::API, R::MAX_VERSION, &body(request, R::MAX_VERSION));
+    let name = format!("step {}: {name}", target.entries.len());
+    target.ask_raw(&name, R::API, R::MAX_VERSION, &body(request, R::MAX_VERSION));
 }
 
 fn update(target: &mut Target, feature: &str, max_version_level: i16, upgrade_type: i8) {

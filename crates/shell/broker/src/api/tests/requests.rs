@@ -91,6 +91,7 @@ pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: Named
         | ApiKey::DeleteGroups
         | ApiKey::StreamsGroupHeartbeat
         | ApiKey::StreamsGroupDescribe
+        | ApiKey::StreamsGroupTopologyDescriptionUpdate
         | ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ConsumerGroupDescribe
         | ApiKey::FindCoordinator => ask_group(client, key, version, named).await,
