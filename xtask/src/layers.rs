@@ -3,16 +3,21 @@
 //! Every workspace crate has a row with its layer and its allowed workspace and third-party dependencies. A new dependency needs an
 //! edit of [`table`], justified in the commit message. For imports within a crate, see [`modules`].
 
+mod lower;
 mod modules;
-mod table;
+mod upper;
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use self::table::LAYERS;
 use crate::{Outcome, workspace_root};
 
+/// All crates, from the lowest up.
+static LAYERS: std::sync::LazyLock<Vec<Row>> =
+    std::sync::LazyLock::new(|| [lower::ROWS, upper::ROWS].concat());
+
 /// A crate's directory, and its allowed workspace and third-party dependencies.
+#[derive(Clone)]
 struct Row {
     folder: &'static str,
     ours: &'static [&'static str],
@@ -50,7 +55,7 @@ pub fn run(_: &[String]) -> Outcome {
     });
     findings.extend(scripted.map(|directory| format!("{directory}: build scripts are not used here")));
     findings.extend(check_order());
-    findings.extend(check_layers(LAYERS));
+    findings.extend(check_layers(&LAYERS));
     findings.extend(modules::check(&root)?);
     if findings.is_empty() {
         return Ok(format!("the imports of {} crates point downward", manifests.len()));

@@ -40,6 +40,11 @@ struct Allowed {
 
 const ALLOWED: &[Allowed] = &[
     Allowed {
+        path: "docs/reference/connector-settings.md",
+        rule: "unfinished",
+        reason: "the word is part of the name of a Debezium setting",
+    },
+    Allowed {
         path: "crates/core/disk/src/mem.rs",
         rule: "interior-mutability",
         reason: "a disk in memory is shared by its files as a real one is",

@@ -1,6 +1,6 @@
 //! Reads and writes the columns of one key or value, in any format.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
 use headwater_topology::{self as topology, FormatError, Part};
@@ -28,8 +28,8 @@ pub(crate) struct RowReader {
     wanted: Vec<bool>,
     capacity: usize,
     fit: Fit,
-    /// Built for the first JSON record.
-    object_reader: OnceLock<Option<ObjectReader>>,
+    /// The fast path for flat JSON objects.
+    object_reader: Option<ObjectReader>,
 }
 
 /// The schema that is derived from the columns of PROTOBUF_NOSR, and its message.
@@ -48,11 +48,24 @@ impl RowReader {
             own_schema: own_schema(spec, &columns).map_err(Error::new)?,
             host: host.clone(),
             wanted: Vec::new(),
-            object_reader: OnceLock::new(),
+            object_reader: None,
             capacity: columns.len(),
             fit: if spec.sampled { Fit::Sampled } else { Fit::Declared },
             columns,
-        })
+        }
+        .with_object_reader())
+    }
+
+    fn fields(&self) -> Fields<'_> {
+        Fields { fields: &self.columns, wanted: &self.wanted, capacity: self.capacity, fit: self.fit }
+    }
+
+    /// Must follow every change of [`Self::fields`].
+    fn with_object_reader(mut self) -> RowReader {
+        if matches!(self.spec.format, Format::Json | Format::JsonSr) {
+            self.object_reader = ObjectReader::new(&self.fields());
+        }
+        self
     }
 
     /// For the value of a source, whose row has an entry in `used` for each column and gets the others appended.
@@ -62,10 +75,11 @@ impl RowReader {
             capacity: used.len().max(self.capacity + PSEUDO_COLUMNS.len()),
             ..self
         }
+        .with_object_reader()
     }
 
     pub fn strict(self) -> RowReader {
-        RowReader { fit: Fit::Strict, ..self }
+        RowReader { fit: Fit::Strict, ..self }.with_object_reader()
     }
 
     /// An empty row if there are no columns, or if the bytes represent null.
@@ -107,10 +121,11 @@ impl RowReader {
             return json::read(text, Seed { ty: &self.record_type, fit: self.fit })
                 .map(|value| self.row_of(value));
         }
-        let object =
-            Fields { fields: &self.columns, wanted: &self.wanted, capacity: self.capacity, fit: self.fit };
-        let reader = self.object_reader.get_or_init(|| ObjectReader::new(&object));
-        reader.as_ref().and_then(|it| it.read(&object, text)).map_or_else(|| json::read(text, object), Ok)
+        let object = self.fields();
+        self.object_reader
+            .as_ref()
+            .and_then(|it| it.read(&object, text))
+            .map_or_else(|| json::read(text, object), Ok)
     }
 
     fn read_framed(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {

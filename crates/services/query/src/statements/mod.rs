@@ -181,21 +181,9 @@ impl Execution<'_> {
                 ));
             }
             Statement::Print { topic, from_beginning, interval, limit } => {
-                let properties = properties::effective(call.server.context.settings(), &self.properties);
-                crate::server::lock(&self.host.diagnostics).policy = crate::unusable::Policy::of(&properties);
-                let interval = interval.unwrap_or(1);
-                let limit = limit.unwrap_or(u64::MAX);
-                let query = Query::print(
-                    call,
-                    Arc::clone(&self.host),
-                    self.text,
-                    topic,
-                    *from_beginning,
-                    interval,
-                    limit,
-                )
-                .await?;
-                return Ok(Executed::Query(Box::new(query)));
+                return self
+                    .print(topic, *from_beginning, interval.unwrap_or(1), limit.unwrap_or(u64::MAX))
+                    .await;
             }
             Statement::Select(_) | Statement::InsertValues { .. } => {
                 return self.select_or_insert(state).await;
@@ -236,6 +224,14 @@ impl Execution<'_> {
             _ => self.change().await?,
         };
         Ok(Executed::Entity(entity))
+    }
+
+    async fn print(&self, topic: &str, from_beginning: bool, interval: u64, limit: u64) -> Result<Executed> {
+        let properties = properties::effective(self.call.server.context.settings(), &self.properties);
+        crate::server::lock(&self.host.diagnostics).policy = crate::unusable::Policy::of(&properties);
+        let host = Arc::clone(&self.host);
+        let query = Query::print(self.call, host, self.text, topic, from_beginning, interval, limit).await?;
+        Ok(Executed::Query(Box::new(query)))
     }
 
     async fn select_or_insert(&self, state: &State) -> Result<Executed> {

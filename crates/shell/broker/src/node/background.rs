@@ -15,7 +15,7 @@ use super::overrides;
 use crate::broker::Broker;
 use crate::controller_calls::assign_replicas_to_dirs::assign_replicas_to_dirs;
 use crate::controller_calls::heartbeat;
-use crate::replication;
+use crate::{audit_writer, replication};
 
 /// Directories that get no new partition.
 const CORDONED: &str = "cordoned.log.dirs";
@@ -26,20 +26,22 @@ const ASSIGN_AGAIN: Duration = Duration::from_secs(1);
 pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle<()>> {
     let runtime = &broker.runtime;
     let shared = || Arc::clone(broker);
-    let limits = runtime.spawn_local("limits of addresses", overrides::follow(shared()));
+    let mut tasks = vec![runtime.spawn_local("limits of addresses", overrides::follow(shared()))];
+    if broker.audit.is_some() {
+        tasks.push(runtime.spawn_local("audit log", audit_writer::run(shared())));
+    }
     let tokens = broker.image().tokens.iter().count();
     if tokens > 0 && broker.logins.delegation_tokens.is_none() {
         tracing::warn!(tokens, "delegation tokens are stored but not used");
     }
     if !config.roles.broker {
-        return vec![limits];
+        return tasks;
     }
     let interval = u64::try_from(config.broker_heartbeat_interval_ms()).unwrap_or(2_000).max(1);
-    let mut tasks = vec![
-        limits,
+    tasks.extend([
         runtime.spawn_local("heartbeat", heartbeat::run(shared(), Duration::from_millis(interval))),
         runtime.spawn_local("cordons", follow_cordons(shared())),
-    ];
+    ]);
     for directory in broker.data.watched() {
         let closing = close_with(shared(), Arc::clone(directory));
         tasks.push(runtime.spawn_local("directory failure", closing));

@@ -17,7 +17,6 @@ use headwater_storage::{Storage, housekeeping};
 
 use super::{Bound, Node, NodeError, background, metrics};
 use crate::api::{Scope, Server};
-use crate::audit_writer;
 use crate::broker::Broker;
 use crate::client_quotas::{ClientQuotas, QuotaFollower};
 use crate::coordinator::{GroupCoordinators, ShareCoordinators, TransactionCoordinators};
@@ -122,9 +121,6 @@ pub async fn start_with(
     }
     broker.take_operations();
     tasks.0.extend(options.record_validator.map(|validator| schemas_follower::spawn(&broker, validator)));
-    if broker.audit.is_some() {
-        tasks.0.push(runtime.spawn_local("audit log", audit_writer::run(Arc::clone(&broker))));
-    }
     tasks.0.extend(background::spawn(&broker, &config));
     tasks.0.extend(acceptors.accept(&Server::Broker(Arc::clone(&broker)), of_broker));
     let observed = Observed { broker: Arc::clone(&broker), data: Arc::clone(&data) };
