@@ -323,7 +323,10 @@ impl Log {
         update: Update,
         now_ms: i64,
     ) -> Result<Appended, AppendError> {
-        debug_assert!(first.base_offset >= self.log_end_offset, "an append does not reuse offsets");
+        debug_assert!(
+            first.base_offset >= self.log_end_offset || self.log_start_offset == self.log_end_offset,
+            "only the first batch of an empty log may begin below the log end offset"
+        );
         debug_assert!(
             headers.is_sorted_by(|a, b| a.next_offset() <= b.base_offset),
             "batches do not overlap"
