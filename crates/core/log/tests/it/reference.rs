@@ -17,11 +17,15 @@ pub const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../..");
 
 /// Apache Kafka's jars; a failure when they are required and absent.
 pub fn jars() -> Option<PathBuf> {
+    jars_of("4.4.0")
+}
+
+pub fn jars_of(release: &str) -> Option<PathBuf> {
     let cache = match std::env::var_os("HEADWATER_CACHE") {
         Some(cache) => PathBuf::from(cache),
         None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
     };
-    let libs = cache.join("kafka-4.4.0/libs");
+    let libs = cache.join(format!("kafka-{release}/libs"));
     if libs.is_dir() {
         return Some(libs);
     }
