@@ -113,6 +113,8 @@ impl Tail {
             _ => self.find_rotated(path),
         };
         let gap = match rotated {
+            // logrotate creates the new file before it signals the writer, which appends to the old one until then.
+            Some(rotated) if file.metadata()?.len() == 0 => return self.read_lines(rotated, false),
             // It may have received more lines before its rotation.
             Some(rotated) => match self.read_lines(rotated, true)? {
                 records if records.is_empty() => {

@@ -131,6 +131,22 @@ async fn a_rotation_loses_neither_the_end_of_the_old_file_nor_the_start_of_a_lon
     assert!(poll(&mut task).await.starts_with(r#"["more"]"#));
 }
 
+#[tokio::test]
+async fn a_rotated_file_is_followed_while_the_new_one_is_empty() {
+    let scratch = Scratch::new();
+    let settings = properties(&[("file", "log"), ("topic", "t")]);
+    let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
+    scratch.append("log", "a\nla");
+    assert!(poll(&mut task).await.starts_with(r#"["a"]"#));
+    std::fs::rename(scratch.path("log"), scratch.path("log.1")).unwrap();
+    scratch.append("log", "");
+    assert_eq!(poll(&mut task).await, "[]");
+    scratch.append("log.1", "te\n");
+    scratch.append("log", "b\n");
+    assert!(poll(&mut task).await.starts_with(r#"["late"]"#));
+    assert!(poll(&mut task).await.starts_with(r#"["b"]"#));
+}
+
 /// Starts a task, and returns the lines of its first poll and its warnings.
 async fn run_once(scratch: &Scratch, offsets: &mut SourceOffsets) -> (String, String) {
     let context = scratch.context();
