@@ -18,8 +18,16 @@ pub const TIMEOUT: Duration = Duration::from_secs(5);
 #[derive(Debug, Default, clap::Args)]
 pub struct ServicesOption {
     /// The services of a node, such as https://host:9021; can be repeated. Default: those of the cluster's nodes on this machine.
-    #[arg(long, value_name = "URL", value_delimiter = ',')]
+    #[arg(long, value_name = "URL", value_delimiter = ',', value_parser = require_scheme)]
     pub services_url: Vec<String>,
+}
+
+/// The HTTP client would default to `http://`, and send the user's Kafka password unencrypted.
+fn require_scheme(url: &str) -> Result<String, &'static str> {
+    match url.split_once("://") {
+        Some(("https" | "http", _)) => Ok(url.to_owned()),
+        _ => Err("the URL must begin with https:// or http://"),
+    }
 }
 
 /// The services process of one node.
@@ -125,5 +133,16 @@ impl Platform {
         if self.instances.is_empty() && self.unknown.is_empty() {
             self.unknown.push("no services were found; name them with --services-url".to_owned());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::require_scheme;
+
+    #[test]
+    fn a_url_without_a_scheme_is_rejected() {
+        assert!(require_scheme("kafka-1:9021").is_err());
+        assert!(require_scheme("https://kafka-1:9021").is_ok());
     }
 }
