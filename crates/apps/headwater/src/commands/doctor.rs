@@ -33,7 +33,14 @@ pub struct DoctorArguments {
 
 pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
     let mut reporter = Reporter::new(arguments.format);
-    let (mut findings, servers) = ask(&arguments.server, async |runtime, given| {
+    let (mut findings, servers, sources) = ask(&arguments.server, async |runtime, given| {
+        let sources = arguments
+            .urls
+            .of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
+        if arguments.interval_s > 0 {
+            // Starts the collection of the reports, so that a slow one can finish during the interval.
+            sources.read(platform::TIMEOUT);
+        }
         let (admin, clock) = (Admin::from_properties(&runtime, &given)?, || runtime.wall_clock_ms());
         let gather = async {
             let examination = Examination::begin(&admin, clock).await?;
@@ -46,12 +53,9 @@ pub fn run(arguments: &DoctorArguments) -> Result<ExitCode, Failure> {
         let mut facts = Watch::of_cluster(&runtime, &given)?.run(gather).await?;
         admin.close();
         facts.add_certificates(&ClientConfig::from_properties(&given)?.0)?;
-        Ok((doctor::examine(&facts), given["bootstrap.servers"].clone()))
+        Ok((doctor::examine(&facts), given["bootstrap.servers"].clone(), sources))
     })?;
-    let platform = arguments
-        .urls
-        .of_servers(&servers, arguments.server.command_config.as_deref())
-        .read(platform::TIMEOUT);
+    let platform = sources.read(platform::TIMEOUT);
     let (critical, warnings): (Vec<_>, Vec<_>) =
         platform.report.problems().into_iter().partition(|it| it.severity == Severity::Critical);
     findings.splice(..0, critical.into_iter().map(|problem| finding_of(problem, &servers)));
