@@ -22,8 +22,9 @@ async fn hidden_topics(clients: &Clients, source: &Source) -> Result<Vec<String>
 
 /// The statement that created a stream or table. It is empty if it reads a topic that the caller may not describe.
 pub(super) async fn visible_statement<'a>(call: &Call, state: &State, source: &'a Source) -> Result<&'a str> {
-    let read_topics = &state.owners.sources[&source.name].read_topics;
-    let topics: Vec<&str> = read_topics.iter().map(String::as_str).collect();
+    // The processing log is not in the catalog, and has neither an owner nor a statement.
+    let Some(ownership) = state.owners.sources.get(&source.name) else { return Ok("") };
+    let topics: Vec<&str> = ownership.read_topics.iter().map(String::as_str).collect();
     let allowed = call.caller.may_on_topics(AclOperation::Describe, &topics).await?;
     Ok(if allowed.contains(&false) { "" } else { &source.statement })
 }
