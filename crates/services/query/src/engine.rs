@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -57,6 +57,8 @@ pub(crate) struct QueryHost {
     schemas: Schemas,
     /// Set when lookups of schemas must no longer block.
     background: OnceLock<Handle>,
+    /// Such a query writes no errors to the processing log, because each entry could cause the next one.
+    pub reads_processing_log: AtomicBool,
     pub error_count: AtomicU64,
     pub first_error: OnceLock<String>,
     pub skipped_records: Arc<AtomicU64>,
@@ -76,6 +78,7 @@ impl QueryHost {
             registry: OnceLock::new(),
             schemas: Schemas::default(),
             background: OnceLock::new(),
+            reads_processing_log: AtomicBool::new(false),
             error_count: AtomicU64::new(0),
             first_error: OnceLock::new(),
             skipped_records: Arc::default(),
@@ -170,9 +173,18 @@ impl Host for QueryHost {
     }
 
     fn log(&self, error: ProcessingError) {
-        self.error_count.fetch_add(1, Ordering::Relaxed);
+        let count = self.error_count.fetch_add(1, Ordering::Relaxed) + 1;
         self.first_error.get_or_init(|| error.message.clone());
-        self.server.processing_log.write(&self.query_id, &error);
+        if !self.reads_processing_log.load(Ordering::Relaxed) {
+            self.server.processing_log.write(&self.query_id, &error);
+        } else if count.is_power_of_two() {
+            tracing::warn!(
+                query = self.query_id,
+                count,
+                error = error.message,
+                "a query cannot process an entry of the processing log"
+            );
+        }
     }
 
     fn unusable(&self, record: &UnusableRecord) -> ControlFlow<()> {

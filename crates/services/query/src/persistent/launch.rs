@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use headwater_client::ErrorCode;
 use headwater_sql::{Host as _, PersistentQuery, TableStore, WriteLimits};
@@ -161,6 +162,8 @@ pub(super) async fn start(
     let built = tokio::task::block_in_place(|| query.plan.build(&group, &host.as_host(), limits))
         .map_err(QueryError::temporary)?;
     host.look_up_schemas_in_background();
+    let reads_log = query.plan.sources().iter().any(|source| source.topic == server.processing_log.topic);
+    host.reads_processing_log.store(reads_log, Ordering::Relaxed);
     let instance = built
         .topology
         .connect_with(&context.clients().config().map_err(Failure::from)?)
