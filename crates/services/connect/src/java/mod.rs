@@ -196,9 +196,14 @@ impl JavaWorker {
         Ok(table.read(|names| names.0.keys().cloned().collect()))
     }
 
+    /// A connector's settings, as of the last call of [`Self::names`]. They are unknown without a config topic.
+    pub(crate) fn config(&self, name: &str) -> Option<Properties> {
+        self.names.get()?.read(|names| names.0.get(name).cloned())
+    }
+
     /// The class or setting for which a connector needs the Java worker. It is unknown without a config topic.
     pub(crate) fn reason(&self, worker: &WorkerConfig, name: &str) -> Option<String> {
-        let config = self.names.get()?.read(|names| names.0.get(name).cloned())?;
+        let config = self.config(name)?;
         let selection = selects(&config, "java").then_some(WORKER);
         selection
             .or_else(|| foreign_class(worker, &config))

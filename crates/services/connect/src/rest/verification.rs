@@ -6,15 +6,17 @@ use axum::extract::Path;
 use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
+use headwater_connect_data::Properties;
 use headwater_connector_api::Plugin;
 use headwater_host::HttpError;
 
 use super::{Parameters, Result, State, bad_request, connector_not_found, find, not_found, status};
 use crate::config::ConnectorConfig;
-use crate::java::Call;
+use crate::java::{Call, JavaWorker};
 use crate::store::TaskId;
 use crate::store::statuses::{RunState, Subject};
-use crate::task::verification;
+use crate::task::verification::{self, shares_prefix};
+use crate::worker::Worker;
 
 pub(super) async fn serve(
     instance: State,
@@ -58,6 +60,12 @@ pub(super) async fn serve(
             "Only a source can be repaired. To have a sink write its records again, stop it and reset its offsets.",
         ));
     }
+    if repair && let Some(other) = same_prefix(&worker, instance.java.as_ref(), &name, &stored.config).await?
+    {
+        return Err(bad_request(format!(
+            "Connector {other} has the same topic.prefix, so a repair could delete or overwrite its keys. Take an incremental snapshot instead."
+        )));
+    }
     match verification::start(worker, connector, &task, repair) {
         report if report.repair == repair => Ok((StatusCode::ACCEPTED, Json(report)).into_response()),
         report => Err(conflict(format!(
@@ -65,4 +73,27 @@ pub(super) async fn serve(
             report.repair
         ))),
     }
+}
+
+/// Another connector, native or on the Java worker, with the `topic.prefix` of this one.
+async fn same_prefix(
+    worker: &Worker,
+    java: Option<&JavaWorker>,
+    name: &str,
+    config: &Properties,
+) -> Result<Option<String>> {
+    if let Some(java) = java {
+        for other in java.names(worker).await? {
+            if java.config(&other).is_some_and(|it| shares_prefix(config, &it)) {
+                return Ok(Some(other));
+            }
+        }
+    }
+    Ok(worker.configs.table.read(|configs| {
+        configs
+            .connectors
+            .iter()
+            .find(|(other, stored)| other.as_str() != name && shares_prefix(config, &stored.config))
+            .map(|(other, _)| other.clone())
+    }))
 }

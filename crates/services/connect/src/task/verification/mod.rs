@@ -7,6 +7,7 @@
 //! | `topics.rs` | reads topics up to their end offsets |
 //! | `comparison.rs` | the verdict for each key, from the entries that `sorter.rs` orders on disk |
 //! | `repair.rs` | writes the differing rows through the task |
+//! | `writers.rs` | keeps a repair out of topics that other connectors write to |
 //! | `barrier.rs` | stops a source task for a moment after it has caught up |
 //!
 //! A record is *recent* if it may be newer than the scan of its table. A key with a recent record is never reported or repaired.
@@ -20,6 +21,7 @@ mod sink;
 mod sorter;
 mod source;
 mod topics;
+mod writers;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
@@ -33,6 +35,7 @@ use crate::status::LiveStatus;
 use crate::worker::Worker;
 pub(super) use barrier::Request as BarrierRequest;
 pub(crate) use report::{Report, State};
+pub(crate) use writers::shares_prefix;
 
 /// Bounds the memory of all verifications in the process.
 static CONCURRENT: Semaphore = Semaphore::const_new(2);

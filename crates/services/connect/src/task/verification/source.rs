@@ -15,6 +15,7 @@ use super::events::Events;
 use super::repair::{Repair, unreadable};
 use super::report::Counts;
 use super::topics::TopicReader;
+use super::writers::exclude_shared_topics;
 use crate::clients::ROLES;
 use crate::task::pipeline::EncodedRecords;
 
@@ -77,7 +78,10 @@ pub(super) async fn verify(
             }
         }
     }
-    let keys = comparison.finish(Destination::Topic, &job.report).await?;
+    let mut keys = comparison.finish(Destination::Topic, &job.report).await?;
+    if repairs {
+        exclude_shared_topics(job, &mut keys).await?;
+    }
     if repairs && !keys.is_empty() {
         Repair::new(job, events, reader).run(keys, tables, context).await?;
     }

@@ -1,0 +1,52 @@
+//! Finds other connectors that write to a source's topics. Their keys count as extra or different, so a repair would destroy them.
+
+use std::collections::BTreeSet;
+
+use headwater_connect_data::{Properties, Result};
+use headwater_connector_api::Plugin;
+
+use super::Job;
+use super::comparison::Keys;
+use crate::clients::connect_error;
+
+/// Whether both connectors have a `topic.prefix`, and it is the same.
+pub(crate) fn shares_prefix(left: &Properties, right: &Properties) -> bool {
+    let prefixes = left.get("topic.prefix").zip(right.get("topic.prefix"));
+    prefixes.is_some_and(|(left, right)| left.trim() == right.trim())
+}
+
+/// Removes the keys of each topic that is among the active topics of another source.
+pub(super) async fn exclude_shared_topics(job: &Job, keys: &mut Keys) -> Result<()> {
+    let worker = &job.worker;
+    worker.statuses.refresh().await.map_err(connect_error)?;
+    let active_topics = worker.statuses.read(|statuses| statuses.topics.clone());
+    let differing: BTreeSet<String> = keys.iter().map(|(topic, _)| topic.to_string()).collect();
+    for (name, topics) in &active_topics {
+        let class = worker
+            .configs
+            .table
+            .read(|configs| configs.connectors.get(name)?.config.get("connector.class").cloned());
+        let is_sink = class.is_some_and(|class| matches!(worker.config.plugin(&class), Ok(Plugin::Sink(_))));
+        if is_sink || name.as_str() == job.connector.name() {
+            continue;
+        }
+        for shared in topics.intersection(&differing) {
+            job.note(&format!("{shared} was not repaired: connector {name} also writes to it."));
+            keys.retain(|(topic, _)| &**topic != shared.as_str());
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_equal_prefix_is_shared() {
+        let config = |prefix: &str| Properties::from([("topic.prefix".to_owned(), prefix.to_owned())]);
+        assert!(shares_prefix(&config("shop"), &config(" shop")));
+        assert!(!shares_prefix(&config("shop"), &config("shop2")));
+        assert!(!shares_prefix(&Properties::new(), &Properties::new()));
+    }
+}
