@@ -158,7 +158,7 @@ impl<'a> Restore<'a> {
         Ok(())
     }
 
-    /// Why the topics cannot be exact copies.
+    /// Why the topics cannot be exact copies. Fails if a copy has received records since an earlier run promoted it.
     async fn renumbering_cause(
         &self,
         topics: &[Topic],
@@ -179,6 +179,17 @@ impl<'a> Restore<'a> {
             .iter()
             .flat_map(|name| partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len())));
         let targets = self.targets(topics, &Vec::from_iter(partitions)).await?;
+        // An earlier run may have promoted a topic that producers have used since. Marking it again would stop them.
+        for topic in topics.iter().filter(|it| copies.contains(&it.name)) {
+            let origins = exact::origins(&settings[&topic.name].values);
+            for name in partitions_of(&topic.name, topic.partitions.len()) {
+                if let Some(promoted_end) = origins.end_offset(topic.uuid(), name.partition.0)
+                    && targets.get(&name).is_some_and(|it| it.base == 0 && it.end > promoted_end)
+                {
+                    return Err(foreign_records(&name));
+                }
+            }
+        }
         let used =
             targets.iter().find(|(name, it)| it.base > 0 || (it.end > 0 && !copies.contains(&name.topic)));
         Ok(used.map(|(name, _)| {
