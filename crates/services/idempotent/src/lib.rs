@@ -77,7 +77,8 @@ pub async fn claim_id(
 /// Records a record's offset, and returns false unless it is after the last one of its partition.
 ///
 /// A record that is handled after a later one counts as seen, so do not use this with parallel keys. Delete a topic's rows of
-/// `consumed_offsets` when you delete the topic: the offsets of a new one start again at 0.
+/// `consumed_offsets` when you delete the topic: the offsets of a new one start again at 0. After a restore from a backup, lower
+/// `last_offset` to the restored end offset minus 1, or new records are skipped.
 ///
 /// # Errors
 /// As [`claim_id`].

@@ -33,7 +33,8 @@ use crate::{Observer, exact};
 const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const REUSED_OFFSETS: &str = "Records keep their offsets, and later offsets will be used again. Lower those that are stored outside \
-     the cluster, as by `claim_offset`, to the restored end offsets.";
+     the cluster, before their consumers start, to the end offsets in the topic setting headwater.copy.origin. \
+     `claim_offset` stores the last handled offset, so it needs the end offset minus 1.";
 
 /// `show` gets the plan before anything is changed.
 pub async fn restore(
