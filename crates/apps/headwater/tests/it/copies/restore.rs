@@ -139,7 +139,7 @@ fn only_a_letter_with_the_id_of_the_restored_topic_is_translated() {
     source.send("none", [(old.as_str(), "12"), (old.as_str(), "3"), ("other", "12")].map(letter));
     source.ok("backup saved");
     target.ok("restore saved --execute");
-    let letters = target.ok("kafka-console-consumer --topic letters --partition 0 --offset 0 --max-messages 3 --formatter-property print.headers=true");
+    let letters = target.ok("kafka-console-consumer --topic letters --partition 0 --offset earliest --timeout-ms 60000 --max-messages 3 --formatter-property print.headers=true");
     let new = target.topic_id("jobs").to_string();
     for (id, offset) in [(new.as_str(), 2), (new.as_str(), -1), ("other", 12)] {
         says(&letters, &[&format!("offset:{offset},__dlq.errors.topic.id:{id}")]);
@@ -174,7 +174,9 @@ fn a_backup_of_format_2_is_restored() {
     let node = Node::start(&user, 9092, &[]);
     node.ok("restore saved --execute");
     assert_eq!(node.values("jobs"), numbers(0..8));
-    assert_eq!(node.committed("billing", "jobs").offset, 7);
+    // Offset 6 was in an open transaction.
+    assert_eq!(node.committed("billing", "jobs").offset, 8);
+    assert_eq!(node.values_from("jobs", 8), ["7"]);
     says(&node.ok("kafka-configs --describe --topic jobs"), &["retention.ms=-1"]);
     says(&node.ok("kafka-configs --describe --group workers"), &["share.delivery.count.limit=3"]);
     says(&node.ok("kafka-configs --describe --user ann"), &["producer_byte_rate=1234"]);
