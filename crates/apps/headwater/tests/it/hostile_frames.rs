@@ -164,7 +164,7 @@ fn p7_unknown_keys_and_versions() {
     assert_eq!(answer.error_code, 35);
     let own: Vec<_> =
         answer.api_keys.iter().map(|api| (api.api_key, api.min_version, api.max_version)).collect();
-    assert_eq!(own, [(18, 0, 4)]);
+    assert_eq!(own, [(18, 0, 5)]);
     // The connection remains usable with a supported version.
     let request =
         ApiVersionsRequest { client_software_name: "it".to_owned(), client_software_version: "1".to_owned() };
