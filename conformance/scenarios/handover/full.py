@@ -28,6 +28,8 @@ AUTHORIZER = ["authorizer.class.name=org.apache.kafka.metadata.authorizer.Standa
               "allow.everyone.if.no.acl.found=true"]
 LOWER = "headwater.lower.features=share.version,streams.version"
 CONFIGS, FEATURES = "kafka.admin.ConfigCommand", "org.apache.kafka.tools.FeatureCommand"
+# Topic settings that Kafka 4.3 does not have.
+SINCE_4_4 = {"errors.deadletterqueue.group.enable", "max.decompressed.message.bytes", "remote.copy.lag.bytes", "remote.copy.lag.ms"}
 MODERN, SHARERS = "modern-readers", "sharers"
 
 
@@ -139,7 +141,8 @@ def facts(nodes):
         entries = {key: entry for key, entry in done.result(30).items() if not key.startswith("headwater.")}
         whole = resource.restype == ConfigResource.Type.TOPIC
         found[f"configs of {resource.name}"] = sorted(
-            (key, entry.value, int(entry.source)) for key, entry in entries.items() if whole or int(entry.source) in dynamic)
+            (key, entry.value, int(entry.source)) for key, entry in entries.items()
+            if (whole and key not in SINCE_4_4) or int(entry.source) in dynamic)
     return found
 
 
