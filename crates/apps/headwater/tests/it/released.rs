@@ -46,11 +46,7 @@ fn open(folder: &Folder, name: &str) -> Node {
     let properties = stored.join("server.properties");
     if !properties.exists() {
         std::fs::rename(stored, folder.path().join("data")).unwrap();
-        // The audit log of a secured node would add a topic to what the release stored.
-        return Node::start_as(
-            folder,
-            command(folder, &[KEEP_OFFSETS, FORGET_PRODUCERS, "headwater.audit.enable=false"]),
-        );
+        return Node::start_as(folder, command(folder, &[KEEP_OFFSETS, FORGET_PRODUCERS]));
     }
     let mut server = Command::new(env!("CARGO_BIN_EXE_headwater"));
     server.args(["--log", "warn", "server", "--config"]).arg(properties);
@@ -188,7 +184,15 @@ fn contents(node: &Access) -> String {
     // Group, topic, partition, committed offset, end of the log, lag.
     text += &sorted(&tool(node, "kafka-consumer-groups --describe --all-groups"), 6);
     for entity in ["topics", "brokers --entity-default", "users", "clients"] {
+        let mut is_audit_topic = false;
         for line in tool(node, &format!("kafka-configs --describe --entity-type {entity}")).lines() {
+            // A secured node adds this topic to what the release stored.
+            if !line.starts_with(' ') {
+                is_audit_topic = line.contains("topic __headwater_audit ");
+            }
+            if is_audit_topic {
+                continue;
+            }
             // Drop the rest of the line, which has the defaults of the current build.
             text += line.split(" sensitive=").next().unwrap_or_default();
             text.push('\n');
