@@ -16,9 +16,10 @@ import java.util.regex.Pattern;
  *   @ FILE TEXT                writes a file into {tmp} before the next command; \n divides lines
  *   exit N                     its exit code, if it is not 0
  *   LINE                       a line of its output, standard error after standard output, the latter behind `err: `
+ *   ?LINE                      a line that only a broker of Kafka 4.4 prints
  *   ...                        any number of lines
  *
- * In a line of output {*} stands for any text. {b} is host:port of the broker, {t} a topic name that nobody used before, {dir} the broker's data directory, {tmp} an empty
+ * In a line of output {*} stands for any text, and {A|B} for A or B. {b} is host:port of the broker, {t} a topic name that nobody used before, {dir} the broker's data directory, {tmp} an empty
  * one; words in a command are divided by spaces, unless they stand in '…'. Stack traces are left out of what is compared.
  */
 final class Script {
@@ -169,8 +170,10 @@ final class Script {
             }
             return false;
         }
+        if (wanted.startsWith("?")) return fits(found, i < found.size() && found.get(i).equals(wanted.substring(1)) ? i + 1 : i, expected, j + 1);
         if (i == found.size()) return false;
-        boolean same = Pattern.matches(Pattern.quote(wanted.stripTrailing()).replace("{*}", "\\E.*\\Q"), found.get(i));
+        String pattern = Pattern.quote(wanted.stripTrailing()).replace("{*}", "\\E.*\\Q");
+        boolean same = Pattern.matches(pattern.replaceAll("\\{([^{}|]+)\\|([^{}|]+)}", "\\\\E(\\\\Q$1\\\\E|\\\\Q$2\\\\E)\\\\Q"), found.get(i));
         return same && fits(found, i + 1, expected, j + 1);
     }
 }
