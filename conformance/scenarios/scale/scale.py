@@ -16,7 +16,7 @@ from harness.results import Checks, Failed, eventually, must
 from harness.server import server_command
 from harness.services import Services
 
-SETTINGS = [f"headwater.failover.timeout.ms={os.environ.get('FAILOVER_MS', 2000)}", "default.replication.factor=3", "min.insync.replicas=2",
+SETTINGS = [f"headwater.failover.timeout.ms={os.environ.get('FAILOVER_MS', '2000')}", "default.replication.factor=3", "min.insync.replicas=2",
             "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3", "group.initial.rebalance.delay.ms=0"]
 PARTITIONS_PER_BROKER = 30
 IDLE_S = 30

@@ -111,7 +111,7 @@ class Tour:
         with closing(Consumer({**self.client(), "group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False})) as consumer:
             consumer.subscribe(["flights"])
             for _ in range(BILLED_PER_ROUND):
-                consumer.commit(wait_for(lambda: consumer.poll(1), WAIT_S, "no flight"), asynchronous=False)
+                consumer.commit(message=wait_for(lambda: consumer.poll(1), WAIT_S, "no flight"), asynchronous=False)
         rows = [line.split() for line in self.run("groups", "billing").splitlines() if line.startswith("flights")]
         equal(sum(int(row[2]) for row in rows if row[2].isdigit()), self.day * BILLED_PER_ROUND)
 

@@ -17,9 +17,9 @@ def run(connect: Connect) -> None:
 def java_settings(connect: Connect, server: SecuredReplicaSet) -> None:
     stores = {"truststore": str(connect.directory / "trusted.jks"), "keystore": str(connect.directory / "identity.p12")}
     subprocess.run(["keytool", "-importcert", "-noprompt", "-storetype", "JKS", "-storepass", "changeit", "-keystore", stores["truststore"],
-                    "-file", server.client_options["tlsCAFile"]], capture_output=True, check=True)
+                    "-file", str(server.client_options["tlsCAFile"])], capture_output=True, check=True)
     subprocess.run(["openssl", "pkcs12", "-export", "-passout", "pass:changeit", "-out", stores["keystore"],
-                    "-in", server.client_options["tlsCertificateKeyFile"]], capture_output=True, check=True)
+                    "-in", str(server.client_options["tlsCertificateKeyFile"])], capture_output=True, check=True)
     address = server.uri.split("/")[2]
     sink = {"connector.class": SINK, "connection.uri": f"mongodb://ann:swordfish@{address}/?tls=true", "database": "stores", "topics": "stored",
             "mongo.errors.tolerance": "all", **STRINGS}
