@@ -140,24 +140,12 @@ impl Line<'_> {
 }
 
 /// Reads `topic,partition,offset` if there is a `single` group and the first line has this form, else `group,topic,partition,offset`.
-/// `tell` receives the error that Kafka prints when the first line has the second form.
-pub(super) fn read(
-    text: &str,
-    single: Option<&str>,
-    mut tell: impl FnMut(String),
-) -> Result<BTreeMap<String, Offsets>, Thrown> {
+pub(super) fn read(text: &str, single: Option<&str>) -> Result<BTreeMap<String, Offsets>, Thrown> {
     let lines = lines(text);
-    let mut old = false;
-    if let Some((number, cells)) = lines.first() {
+    let old = lines.first().is_some_and(|(_, cells)| {
         let line = Line { cells, class: "CsvRecordNoGroup" };
-        match line.partition(0) {
-            _ if cells.len() > 3 && line.number::<i32>(1, "int", "partition").is_ok() => {
-                tell(too_many(cells, 3).described());
-            }
-            Ok(_) => old = true,
-            Err(wrong) => tell(located(&wrong.what, *number, wrong.column).described()),
-        }
-    }
+        cells.len() <= 3 && line.partition(0).is_ok()
+    });
     let mut plan: BTreeMap<String, Offsets> = BTreeMap::new();
     for (number, cells) in &lines {
         let (group, found, most) = match single.filter(|_| old) {
@@ -218,31 +206,27 @@ mod tests {
         assert_eq!(cells("ab,x, y", ',').iter().map(|(_, column)| *column).collect::<Vec<_>>(), [1, 4, 7]);
     }
 
-    fn told(text: &str, single: Option<&str>) -> (Vec<String>, Result<String, String>) {
-        let mut said = Vec::new();
-        let plan = read(text, single, |message| said.push(message));
-        let plan = plan.map_err(|thrown| thrown.described()).map(|plan| {
+    fn parsed(text: &str, single: Option<&str>) -> Result<String, String> {
+        read(text, single).map_err(|thrown| thrown.described()).map(|plan| {
             let lines = plan.iter().flat_map(|(group, offsets)| {
                 offsets.iter().map(move |(it, offset)| format!("{group} {it} {offset}"))
             });
             lines.collect::<Vec<_>>().join("; ")
-        });
-        (said, plan)
+        })
     }
 
     #[test]
     fn both_forms_are_read() {
-        assert_eq!(told("t,0,2\nt,1,3\n", Some("g")), (vec![], Ok("g t-0 2; g t-1 3".to_owned())));
-        let (said, plan) = told("g,t,0,2\nh,u,1,3\n", None);
+        assert_eq!(parsed("t,0,2\nt,1,3\n", Some("g")), Ok("g t-0 2; g t-1 3".to_owned()));
+        let plan = parsed("g,t,0,2\nh,u,1,3\n", None);
         assert_eq!(plan, Ok("g t-0 2; h u-1 3".to_owned()));
-        assert!(said[0].contains("`int` from String \"t\""), "{said:?}");
-        assert_eq!(told("\n", Some("g")), (vec![], Ok(String::new())));
-        assert_eq!(told("t,0\n", Some("g")).1, Ok("g t-0 0".to_owned()), "what is missing is zero");
+        assert_eq!(parsed("\n", Some("g")), Ok(String::new()));
+        assert_eq!(parsed("t,0\n", Some("g")), Ok("g t-0 0".to_owned()), "what is missing is zero");
     }
 
     #[test]
     fn spreadsheet_exports_are_read() {
-        let plain = told("g,t,0,2\nh,u,1,3\n", None).1;
+        let plain = parsed("g,t,0,2\nh,u,1,3\n", None);
         for saved in [
             "g,t,0,2\r\nh,u,1,3\r\n",
             "g,t,0,2\rh,u,1,3",
@@ -255,43 +239,38 @@ mod tests {
             "GROUP;TOPIC;PARTITION;NEW-OFFSET\ng;t;0;2.0\nh;u;1.0;3\n",
             "sep=|\r\ng|t|0|2\r\nh|u|1|3\r\n",
         ] {
-            assert_eq!(told(saved, None).1, plain, "{saved:?}");
+            assert_eq!(parsed(saved, None), plain, "{saved:?}");
         }
         let single = Ok("g t-0 2; g t-1 3".to_owned());
-        assert_eq!(told("\r\n\"t\",0,2,\r\n\"t\",1,3,\r\n", Some("g")), (vec![], single));
+        assert_eq!(parsed("\r\n\"t\",0,2,\r\n\"t\",1,3,\r\n", Some("g")), single);
         // In a comma-separated file, a semicolon in a group id is literal.
-        assert_eq!(told("a;b,t,0,2\n", None).1, Ok("a;b t-0 2".to_owned()));
-        assert_eq!(told("\"a,b\";t;0;2\n", None).1, Ok("a,b t-0 2".to_owned()));
+        assert_eq!(parsed("a;b,t,0,2\n", None), Ok("a;b t-0 2".to_owned()));
+        assert_eq!(parsed("\"a,b\";t;0;2\n", None), Ok("a,b t-0 2".to_owned()));
     }
 
     #[test]
     fn the_line_that_is_wrong_is_named() {
         for (line, cause) in [("t,1,1.000", "from String \"1.000\""), ("t,1,2,3", "Too many entries")] {
-            let error = told(&format!("t,0,2\r\n\r\n{line}\r\n"), Some("g")).1.expect_err("refused");
+            let error = parsed(&format!("t,0,2\r\n\r\n{line}\r\n"), Some("g")).expect_err("refused");
             assert!(error.contains(cause) && error.contains("line: 3, column: "), "{error}");
         }
     }
 
     #[test]
     fn bad_lines_are_refused_in_the_words_of_the_reference() {
-        let (said, plan) = told("topic,0,x\n", Some("g"));
-        assert!(
-            said[0].contains(
-                "Cannot deserialize value of type `long` from String \"x\": not a valid `long` value"
-            )
-        );
+        let plan = parsed("topic,0,x\n", Some("g"));
         let expected = "java.lang.RuntimeException: com.fasterxml.jackson.databind.exc.InvalidFormatException: Cannot deserialize \
                         value of type `int` from String \"x\": not a valid `int` value\n at [Source: (StringReader); line: 1, \
                         column: 9] (through reference chain: \
                         org.apache.kafka.tools.consumer.group.CsvUtils$CsvRecordWithGroup[\"partition\"])";
         assert_eq!(plan, Err(expected.to_owned()));
-        let (_, plan) = told("t,0,-7\n", Some("g"));
+        let plan = parsed("t,0,-7\n", Some("g"));
         assert_eq!(plan, Err("java.lang.IllegalArgumentException: Invalid negative offset".to_owned()));
     }
 
     #[test]
     fn the_cause_names_the_value_that_is_wrong() {
-        let cause = |text| read(text, Some("g"), drop).expect_err(text).cause.unwrap_or_default();
+        let cause = |text| read(text, Some("g")).expect_err(text).cause.unwrap_or_default();
         assert!(
             cause("t,0,3.5\n").starts_with("line 1: the offset \"3.5\" is not an integer; expected topic,")
         );
@@ -299,6 +278,6 @@ mod tests {
             cause("topic,offset,partition\nt,5,0\n").starts_with("line 1: the partition \"offset\" is not")
         );
         assert!(cause("t,0,1\nt,1,2,3,4\n").starts_with("line 2 has 5 values; "));
-        assert_eq!(told("topic,partition,offset\nt,0,2\n", Some("g")), (vec![], Ok("g t-0 2".to_owned())));
+        assert_eq!(parsed("topic,partition,offset\nt,0,2\n", Some("g")), Ok("g t-0 2".to_owned()));
     }
 }

@@ -291,7 +291,7 @@ pub(crate) async fn from_file(
     let text = read_text(file).map_err(|error| error.wrapped("java.lang.RuntimeException"))?;
     let groups = options.values("group")?;
     let single = if let [single] = &groups[..] { Some(single.as_str()) } else { None };
-    let plan = plan::read(&text, single, |message| console.error_line(message))?;
+    let plan = plan::read(&text, single)?;
     match plan.get(group) {
         Some(wanted) => {
             let partitions: Vec<TopicPartition> = wanted.keys().cloned().collect();
