@@ -34,7 +34,7 @@
   /** Rows are added and removed in blocks of this many. */
   const BLOCK = 20
   /** A column without a width gets at least this. In a narrower window the table scrolls sideways. */
-  const MIN_COLUMN_WIDTH = 130
+  const MIN_COLUMN_WIDTH = 160
   const minWidth = (shown: Column<T>[]) => `${sum(shown, column => column.width ?? MIN_COLUMN_WIDTH)}px`
   const collator = new Intl.Collator('en', { numeric: true })
 
