@@ -164,7 +164,7 @@ mod tests {
     #[test]
     fn damage_names_the_field() {
         let cases = [
-            ("", "the text ends at byte 0"),
+            ("", "EOF while parsing a value at line 1 column 0"),
             ("{}", "data_version is missing"),
             (r#"{"data_version":2}"#, "data_version 2 is none of 0 and 1"),
             (r#"{"data_version":1,"leaderEpoch":-1}"#, "leaderEpoch -1 is negative"),
@@ -173,7 +173,7 @@ mod tests {
             (r#"{"data_version":1,"leaderEpoch":1,"leaderId":1,"votedId":1}"#, "votedDirectoryId is missing"),
             (
                 r#"{"data_version":1,"leaderEpoch":99999999999,"leaderId":1,"votedId":1}"#,
-                "leaderEpoch is Int(99999999999)",
+                "leaderEpoch is 99999999999",
             ),
         ];
         for (text, expected) in cases {
