@@ -12,6 +12,7 @@ pub const KNOWN: &[&str] = &[
     "headwater",
     "headwater_broker",
     "headwater_broker::api",
+    "headwater_broker::audit_writer",
     "headwater_broker::authorizer",
     "headwater_broker::cleaner",
     "headwater_broker::client_quotas",
