@@ -12,8 +12,8 @@ use super::rings::{BINARY, Crates, Suite, with_prerequisites};
 
 /// The workspace's dependency graph.
 pub struct Workspace {
-    /// The crates by directory, each with the directories of the crates that it or its tests depend on.
-    crates: BTreeMap<String, Vec<String>>,
+    /// The crates by directory, each with the directories of its dependencies, and whether only its tests use them.
+    crates: BTreeMap<String, Vec<(String, bool)>>,
     /// Rust files whose tests read a page of the manual, each with that page.
     page_readers: Vec<(String, String)>,
 }
@@ -42,7 +42,8 @@ impl Workspace {
         let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
         let crates = list(&metadata["packages"]).into_iter().filter_map(|package| {
             let dependencies = list(&package["dependencies"]);
-            let ours = dependencies.iter().filter_map(|dependency| relative(&dependency["path"]));
+            let ours =
+                dependencies.iter().filter_map(|it| Some((relative(&it["path"])?, it["kind"] == "dev")));
             Some((relative(&package["manifest_path"])?, ours.collect()))
         });
         let mentions = output(
@@ -105,7 +106,10 @@ impl Workspace {
                         && crate::layers::runs_in_services(used)
                         && !used.ends_with("/host")
                 };
-                let used = self.crates.get(directory).into_iter().flatten().map(String::as_str);
+                let used = self.crates.get(directory).into_iter().flatten();
+                let used = used
+                    .filter(|(_, is_dev)| !is_dev || named.contains(&directory))
+                    .map(|(path, _)| path.as_str());
                 open.extend(used.filter(|used| !is_idle(used)));
             }
         }
