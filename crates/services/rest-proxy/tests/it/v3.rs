@@ -51,10 +51,14 @@ fn each_record_has_its_own_format_and_result() {
     let entries = json!({"entries": [{"id": "x", "partition_id": 4}, {"id": "y", "value": {"type": "JSON", "data": 0}}]});
     let batch = proxy.send(&format!("{line}:batch"), "", entries, 207);
     assert_eq!(json!([batch["failures"][0]["id"], batch["successes"][0]["offset"]]), json!(["x", 3]));
-    assert_eq!(
-        proxy.fetch(&proxy.subscribe("a", "binary"), "", "value"),
-        json!(["YQ==", "AAAAAAEC", "AAAAAAEE", "MA=="])
-    );
+    // The first record's old timestamp rolls the segment, and a fetch reads only one segment.
+    let instance = proxy.subscribe("a", "binary");
+    let mut values = Vec::new();
+    headwater_testkit::wait_for("four records", || {
+        values.append(proxy.fetch(&instance, "", "value").as_array_mut().unwrap());
+        (values.len() >= 4).then_some(())
+    });
+    assert_eq!(json!(values), json!(["YQ==", "AAAAAAEC", "AAAAAAEE", "MA=="]));
     assert_eq!(proxy.fetch(&proxy.subscribe("b", "binary"), "headers=true", "headers")[0], headers);
 }
 

@@ -49,7 +49,9 @@ fn remove_files(folder: &Path) {
 
 /// Removes or replaces the open files of `b`. No later write may be acknowledged, because it would be lost when the process exits.
 fn nothing_is_acknowledged_after(take_away: impl FnOnce(&Path)) {
-    let it = TwoDirectories::start();
+    // A checkpoint closes the files, so none may follow the first write.
+    let it = TwoDirectories::start_with(|folder, shim| super::start_with_checkpoints(folder, shim, 600_000));
+    eventually("the checkpoint at startup", || it.folder.path().join("b/.headwater_logs").exists());
     let [in_a, in_b] = it.partitions;
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);

@@ -31,6 +31,10 @@ struct TwoDirectories {
 
 impl TwoDirectories {
     fn start() -> TwoDirectories {
+        Self::start_with(start)
+    }
+
+    fn start_with(start: impl FnOnce(&Folder, &Shim) -> Node) -> TwoDirectories {
         let folder = Folder::new();
         let shim = Shim::new(&folder);
         let node = start(&folder, &shim);
@@ -51,10 +55,15 @@ impl TwoDirectories {
 }
 
 fn start(folder: &Folder, shim: &Shim) -> Node {
+    start_with_checkpoints(folder, shim, 500)
+}
+
+fn start_with_checkpoints(folder: &Folder, shim: &Shim, interval_ms: u32) -> Node {
+    let interval = format!("log.flush.offset.checkpoint.interval.ms={interval_ms}");
     let (a, b) = (folder.path().join("a"), folder.path().join("b"));
     let log_dirs = format!("log.dirs={},{}", a.display(), b.display());
     let metadata = format!("metadata.log.dir={}", a.display());
-    let mut command = command(folder, &[&log_dirs, &metadata, "log.flush.offset.checkpoint.interval.ms=500"]);
+    let mut command = command(folder, &[&log_dirs, &metadata, &interval]);
     shim.load(&mut command);
     Node::start_as(folder, command)
 }
