@@ -229,7 +229,7 @@ mod tests {
             ),
             ("crates/connectors/connector-postgres/src/lib.rs", "debezium postgres jdbc", "kills"),
             ("crates/connectors/connector-jdbc/tests/it/main.rs", "unit jdbc", "debezium"),
-            ("crates/services/operations/src/lib.rs", "processes size", "simulation"),
+            ("crates/services/operations/src/lib.rs", "processes size simulation", "kills"),
             ("crates/services/demo/src/lib.rs", "processes first-hour", "kills"),
             ("crates/services/query/src/lib.rs", "sql console-pages examples", "kills"),
             ("conformance/services/postgres/main.py", "postgres jdbc binlog", "kills"),
