@@ -6,13 +6,13 @@ use std::path::Path;
 use headwater_protocol::messages::init_producer_id_request::InitProducerIdRequest;
 
 use super::shim::EIO;
-use super::{STORAGE_ERROR, TwoDirectories, eventually, metadata, produce, start, values};
+use super::{STORAGE_ERROR, TwoDirectories, metadata, produce, start, values, wait_until};
 use crate::client::batch;
 use crate::node::{command, log_of};
 
 #[test]
 fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
-    let it = TwoDirectories::start();
+    let it = TwoDirectories::start_with_checkpoints();
     let [in_a, in_b] = it.partitions;
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
@@ -20,9 +20,9 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     std::fs::rename(&b, &away).unwrap();
     // Open files still work, but the next checkpoint fails because the directory is missing.
     let _ = produce(&mut client, in_b, "second");
-    eventually("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
+    wait_until("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_a, "goes on"), 0);
-    eventually("the controller hears of it", || metadata(&mut client, in_b).leader_id == -1);
+    wait_until("the controller hears of it", || metadata(&mut client, in_b).leader_id == -1);
     // A new topic is placed in the remaining directory.
     client.create_topic("new", 2, &[]);
     for index in 0..2 {
@@ -31,7 +31,7 @@ fn d5_a_directory_that_disappears_goes_offline_at_its_next_use() {
     std::fs::rename(&away, &b).unwrap();
     let it = it.restart();
     let mut client = it.node.client();
-    eventually("the partition is led again", || metadata(&mut client, in_b).leader_id == 1);
+    wait_until("the partition is led again", || metadata(&mut client, in_b).leader_id == 1);
     assert_eq!(values(&mut client, in_b)[0], "first");
     assert_eq!(client.read_all("new", 0).len(), 1);
 }
@@ -49,16 +49,14 @@ fn remove_files(folder: &Path) {
 
 /// Removes or replaces the open files of `b`. No later write may be acknowledged, because it would be lost when the process exits.
 fn nothing_is_acknowledged_after(take_away: impl FnOnce(&Path)) {
-    // A checkpoint closes the files, so none may follow the first write.
-    let it = TwoDirectories::start_with(|folder, shim| super::start_with_checkpoints(folder, shim, 600_000));
-    eventually("the checkpoint at startup", || it.folder.path().join("b/.headwater_logs").exists());
+    let it = TwoDirectories::start();
     let [in_a, in_b] = it.partitions;
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     take_away(&it.folder.path().join("b"));
     assert_eq!(produce(&mut client, in_b, "nowhere"), STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_a, "goes on"), 0);
-    eventually("the controller hears of it", || metadata(&mut client, in_b).leader_id == -1);
+    wait_until("the controller hears of it", || metadata(&mut client, in_b).leader_id == -1);
     let log = log_of(&it.folder);
     let lines: Vec<&str> = log.lines().filter(|line| line.contains("log directory goes offline")).collect();
     let file = format!("t-{in_b}/00000000000000000000.log");

@@ -8,7 +8,7 @@ use headwater_protocol::messages::fetch_response::FetchResponse;
 use headwater_runtime::{RealDisk, RealFile};
 
 use super::shim::{EIO, EMFILE, ENOSPC, EROFS};
-use super::{LEADER_NOT_AVAILABLE, STORAGE_ERROR, TwoDirectories, eventually, metadata, produce, values};
+use super::{LEADER_NOT_AVAILABLE, STORAGE_ERROR, TwoDirectories, metadata, produce, values, wait_until};
 use crate::client::batch;
 use crate::fetches;
 use crate::node::log_of;
@@ -24,7 +24,7 @@ fn b_is_offline(it: &TwoDirectories, why: &str) {
     assert_eq!(old.responses[0].partitions[0].error_code, NOT_LEADER, "clients of then look for the leader");
     assert_eq!(produce(&mut client, in_b, "late"), STORAGE_ERROR);
     assert_eq!(produce(&mut client, in_a, "other directories go on"), 0);
-    eventually("the controller takes the leadership away", || metadata(&mut client, in_b).leader_id == -1);
+    wait_until("the controller takes the leadership away", || metadata(&mut client, in_b).leader_id == -1);
     let offline = metadata(&mut client, in_b);
     assert_eq!((offline.error_code, offline.leader_id), (LEADER_NOT_AVAILABLE, -1));
     assert_eq!((&*offline.isr_nodes, &*offline.offline_replicas), (&[1][..], &[1][..]));
@@ -41,26 +41,26 @@ fn b_is_offline(it: &TwoDirectories, why: &str) {
 
 #[test]
 fn d4_a_failed_sync_is_never_repeated_and_takes_its_directory_offline() {
-    let it = TwoDirectories::start();
+    let it = TwoDirectories::start_with_checkpoints();
     let [in_a, in_b] = it.partitions;
     let mut client = it.node.client();
     for value in ["first", "second"] {
         assert_eq!(produce(&mut client, in_b, value), 0);
         assert_eq!(produce(&mut client, in_a, value), 0);
     }
-    let (file, before) = (format!("/b/t-{in_b}/"), it.shim.record().len());
+    let file = format!("/b/t-{in_b}/");
     // The sync fails only once: after that the kernel reports the data as written.
     it.shim.fail(&[("sync", EIO, 1, &file)]);
     assert_eq!(produce(&mut client, in_b, "third"), STORAGE_ERROR, "not acknowledged");
     b_is_offline(&it, "a sync failed");
     // Wait longer than the intervals of checkpoints and background syncs.
     std::thread::sleep(Duration::from_millis(1500));
-    let syncs: Vec<String> = it.shim.record().split_off(before);
-    let asked = syncs.iter().filter(|line| line.starts_with("asked") && line.contains(&file)).count();
-    assert_eq!(asked, 1, "{syncs:?}");
+    let calls = it.shim.record();
+    let last = calls.iter().rfind(|line| line.contains(&file)).unwrap();
+    assert!(last.starts_with("failed sync"), "a sync followed the failed one: {calls:?}");
     let it = it.restart();
     let mut client = it.node.client();
-    eventually("the partition is led again", || metadata(&mut client, in_b).leader_id == 1);
+    wait_until("the partition is led again", || metadata(&mut client, in_b).leader_id == 1);
     let found = values(&mut client, in_b);
     assert!(found.starts_with(&["first".to_owned(), "second".to_owned()]), "{found:?}");
     assert_eq!(produce(&mut client, in_b, "after the restart"), 0);
@@ -78,7 +78,7 @@ fn d4_a_failed_background_sync_takes_the_directory_offline_promptly() {
     let answer = waiting.produce("t", 1, &[(in_b, batch(&["lost, and never promised"]))]).remove(0);
     assert_eq!(answer.error_code, 0);
     let mut client = it.node.client();
-    eventually("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
+    wait_until("the directory goes offline", || produce(&mut client, in_b, "x") == STORAGE_ERROR);
     assert!(begun.elapsed() < Duration::from_secs(5));
     b_is_offline(&it, "a sync failed");
 }
@@ -115,7 +115,7 @@ fn d5_a_failed_read_takes_the_directory_offline() {
         return;
     }
     // A cache miss makes the kernel start reading the page. If that completes at once, the injected error is not hit, so retry.
-    eventually("the disk is asked", || {
+    wait_until("the disk is asked", || {
         log.drop_from_cache();
         client.fetch("t", in_b, 0).error_code == STORAGE_ERROR
     });

@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use super::{STORAGE_ERROR, eventually};
+use super::{STORAGE_ERROR, wait_until};
 use headwater_base::ErrorCode;
 
 use crate::client::{Client, batch};
@@ -110,7 +110,7 @@ fn d6_a_full_disk_refuses_records_and_serves_other_requests() {
     );
     // Freeing space is enough for the node to recover.
     client.delete_topic("ballast");
-    eventually("the files go without file.delete.delay.ms", || {
+    wait_until("the files go without file.delete.delay.ms", || {
         let mut names = std::fs::read_dir(it.inside("data")).unwrap().filter_map(Result::ok);
         !names.any(|it| it.file_name().to_string_lossy().starts_with("ballast-"))
     });
@@ -146,7 +146,7 @@ fn d6_a_full_disk_refuses_commits_and_keeps_group_members() {
     }
     assert_eq!(member.offsets(), before);
     it.remount("size=32m");
-    eventually("it recovers", || member.commit(1, 6_000, "") == ErrorCode::None);
+    wait_until("it recovers", || member.commit(1, 6_000, "") == ErrorCode::None);
     assert_eq!(member.offsets(), [(0, 6_000)]);
     assert_eq!(member.heartbeat(), ErrorCode::None);
     assert_eq!(member.describe().members.len(), 1);
@@ -171,7 +171,7 @@ fn d6_without_a_reserve_the_last_byte_is_refused_and_it_recovers_as_well() {
     assert!(found.iter().enumerate().all(|(at, (offset, _))| at as i64 == *offset), "no half batch");
     assert!(!log_of(&it.folder).contains("goes offline"), "{}", log_of(&it.folder));
     it.remount("size=16m");
-    eventually("it recovers", || client.produce_one("t", batch(&["again"])).error_code == 0);
+    wait_until("it recovers", || client.produce_one("t", batch(&["again"])).error_code == 0);
     let found = client.read_all("t", 0).len();
     it.node.stop();
     assert!(found > taken + rest);
@@ -195,6 +195,6 @@ fn doctor_predicts_a_full_disk_and_its_command_prevents_it() {
     let said = doctor();
     assert!(said.starts_with("The disk of broker 1 will be full in 3 d"), "{said}");
     run(said.lines().map(str::trim).find(|line| line.starts_with("kafka-configs")).unwrap());
-    eventually("the finding is gone", || doctor() == "No findings.\n");
+    wait_until("the finding is gone", || doctor() == "No findings.\n");
     it.node.stop();
 }

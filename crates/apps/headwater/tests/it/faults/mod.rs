@@ -7,11 +7,10 @@ mod disk_errors;
 mod disk_full;
 mod shim;
 
-use std::time::{Duration, Instant};
-
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::metadata_response::{MetadataResponse, MetadataResponsePartition};
+use headwater_testkit::{wait_for, wait_until};
 
 use crate::client::{Client, batch};
 use crate::node::{Folder, Node, command};
@@ -30,19 +29,32 @@ struct TwoDirectories {
 }
 
 impl TwoDirectories {
+    /// Returns when no background task writes to the directories any more, so only the test's requests meet an injected fault.
     fn start() -> TwoDirectories {
         Self::start_with(start)
     }
 
-    fn start_with(start: impl FnOnce(&Folder, &Shim) -> Node) -> TwoDirectories {
+    /// As [`TwoDirectories::start`], with a checkpoint every 500 ms.
+    fn start_with_checkpoints() -> TwoDirectories {
+        Self::start_with(|folder, shim| start_with_checkpoints(folder, shim, 500))
+    }
+
+    fn start_with(start: impl Fn(&Folder, &Shim) -> Node) -> TwoDirectories {
         let folder = Folder::new();
         let shim = Shim::new(&folder);
+        // A first startup is followed by a checkpoint, which syncs and closes the logs' files. One after a clean shutdown is not.
+        start(&folder, &shim).stop();
         let node = start(&folder, &shim);
         node.client().create_topic("t", 2, &[]);
-        let in_b = (0..2).find(|index| folder.path().join(format!("b/t-{index}")).exists());
-        let in_b = in_b.expect("each directory gets one of two partitions");
-        assert!(folder.path().join(format!("a/t-{}", 1 - in_b)).exists());
-        TwoDirectories { folder, shim, node, partitions: [1 - in_b, in_b] }
+        let partitions = ["a", "b"].map(|directory| {
+            let checkpoint = folder.path().join(directory).join("replication-offset-checkpoint");
+            wait_for("each directory lists one of two partitions", || {
+                let entries = std::fs::read_to_string(&checkpoint).ok()?;
+                (0..2).find(|index| entries.contains(&format!("\nt {index} ")))
+            })
+        });
+        assert_ne!(partitions[0], partitions[1]);
+        TwoDirectories { folder, shim, node, partitions }
     }
 
     fn restart(self) -> TwoDirectories {
@@ -55,7 +67,7 @@ impl TwoDirectories {
 }
 
 fn start(folder: &Folder, shim: &Shim) -> Node {
-    start_with_checkpoints(folder, shim, 500)
+    start_with_checkpoints(folder, shim, 600_000)
 }
 
 fn start_with_checkpoints(folder: &Folder, shim: &Shim, interval_ms: u32) -> Node {
@@ -85,13 +97,4 @@ fn metadata(client: &mut Client, partition: i32) -> MetadataResponsePartition {
     let topic = answer.topics.iter_mut().find(|topic| topic.name.as_deref() == Some("t")).unwrap();
     let at = topic.partitions.iter().position(|it| it.partition_index == partition).unwrap();
     topic.partitions.remove(at)
-}
-
-/// Polls until the condition holds, for at most thirty seconds.
-fn eventually(what: &str, mut holds: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < Duration::from_secs(30), "not within thirty seconds: {what}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }
