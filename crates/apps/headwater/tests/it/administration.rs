@@ -48,7 +48,7 @@ fn quorum(client: &mut Client) -> DescribeQuorumResponse {
 }
 
 /// The finalized level of a feature, and the epoch of the features.
-fn finalized(client: &mut Client, feature: &str) -> (Option<i16>, i64) {
+pub fn finalized(client: &mut Client, feature: &str) -> (Option<i16>, i64) {
     let request =
         ApiVersionsRequest { client_software_name: "it".to_owned(), client_software_version: "1".to_owned() };
     let answer: ApiVersionsResponse = client.call(ApiKey::ApiVersions, 4, &request);

@@ -191,7 +191,7 @@ fn connections_are_limited_by_address() {
     };
     let (mut first, mut second) = (connect(), connect());
     assert!(is_open(&mut first) && is_open(&mut second));
-    assert!(!is_open(&mut connect()), "the third");
+    assert!(node.client().receive().is_none(), "the third");
     drop(first);
     let begun = Instant::now();
     while !is_open(&mut connect()) {

@@ -200,10 +200,10 @@ fn log_levels_change_at_runtime() {
     assert!(!log_of(&folder).contains("connection closed"));
     set(&mut client, LOGGERS, "1", logger, "DEBUG");
     come_and_go();
-    let lines = log_of(&folder).matches("connection closed").count();
-    assert!(lines > 0, "{}", log_of(&folder));
+    headwater_testkit::wait_until("the close is logged", || log_of(&folder).contains("connection closed"));
     assert_eq!(described(&mut client, LOGGERS, "1", logger), ("DEBUG".to_owned(), 6));
     forget(&mut client, LOGGERS, "1", logger);
+    let lines = log_of(&folder).matches("connection closed").count();
     come_and_go();
     assert_eq!(log_of(&folder).matches("connection closed").count(), lines);
     assert!(alter(&mut client, LOGGERS, "1", "nobody", Some("INFO")).is_some());

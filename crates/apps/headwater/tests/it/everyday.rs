@@ -4,6 +4,8 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use headwater_testkit::wait_until;
+
 use crate::node::{Folder, Node};
 
 /// Runs a command with this input. Returns its exit code and the output of both streams.
@@ -112,8 +114,13 @@ fn input_before_ctrl_c_is_produced() {
     let mut producer = producer.stdin(Stdio::piped()).spawn().unwrap();
     let mut input = producer.stdin.take().unwrap();
     input.write_all(b"typed\n").unwrap();
-    std::thread::sleep(Duration::from_millis(500));
     let pid = producer.id().to_string();
+    wait_until("the line has created its topic", || run(&server, "topics", "").1.contains("typed"));
+    wait_until("the producer handles SIGINT", || {
+        let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
+        let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:")).unwrap();
+        u64::from_str_radix(caught.trim(), 16).unwrap() & 2 != 0
+    });
     assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
     assert_eq!(producer.wait().unwrap().code(), Some(130));
     assert_eq!(run(&server, "consume typed", ""), (0, "typed\n".to_owned()));

@@ -122,6 +122,7 @@ fn a_cluster_that_loses_nodes_says_which() {
     user.ok("kafka-topics --bootstrap-server HOST:21711 --create --topic moved --replica-assignment 1:3");
     user.ok("kafka-topics --bootstrap-server HOST:21711 --create --topic only --replica-assignment 3");
     user.ok("stop 21713");
+    user.wait_for_metadata(21711..=21712);
     let consumer = user.spawn("consume only");
     user.until("topics", "1 partition without a leader, such as only-0.");
     let plan = r#"{"partitions":[{"topic":"moved","partition":0,"replicas":[1,2]}]} Save this"#;
@@ -220,15 +221,17 @@ fn a_cluster_is_finished_secured_and_shrunk() {
 #[test]
 fn run_starts_a_secured_cluster() {
     let user = User::new();
+    // After a write with acks=all, every broker has the topic. Automatic creation would give it only one partition.
     let script = format!(
-        "echo $BOOTSTRAP_SERVERS; {} topics describe --command-config $HEADWATER_CLIENT_CONFIG",
+        "echo $BOOTSTRAP_SERVERS; echo a | {0} produce t --command-config $HEADWATER_CLIENT_CONFIG; \
+         {0} topics describe --command-config $HEADWATER_CLIENT_CONFIG",
         env!("CARGO_BIN_EXE_headwater")
     );
     let said = succeeded(
-        user.spawn(&format!("run --cluster 3 --secure --topic t sh {}", file(&user.folder, "s", &script))),
+        user.spawn(&format!("run --cluster 3 --secure --topic t:2 sh {}", file(&user.folder, "s", &script))),
     );
     let lines: Vec<&str> = said.lines().collect();
-    assert_eq!((lines[0].split(',').count(), lines[2].matches(',').count()), (3, 4), "{said}");
+    assert_eq!((lines[0].split(',').count(), lines[3].matches(',').count()), (3, 4), "{said}");
     assert_eq!(user.ok("list"), "No node runs.\n");
 }
 

@@ -180,11 +180,11 @@ fn an_idle_connection_is_closed_and_a_busy_one_is_not() {
     let folder = Folder::new();
     let node = Node::start_with(
         &folder,
-        &["connections.max.idle.ms=600", "connection.failed.authentication.delay.ms=100"],
+        &["connections.max.idle.ms=4000", "connection.failed.authentication.delay.ms=100"],
     );
     let (mut idle, mut busy) = (node.client(), node.client());
     assert!(idle.is_served());
-    for _ in 0..12 {
+    for _ in 0..60 {
         assert!(busy.is_served());
         std::thread::sleep(Duration::from_millis(100));
     }

@@ -199,6 +199,8 @@ fn moves_lose_nothing_while_producers_write() {
     });
     for round in 0..8 {
         std::thread::sleep(Duration::from_millis(100));
+        let before = client.fetch("t", 0, 0).high_watermark;
+        until("more writes", || client.fetch("t", 0, 0).high_watermark >= before + 7);
         let target = (round + 1) % 2;
         assert_eq!(alter(&mut client, "t", &path(&folder, target)), 0);
         until("the move", || place_of(&mut client, "t") == format!("d{target}"));

@@ -2,11 +2,14 @@
 
 use std::io::Write as _;
 use std::net::Ipv4Addr;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
+use crate::administration::finalized;
+use crate::client::Client;
 use crate::node::Folder;
 use crate::released::{KEEP_OFFSETS, unpack};
 
@@ -69,6 +72,19 @@ impl User {
             }
             assert!(begun.elapsed() < PATIENCE, "{words} does not say {wanted}:\n{said}");
             std::thread::sleep(Duration::from_millis(200));
+        }
+    }
+
+    /// Waits until the brokers at these ports have all metadata that one of them has now, because a command may read from any of them.
+    pub fn wait_for_metadata(&self, ports: RangeInclusive<u16>) {
+        // The epoch of the features is the offset of the broker's metadata.
+        let offset = |port: u16| {
+            let mut client = Client::connect(format!("{}:{port}", self.host).parse().unwrap());
+            finalized(&mut client, "metadata.version").1
+        };
+        let latest = ports.clone().map(offset).max().unwrap();
+        for port in ports {
+            headwater_testkit::wait_until("the broker has the latest metadata", || offset(port) >= latest);
         }
     }
 

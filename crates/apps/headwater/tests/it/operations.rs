@@ -93,6 +93,7 @@ fn a_fourth_node_gets_its_share_although_the_command_is_killed() {
 
     let joined = user.ok("start --data four --listen HOST:9095 --join HOST:9092 --background");
     says(&joined, &["`headwater cluster balance` gives it its share"]);
+    user.wait_for_metadata(9092..=9095);
     says(&user.ok("cluster balance"), &["0 → 9", "copies 9 replicas", "Nothing was changed."]);
     let mut slow = user.spawn("cluster balance --execute --throttle 100000");
     user.until("cluster balance", "in progress");
@@ -102,6 +103,7 @@ fn a_fourth_node_gets_its_share_although_the_command_is_killed() {
     says(&user.ok("cluster balance --execute"), &["that began earlier"]);
 
     user.until("cluster balance", "The cluster is balanced.");
+    user.wait_for_metadata(9092..=9095);
     for broker in json(&user, "cluster balance")["brokers"].as_array().unwrap() {
         let load = &broker["before"];
         assert_eq!((&load["replicas"], &load["leaders"]), (&9.into(), &3.into()), "{broker}");
@@ -117,6 +119,7 @@ fn a_fourth_node_gets_its_share_although_the_command_is_killed() {
     }
 
     user.ok("start --data five --listen HOST:9096 --join HOST:9092 --balance --background");
+    user.wait_for_metadata(9092..=9096);
     let fifth = &json(&user, "cluster balance")["brokers"][4]["before"];
     assert!(fifth["replicas"].as_u64() >= Some(7), "{fifth}");
 }
@@ -144,6 +147,7 @@ fn a_rolling_restart_waits_for_each_node_and_leaders_return() {
         "cluster can-stop 2 -b HOST:9092",
         "6 partitions, such as orders-0, would fall below min.insync.replicas",
     );
+    user.wait_for_metadata(9092..=9093);
     user.refused("cluster can-stop 2 -b HOST:9092", "of 3 voters only node 1 would be up");
     user.refused("cluster can-stop 7 -b HOST:9092", "There is no node 7.");
     user.refused("cluster balance -b HOST:9092", "The replicas on node 3 are down.");

@@ -68,6 +68,7 @@ fn brokers_with_only_cluster_action_write_dead_letters_to_each_other() {
         "kafka-acls {SERVER} --add --allow-principal User:ANONYMOUS --operation Read --topic dlq.jobs"
     ));
     configure_group(&user, "share.auto.offset.reset=earliest,errors.deadletterqueue.topic.name=dlq.jobs");
+    user.wait_for_metadata(9092..=9093);
     produce(&user, 0..3);
     consume(&user, 0..3, " --reject");
     user.until(&format!("kafka-get-offsets {SERVER} --topic dlq.jobs"), "dlq.jobs:0:3");

@@ -28,7 +28,7 @@ const QUICK: [&str; 3] =
 pub fn delete_records(client: &mut Client, topic: &str, partition: i32, offset: i64) -> (i64, i16) {
     let partitions = vec![DeleteRecordsPartition { partition_index: partition, offset }];
     let topics = vec![DeleteRecordsTopic { name: topic.to_owned(), partitions }];
-    let request = DeleteRecordsRequest { topics, timeout_ms: 1000 };
+    let request = DeleteRecordsRequest { topics, timeout_ms: 30_000 };
     let answer: DeleteRecordsResponse = client.call(ApiKey::DeleteRecords, 2, &request);
     let found = &answer.topics[0].partitions[0];
     (found.low_watermark, found.error_code)
@@ -78,8 +78,9 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     client.create_topic("size", 1, &[SMALL, ("retention.bytes", "3000")]);
     fill(&mut client, "size", 30);
     until("retention by size", || offset_at(&mut client, "size", -2).0 > 0);
+    // Retention ends at four segments of 802 bytes.
     until("files being removed", || {
-        files(&folder, "size-0", ".deleted").is_empty() && files(&folder, "size-0", ".log").len() < 10
+        files(&folder, "size-0", ".deleted").is_empty() && files(&folder, "size-0", ".log").len() <= 4
     });
     let bytes: u64 = files(&folder, "size-0", ".log").iter().map(|it| it.metadata().unwrap().len()).sum();
     assert!((3000..5000).contains(&bytes), "{bytes} bytes are left");

@@ -149,8 +149,8 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
     let node = Node::start(&folder);
     tool(&node, "kafka-topics --create --topic=test --partitions=3");
     let consumer = "kafka-console-consumer --topic=test --group=x";
-    let terminals: Vec<Terminal> = (0..3).map(|_| Terminal::open(&node, consumer)).collect();
-    // Wait until each consumer has one partition and a known offset, so that it misses no later record.
+    let terminals: Vec<Terminal> =
+        (0..3).map(|_| Terminal::open(&node, &format!("{consumer} --from-beginning"))).collect();
     until("three members with a partition each", || {
         let printed = tool_reading(&node, DESCRIBE, "");
         let rows = rows(&printed.out);
@@ -159,7 +159,6 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
         members.dedup();
         (rows.len() == 3 && members.len() == 3 && !members.contains(&"-")).then_some(())
     });
-    std::thread::sleep(Duration::from_secs(1));
     let written = produce(&node, "a", 60);
     until("all records at the terminals", || {
         (terminals.iter().map(|it| it.shown().len()).sum::<usize>() >= written.len()).then_some(())

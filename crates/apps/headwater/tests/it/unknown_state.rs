@@ -24,6 +24,7 @@ fn a_frozen_node_is_named_before_its_session_expires() {
     // Node 4 is not a voter, so it cannot be the active controller.
     user.ok("start --data four --listen HOST:9095 --join HOST:9092 --background --services off");
     user.ok(&format!("kafka-topics {SERVER} --create --topic orders --replica-assignment 4:2:1"));
+    user.wait_for_metadata(9092..=9095);
     user.ok("cluster can-stop 2 --wait 100");
     assert!(Command::new("kill").arg("-STOP").args(user.pids("four")).status().unwrap().success());
     std::thread::scope(|scope| {
@@ -39,6 +40,7 @@ fn a_hidden_topic_is_named_and_an_unreplicated_one_can_be_accepted() {
     let user = User::with_own_address();
     start_two_without_super_users(&user, "--background --services off");
     user.ok(&format!("kafka-topics {SERVER} --create --topic payroll --replica-assignment 2"));
+    user.wait_for_metadata(9092..=9093);
     user.until("cluster can-stop 2", "would have no leader");
     says(
         &user.ok("cluster can-stop 2 --allow-unreplicated --wait 100"),
@@ -46,6 +48,7 @@ fn a_hidden_topic_is_named_and_an_unreplicated_one_can_be_accepted() {
     );
 
     user.ok(&format!("kafka-acls {SERVER} --add --allow-principal User:ann --operation All --topic payroll"));
+    user.wait_for_metadata(9092..=9093);
     let hidden = "the user lacks DESCRIBE on 1 topic: payroll";
     user.status(hidden);
     says(&user.ok("status --interval-s 0"), &["● UNKNOWN", hidden]);
@@ -66,6 +69,7 @@ fn a_balance_names_a_dead_broker_and_can_be_cancelled() {
     );
     for way_out in ["cluster balance --cancel", "cluster remove 4"] {
         user.ok("start --data four --listen HOST:9095 --join HOST:9092 --background --services off");
+        user.wait_for_metadata(9092..=9095);
         user.until("cluster balance", "The plan copies");
         let mut balance = user.spawn("cluster balance --execute --throttle 1000");
         user.until("cluster balance", "in progress");

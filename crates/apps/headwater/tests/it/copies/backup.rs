@@ -104,6 +104,7 @@ fn an_open_transaction_hides_no_committed_record_and_a_later_run_adds_it() {
         open.commit().await
     });
     assert_eq!(target.values("out"), ["0", "2", "3"]);
+    wait_until("the marker is written", || source.extent("out") == [0, 9]);
     source.ok("backup saved");
     target.ok("topics delete out");
     target.ok("restore saved --execute");
@@ -214,6 +215,7 @@ fn unauthorized_topics_are_reported_and_not_treated_as_deleted() {
         transaction.send(Record::new("open", "10").with_partition(0)).await?;
         transaction.commit().await
     });
+    wait_until("the marker is written", || source.extent("open") == [0, 12]);
     source.ok("kafka-acls --add --allow-principal User:ann --topic hidden --topic _headwater-connect-offsets --transactional-id secret");
     source.ok("kafka-acls --add --allow-principal User:* --operation Describe --operation DescribeConfigs --topic unreadable");
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "unreadable");
@@ -239,6 +241,7 @@ fn an_offline_partition_does_not_prevent_the_backup_of_others() {
     source.fill("orders", 0..10);
     user.ok("stop 9094");
     user.until("kafka-topics --describe --unavailable-partitions --bootstrap-server HOST:9092", "scratch");
+    user.wait_for_metadata(9092..=9093);
     says(&source.exits(3, "backup saved"), &["scratch-0 was not copied: it is offline.", "has 10 records"]);
 }
 

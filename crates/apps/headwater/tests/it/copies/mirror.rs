@@ -139,6 +139,8 @@ fn a_stopped_group_continues_exactly_after_many_small_transactions() {
         }
         Ok(offsets[75])
     });
+    // The last marker is written after the commit returns.
+    eventually(|| source.extent("orders"), [0, 300]);
     source.commit("billing", "orders", offset);
     user.ok(UNTIL_READY);
     assert_eq!(target.values_from("orders", target.committed("billing", "orders").offset), numbers(75..150));

@@ -12,17 +12,14 @@ use headwater_protocol::{ApiKey, Records};
 use headwater_records::BatchOptions;
 
 use super::state::{T0, batch_with, versions};
-use super::target::{Target, body};
-
-/// The maximum number of polls until Kafka's coordinators are available.
-const ATTEMPTS: usize = 300;
+use super::target::{MAX_POLLS, Target, body};
 
 /// Kafka creates the internal topics on the first FindCoordinator request, and has no coordinators until they exist.
 fn warm_up(target: &mut Target) {
     for key_type in [0, 1] {
         let request =
             FindCoordinatorRequest { key_type, coordinator_keys: vec!["k".into()], ..Default::default() };
-        for _ in 0..ATTEMPTS {
+        for _ in 0..MAX_POLLS {
             let answer: FindCoordinatorResponse = target.call(ApiKey::FindCoordinator, 4, &request);
             if answer.coordinators[0].error_code != ErrorCode::CoordinatorNotAvailable.code() {
                 break;
@@ -58,7 +55,7 @@ fn of_transaction(target: &Target, version: i16, id: Option<&str>, topics: &[&st
 /// Produces transactional batches without an ongoing transaction.
 fn transactions(target: &mut Target) {
     let request = of_transaction(target, 9, Some("t"), &["plain"]);
-    for _ in 0..ATTEMPTS {
+    for _ in 0..MAX_POLLS {
         // Kafka's coordinator may still be loading its partition.
         let answer: ProduceResponse = target.call(ApiKey::Produce, 9, &request);
         if answer.responses[0].partition_responses[0].error_code != ErrorCode::NotEnoughReplicas.code() {

@@ -12,7 +12,7 @@ use headwater_protocol::messages::list_config_resources_request::ListConfigResou
 
 use super::config_cases::{LEGACY, REFUSED, STEPS};
 use super::state::{creatable, versions};
-use super::target::{Target, body};
+use super::target::{MAX_POLLS, Target, body};
 
 /// A topic that nothing else touches.
 const TOPIC: &str = "configured";
@@ -194,7 +194,7 @@ fn settle(target: &mut Target, look: &str, settled: &str) {
     let (resource_type, resource_name) = resource(look.split(' ').next().expect("a resource"));
     let resource = DescribeConfigsResource { resource_type, resource_name, configuration_keys: None };
     let request = DescribeConfigsRequest { resources: vec![resource], ..Default::default() };
-    for _ in 0..500 {
+    for _ in 0..MAX_POLLS {
         let answer: m::describe_configs_response::DescribeConfigsResponse =
             target.call(ApiKey::DescribeConfigs, 1, &request);
         let entry = answer.results[0].configs.iter().find(|entry| entry.name == key);

@@ -17,7 +17,7 @@ use super::configs::alteration;
 use super::controllers::quorum;
 use super::reference_node::ReferenceNode;
 use super::state::creatable;
-use super::target::Target;
+use super::target::{MAX_POLLS, Target};
 use crate::node::{Folder, Node};
 
 /// Kafka 4.4 refuses these changes. Headwater accepts them, as Kafka 4.3 and earlier Headwater releases do.
@@ -111,7 +111,7 @@ impl Steps {
     /// Waits until `cordoned` directories are cordoned, and records their description. Kafka responds before its broker has applied the
     /// change.
     fn settle(&mut self, cordoned: usize) {
-        for _ in 0..500 {
+        for _ in 0..MAX_POLLS {
             let described = self.described(5);
             if described.iter().filter(|line| line.contains("cordoned=true")).count() == cordoned {
                 return self.describe();
@@ -152,7 +152,7 @@ impl Steps {
 
     /// Waits until the controller refuses new topics, or accepts them if `refuses` is false.
     fn controller_refuses(&mut self, refuses: bool) {
-        for _ in 0..500 {
+        for _ in 0..MAX_POLLS {
             if self.create("tried", 1, true).starts_with('0') != refuses {
                 return;
             }

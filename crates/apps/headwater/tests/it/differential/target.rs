@@ -22,6 +22,9 @@ use super::flatten::by_identity;
 /// The response timeout, long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(30);
 
+/// The limit for polls that are 10 ms apart. Together they wait at least a minute.
+pub const MAX_POLLS: usize = 6_000;
+
 /// The timeout for requests to which Kafka is not expected to respond.
 const SHORT_PATIENCE: Duration = Duration::from_secs(2);
 
@@ -166,7 +169,7 @@ impl Target {
     /// ids are recorded as names.
     pub fn learn_topics(&mut self, expected: &[&str]) {
         let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
-        for _ in 0..500 {
+        for _ in 0..MAX_POLLS {
             let answer: MetadataResponse = self.call(ApiKey::Metadata, 12, &request);
             let there = |name: &&str| answer.topics.iter().any(|topic| topic.name.as_deref() == Some(name));
             if !expected.iter().all(there) || !self.all_led(&answer) {
@@ -192,7 +195,7 @@ impl Target {
         };
         let request = ListOffsetsRequest { topics: topics.iter().map(topic).collect(), ..Default::default() };
         let unknown = ErrorCode::UnknownTopicOrPartition.code();
-        for _ in 0..500 {
+        for _ in 0..MAX_POLLS {
             let answer: m::list_offsets_response::ListOffsetsResponse =
                 self.call(ApiKey::ListOffsets, 5, &request);
             if answer.topics.iter().all(|topic| topic.partitions[0].error_code == unknown) {

@@ -27,7 +27,7 @@ use m::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic, Wr
 
 use super::consumer_groups;
 use super::state::versions;
-use super::target::{Target, body};
+use super::target::{MAX_POLLS, Target, body};
 
 /// The state of a transactional id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +107,7 @@ impl Producer {
     /// Waits until the markers are written.
     fn settle(&self, target: &mut Target) {
         let request = self.describe();
-        for _ in 0..500 {
+        for _ in 0..5 * MAX_POLLS {
             let answer: DescribeTransactionsResponse = target.call(ApiKey::DescribeTransactions, 0, &request);
             if answer.transaction_states[0].transaction_state.starts_with("Complete") {
                 return;

@@ -148,7 +148,8 @@ fn t5_an_abandoned_transaction_times_out_and_unblocks_consumers() {
     let (node, mut client) = started(&folder, &often);
     client.create_topic(NAME, 1, &[]);
     for protocol in [Protocol::First, Protocol::Second] {
-        let mut producer = Producer::new(&mut client, protocol, 300);
+        // The timeout must outlast the syncs of the two steps.
+        let mut producer = Producer::new(&mut client, protocol, 6_000);
         for step in &protocol.steps()[..2] {
             assert_eq!(producer.make(&mut client, *step, 1), ErrorCode::None, "{step:?}");
         }
