@@ -105,6 +105,11 @@ impl Program {
         frame.failure.map_or(Ok(value), Err)
     }
 
+    /// The value without a copy, if the expression is a column.
+    pub fn column<'a>(&self, row: &'a [Value]) -> Option<&'a Value> {
+        if let Kind::Column(index) = self.root.kind { Some(&row[index]) } else { None }
+    }
+
     pub fn eval(&self, row: &[Value]) -> Value {
         if let Kind::Column(index) = self.root.kind {
             return row[index].clone();

@@ -76,6 +76,11 @@ impl ObjectReader {
     pub fn read(&self, object: &Fields<'_>, text: &str) -> Option<Row> {
         let mut row = Row::with_capacity(object.capacity);
         row.resize_with(self.members.len(), Value::default);
+        self.read_into(object, text, &mut row).map(|()| row)
+    }
+
+    /// `row` has a NULL for each field. After `None`, it may have some of the values.
+    pub fn read_into(&self, object: &Fields<'_>, text: &str, row: &mut [Value]) -> Option<()> {
         let mut scanner = Scanner { text, position: 0 };
         let mut expected = 0;
         scanner.consume(b'{')?;
@@ -103,7 +108,7 @@ impl ObjectReader {
             }
             if scanner.consume(b',').is_none() {
                 scanner.consume(b'}')?;
-                return scanner.peek().is_none().then_some(row);
+                return scanner.peek().is_none().then_some(());
             }
         }
     }

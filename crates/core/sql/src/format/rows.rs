@@ -103,6 +103,30 @@ impl RowReader {
         row.map_err(FormatError::Invalid)
     }
 
+    /// As [`RowReader::read`], but a flat JSON object reuses `row`. That must have only NULLs, and may keep those after the columns.
+    pub fn read_into(
+        &self,
+        field: topology::Field<'_>,
+        bytes: &[u8],
+        row: &mut Row,
+    ) -> Result<(), FormatError> {
+        if let Some(reader) = &self.object_reader
+            && !self.spec.unwrapped
+            && !self.columns.is_empty()
+            && let Ok(text) = std::str::from_utf8(without_prefix(bytes))
+        {
+            if row.len() < self.columns.len() {
+                row.resize_with(self.capacity, Value::default);
+            }
+            if reader.read_into(&self.fields(), text, row).is_none() {
+                *row = json::read(text, self.fields()).map_err(FormatError::Invalid)?;
+            }
+        } else {
+            *row = self.read(field, bytes)?;
+        }
+        Ok(())
+    }
+
     fn row_of(&self, value: Value) -> Row {
         match value {
             Value::Struct(row) if !self.spec.unwrapped => Arc::unwrap_or_clone(row),

@@ -79,7 +79,10 @@ impl Compiled {
     fn with_args<T>(&self, row: &[Value], work: impl FnOnce(&[Value]) -> T) -> T {
         match &self.args[..] {
             [] => work(&[]),
-            [only] => work(&[only.eval(row)]),
+            [only] => match only.column(row) {
+                Some(value) => work(std::slice::from_ref(value)),
+                None => work(&[only.eval(row)]),
+            },
             all => work(&eval_all(all, row)),
         }
     }

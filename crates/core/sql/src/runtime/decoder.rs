@@ -63,22 +63,27 @@ impl Decoder {
         }
     }
 
-    /// The row unless the value is null, and the timestamp.
-    pub fn row(
+    /// The row unless the value is null, and the timestamp. `buffer` must have only NULLs; it has values after a row or an error.
+    pub fn row<'a>(
         &self,
         (key, window): &Key,
         partition: i32,
         record: &InputRecord<'_>,
-    ) -> Result<(Option<Row>, i64), FormatError> {
+        buffer: &'a mut Row,
+    ) -> Result<(Option<&'a Row>, i64), FormatError> {
         let field = Field { topic: &self.topic, part: Part::Value, headers: &record.headers };
-        let row = record.value.map(|bytes| self.value.decode(field, bytes)).transpose()?;
-        let mut row = row.filter(|row| !self.builder.is_null(row));
-        let timestamp =
-            self.timestamp.as_ref().map(|reader| reader.read(key, row.as_deref(), record.timestamp));
+        if let Some(bytes) = record.value {
+            self.value.reader.read_into(field, bytes, buffer)?;
+        }
+        let has_row = record.value.is_some() && !self.builder.is_null(buffer);
+        let timestamp = self
+            .timestamp
+            .as_ref()
+            .map(|reader| reader.read(key, has_row.then_some(&buffer[..]), record.timestamp));
         let timestamp = timestamp.transpose().map_err(FormatError::Invalid)?.unwrap_or(record.timestamp);
-        if let Some(row) = &mut row {
+        if has_row {
             self.builder.complete(
-                row,
+                buffer,
                 &Envelope {
                     key: (key, *window),
                     headers: &record.headers,
@@ -88,6 +93,6 @@ impl Decoder {
                 },
             );
         }
-        Ok((row, timestamp))
+        Ok((has_row.then_some(&*buffer), timestamp))
     }
 }

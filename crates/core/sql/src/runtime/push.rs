@@ -148,7 +148,10 @@ impl Push {
     /// A record that cannot be read comes first, so that it holds nothing back.
     pub fn merge_time(&self, input: usize, record: &InputRecord<'_>) -> i64 {
         let Some(decoder) = &self.time_decoders[input] else { return record.timestamp };
-        decoder.key(record).and_then(|key| decoder.row(&key, 0, record)).map_or(-1, |(_, time)| time)
+        decoder
+            .key(record)
+            .and_then(|key| decoder.row(&key, 0, record, &mut Vec::new()).map(|(_, time)| time))
+            .unwrap_or(-1)
     }
 
     pub fn flush(&mut self) -> Result<()> {

@@ -18,7 +18,7 @@ use crate::value::{Row, Value};
 
 /// The format of a source's keys or values. It also writes keys for stores, unless they need a schema id.
 pub(super) struct TopicFormat {
-    reader: RowReader,
+    pub reader: RowReader,
     writer: Option<RowWriter>,
 }
 
@@ -195,8 +195,9 @@ impl RowBuilder {
             }
         }
         if !self.uses_envelope {
-            return row.resize_with(row.len() + self.appended.len(), Value::default);
+            return row.resize_with(self.value_count + self.appended.len(), Value::default);
         }
+        row.truncate(self.value_count);
         row.extend(self.appended.iter().map(|column| {
             match column {
                 Appended::Unused => Value::Null,

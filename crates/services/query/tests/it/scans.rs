@@ -19,7 +19,24 @@ fn records_that_several_threads_decode_keep_the_order_of_their_timestamps() {
     let columns: String = (0..40).map(|n| format!(", c{n} INT")).collect();
     it.run(&format!("CREATE STREAM s (v INT{columns}) WITH (kafka_topic='s', value_format='JSON');"));
     let expected: Vec<_> = (0..COUNT).filter(|n| n % 10 > 0).map(|n| format!("[{n}]")).collect();
-    assert!(it.rows("SELECT v FROM s WHERE v % 10 > 0;") == expected.join(" "));
+    let query = format!("SELECT COALESCE(v{}) FROM s WHERE v % 10 > 0;", columns.replace(" INT", ""));
+    assert!(it.rows(&query) == expected.join(" "));
+}
+
+#[test]
+fn a_row_has_no_values_of_earlier_records() {
+    let it = Fixture::start(&[("s", 1)]);
+    // Accepted, rejected by the filter, without a time, invalid after its first members, and null.
+    let earlier =
+        [r#"{"t":1,"a":1}"#, r#"{"t":1,"a":2,"b":0}"#, r#"{"a":3}"#, r#"{"t":1,"a":4,"b":[]}"#, "null"];
+    it.produce(
+        earlier.into_iter().flat_map(|value| [value, r#"{"t":2}"#]).map(|value| Record::new("s", value)),
+    );
+    it.run("CREATE STREAM s (t BIGINT, a INT, b INT) WITH (kafka_topic='s', value_format='JSON', timestamp='t');");
+    assert_eq!(
+        it.rows("SELECT a, ROWOFFSET FROM s WHERE b IS NULL;"),
+        "[1,0] [null,1] [null,3] [null,5] [null,7] [null,9]"
+    );
 }
 
 #[test]

@@ -55,16 +55,23 @@ impl Groups {
 
     /// Returns the bytes that the groups have grown by.
     pub fn add(&mut self, row: &[Value], timestamp: i64) -> Result<usize> {
-        self.key.clear();
-        self.key.extend(self.keys.iter().map(|key| key.eval(row)));
+        let key = if let [only] = &self.keys[..]
+            && let Some(value) = only.column(row)
+        {
+            std::slice::from_ref(value)
+        } else {
+            self.key.clear();
+            self.key.extend(self.keys.iter().map(|key| key.eval(row)));
+            &self.key[..]
+        };
         self.sequence += 1;
         let (aggregation, sequence, mut grown) = (&self.aggregation, self.sequence, 0);
         let seed = self.hash_seed;
         let entry =
-            self.groups.entry(hash(seed, &self.key), |(key, _)| *key == self.key, |(key, _)| hash(seed, key));
+            self.groups.entry(hash(seed, key), |(known, _)| known == key, |(known, _)| hash(seed, known));
         let new_group = || {
-            grown += size_of::<(Row, Windows)>() + row_bytes(&self.key);
-            (self.key.clone(), Vec::with_capacity(1))
+            grown += size_of::<(Row, Windows)>() + row_bytes(key);
+            (key.to_vec(), Vec::with_capacity(1))
         };
         let (_, windows) = entry.or_insert_with(new_group).into_mut();
         let mut add = |windows: &mut Windows, window: Window| -> Result<()> {

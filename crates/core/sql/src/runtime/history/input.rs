@@ -1,6 +1,7 @@
 //! The rows of one stream or table of a history query.
 
 use std::sync::Arc;
+use std::vec::IntoIter;
 
 use headwater_topology::{BadRecord, Cause, FormatError, InputRecord, UnusableRecord};
 
@@ -16,7 +17,7 @@ use crate::planner::Select;
 use crate::runtime::decoder::{Decoder, Key};
 use crate::runtime::source::is_null_key;
 use crate::runtime::{report, row_bytes};
-use crate::value::Row;
+use crate::value::{Row, Value};
 
 /// [`InputDecoder::decode`] stops when its rows take this much memory.
 const MAX_DECODED_BYTES: usize = 2 << 20;
@@ -36,12 +37,15 @@ pub(super) struct TopicInput {
     pub is_requested: bool,
     pub table: Option<Table>,
     pub decoder: Arc<InputDecoder>,
+    /// The current row of a stream. Its unused columns stay NULL.
+    row: Row,
     host: Arc<dyn Host>,
 }
 
 /// Decodes and filters the records of one input of a history query. It changes no state, so several threads can use it at once.
 pub struct InputDecoder {
     decoder: Decoder,
+    used_columns: Vec<usize>,
     is_table: bool,
     is_strict: bool,
     /// The only keys that WHERE lets through, sorted.
@@ -51,16 +55,20 @@ pub struct InputDecoder {
 }
 
 /// Decoded records, in their order, for [`Run::feed_decoded`](crate::Run::feed_decoded).
-pub struct Decoded(pub(super) std::vec::IntoIter<Item>);
+pub struct Decoded {
+    pub(super) items: IntoIter<Item>,
+    /// The used columns of each [`Item::Row`], so that a row needs no allocation.
+    pub(super) values: IntoIter<Value>,
+}
 
 impl Decoded {
     pub fn is_empty(&self) -> bool {
-        self.0.len() == 0
+        self.items.len() == 0
     }
 }
 
-pub(super) struct StreamRow {
-    pub row: Row,
+pub(super) struct StreamRow<'a> {
+    pub row: &'a [Value],
     pub timestamp: i64,
     /// Whether the input's filter is known to be true.
     pub is_accepted: bool,
@@ -68,7 +76,7 @@ pub(super) struct StreamRow {
 
 /// The outcome for one record. Errors keep their position, so that those after a LIMIT have no effect.
 pub(super) enum Item {
-    Row(StreamRow),
+    Row { timestamp: i64, is_accepted: bool },
     Update(Key, Version),
     Unreadable(Box<BadRecord>),
     Failure(Error),
@@ -77,7 +85,7 @@ pub(super) enum Item {
 impl Item {
     fn byte_size(&self) -> usize {
         match self {
-            Item::Row(it) => row_bytes(&it.row),
+            Item::Row { .. } => size_of::<Item>(),
             Item::Update(key, version) => row_bytes(&key.0) + version.row.len(),
             Item::Unreadable(record) => size_of::<BadRecord>() + record.reason.len(),
             // The query ends here, so no further record is decoded.
@@ -90,34 +98,51 @@ impl InputDecoder {
     /// Takes records, each with its partition, until there are no more or their rows take about 2 MiB.
     pub fn decode(&self, records: &mut dyn Iterator<Item = (i32, InputRecord<'_>)>) -> Decoded {
         let mut items = Vec::with_capacity(records.size_hint().0);
+        let value_count = if self.is_table { 0 } else { items.capacity() * self.used_columns.len() };
+        let mut values = Vec::with_capacity(value_count.min(MAX_DECODED_BYTES / size_of::<Value>()));
+        let mut buffer = Row::new();
         let mut bytes = 0;
         while bytes < MAX_DECODED_BYTES
             && let Some((partition, record)) = records.next()
         {
-            let item = match self.read(partition, &record) {
-                Ok(None) => continue,
-                Ok(Some(item)) => item,
-                Err(error) => self.refusal(partition, &record, error),
-            };
-            bytes += item.byte_size();
-            items.push(item);
+            let item = self.read(partition, &record, &mut buffer).unwrap_or_else(|error| {
+                buffer.clear();
+                Some(self.refusal(partition, &record, error))
+            });
+            // This leaves only NULLs in the buffer.
+            for &index in &self.used_columns {
+                let value = buffer.get_mut(index).map(std::mem::take).unwrap_or_default();
+                if matches!(item, Some(Item::Row { .. })) {
+                    bytes += value.byte_size();
+                    values.push(value);
+                }
+            }
+            if let Some(item) = item {
+                bytes += item.byte_size();
+                items.push(item);
+            }
         }
-        Decoded(items.into_iter())
+        Decoded { items: items.into_iter(), values: values.into_iter() }
     }
 
-    fn read(&self, partition: i32, record: &InputRecord<'_>) -> Result<Option<Item>, FormatError> {
+    fn read(
+        &self,
+        partition: i32,
+        record: &InputRecord<'_>,
+        buffer: &mut Row,
+    ) -> Result<Option<Item>, FormatError> {
         let key = self.decoder.key(record)?;
         if self.wanted_keys.as_ref().is_some_and(|keys| keys.binary_search(&key.0).is_err()) {
             return Ok(None);
         }
-        let (row, timestamp) = self.decoder.row(&key, partition, record)?;
-        let verdict = self.filter.as_ref().and_then(|filter| filter.is_true_without_effects(row.as_ref()?));
+        let (row, timestamp) = self.decoder.row(&key, partition, record, buffer)?;
+        let verdict = self.filter.as_ref().and_then(|filter| filter.is_true_without_effects(row?));
         let row = row.filter(|_| verdict != Some(false));
         if !self.is_table {
-            return Ok(row.map(|row| Item::Row(StreamRow { row, timestamp, is_accepted: verdict.is_some() })));
+            return Ok(row.map(|_| Item::Row { timestamp, is_accepted: verdict.is_some() }));
         }
         // A row that the filter rejects still replaces the earlier row of its key.
-        let version = row.map(|row| Version::new(&row, timestamp)).unwrap_or_default();
+        let version = row.map(|row| Version::new(row, timestamp)).unwrap_or_default();
         Ok((!is_null_key(&key.0)).then_some(Item::Update(key, version)))
     }
 
@@ -153,19 +178,26 @@ impl TopicInput {
             table: is_table.then(|| Table::new(shared.memory.clone(), shared.host.clone())),
             decoder: Arc::new(InputDecoder {
                 decoder: Decoder::new(pipeline, is_strict, shared.host)?,
+                used_columns: (0..pipeline.used.len()).filter(|index| pipeline.used[*index]).collect(),
                 is_table,
                 is_strict,
                 wanted_keys: shared.root.inputs[index].bounds.keys.clone(),
                 filter,
             }),
+            row: vec![Value::Null; pipeline.used.len()],
             host: shared.host.clone(),
         })
     }
 
     /// Returns the row of a stream. A table keeps its rows until its last record.
-    pub fn feed(&mut self, item: Item) -> Result<Option<StreamRow>> {
+    pub fn feed(&mut self, item: Item, values: &mut IntoIter<Value>) -> Result<Option<StreamRow<'_>>> {
         match item {
-            Item::Row(row) => return Ok(Some(row)),
+            Item::Row { timestamp, is_accepted } => {
+                for &index in &self.decoder.used_columns {
+                    self.row[index] = values.next().expect("a row has a value for each used column");
+                }
+                return Ok(Some(StreamRow { row: &self.row, timestamp, is_accepted }));
+            }
             Item::Update(key, version) => {
                 self.table.as_mut().expect("only a table has updates").update(key, version)?
             }

@@ -166,9 +166,9 @@ impl History {
     /// Takes at least one record if it needs any, and more until its rows should be taken.
     pub fn feed(&mut self, records: &mut Decoded) -> Result<()> {
         while !self.has_enough()
-            && let Some(item) = records.0.next()
+            && let Some(item) = records.items.next()
         {
-            self.feed_item(item)?;
+            self.feed_item(item, &mut records.values)?;
             if self.output.ready_bytes >= MAX_READY_BYTES.min(self.output.memory.free() / 4) {
                 break;
             }
@@ -176,17 +176,23 @@ impl History {
         Ok(())
     }
 
-    fn feed_item(&mut self, item: Item) -> Result<()> {
+    fn feed_item(&mut self, item: Item, values: &mut std::vec::IntoIter<Value>) -> Result<()> {
         match self.inputs.front_mut() {
-            Some(Input::Topic(input)) => match input.feed(item)? {
+            Some(Input::Topic(input)) => match input.feed(item, values)? {
                 Some(StreamRow { row, timestamp, is_accepted: true }) if self.is_filter_pushed_down => {
                     pass(&mut self.stages[1..], &mut self.output, row, timestamp)
                 }
-                Some(StreamRow { row, timestamp, .. }) => self.accept(row, timestamp),
+                Some(StreamRow { row, timestamp, .. }) => match self.stages.get(self.ended_inputs) {
+                    Some(Stage::Join(_)) => {
+                        let row = row.to_vec();
+                        self.accept(row, timestamp)
+                    }
+                    _ => pass(&mut self.stages, &mut self.output, row, timestamp),
+                },
                 None => Ok(()),
             },
             Some(Input::Subquery(branches)) => {
-                branches[0].feed_item(item)?;
+                branches[0].feed_item(item, values)?;
                 branches[0].take_rows().into_iter().try_for_each(|row| self.accept_result(row.values))
             }
             Some(Input::Unit) | None => Ok(()),
@@ -206,7 +212,7 @@ impl History {
     fn accept(&mut self, row: Row, timestamp: i64) -> Result<()> {
         match self.stages.get_mut(self.ended_inputs) {
             Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)),
-            _ => pass(&mut self.stages, &mut self.output, row, timestamp),
+            _ => pass(&mut self.stages, &mut self.output, &row, timestamp),
         }
     }
 
@@ -261,10 +267,10 @@ impl History {
             match stage {
                 Stage::Join(lookup) => lookup
                     .unmatched()
-                    .try_for_each(|(row, timestamp)| pass(rest, &mut self.output, row, timestamp))?,
+                    .try_for_each(|(row, timestamp)| pass(rest, &mut self.output, &row, timestamp))?,
                 Stage::Aggregate(groups) => {
                     self.output.memory.release(groups.bytes);
-                    groups.finish().try_for_each(|row| pass(rest, &mut self.output, row, 0))?;
+                    groups.finish().try_for_each(|row| pass(rest, &mut self.output, &row, 0))?;
                 }
                 _ => {}
             }
@@ -284,16 +290,17 @@ impl History {
 }
 
 /// Passes a row through the stages, as far as it gets before the input ends.
-fn pass(stages: &mut [Stage], output: &mut Output, row: Row, timestamp: i64) -> Result<()> {
-    let Some((stage, rest)) = stages.split_first_mut() else { return output.add(row) };
+fn pass(stages: &mut [Stage], output: &mut Output, row: &[Value], timestamp: i64) -> Result<()> {
+    let Some((stage, rest)) = stages.split_first_mut() else { return output.add(row.to_vec()) };
     match stage {
-        Stage::Filter(condition) if condition.is_true(&row) => pass(rest, output, row, timestamp),
+        Stage::Filter(condition) if condition.is_true(row) => pass(rest, output, row, timestamp),
         Stage::Filter(_) => Ok(()),
-        Stage::Explode(calls) => explode(calls, &row).try_for_each(|row| pass(rest, output, row, timestamp)),
+        Stage::Explode(calls) => explode(calls, row).try_for_each(|row| pass(rest, output, &row, timestamp)),
         Stage::Join(lookup) => {
-            lookup.join(&row, timestamp, |row, timestamp| pass(rest, output, row, timestamp))
+            lookup.join(row, timestamp, |row, timestamp| pass(rest, output, &row, timestamp))
         }
-        Stage::Aggregate(groups) => output.memory.add(groups.add(&row, timestamp)?),
-        Stage::Project(columns) => pass(rest, output, eval_all(columns, &row), timestamp),
+        Stage::Aggregate(groups) => output.memory.add(groups.add(row, timestamp)?),
+        Stage::Project(columns) if rest.is_empty() => output.add(eval_all(columns, row)),
+        Stage::Project(columns) => pass(rest, output, &eval_all(columns, row), timestamp),
     }
 }
