@@ -38,7 +38,7 @@ pub struct ResultRow {
 /// What a history query needs from its caller, who takes the rows and then calls [`Run::advance`] again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// The records of one of [`Select::inputs`].
+    /// The records of one of [`Select::inputs`]. A query with a LIMIT can request those of a table twice.
     Read(usize),
     Continue,
     End,

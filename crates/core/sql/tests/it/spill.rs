@@ -1,4 +1,4 @@
-//! A table above the memory limit is read once, and gives the same rows as in memory.
+//! A table above the memory limit gives the same rows as in memory.
 
 use std::sync::atomic::Ordering;
 
@@ -10,23 +10,26 @@ use crate::world::World;
 
 type Record = (Vec<u8>, Option<String>);
 
-fn rows(world: &World, query: &str, records: &[Record], max_bytes: usize) -> Vec<ResultRow> {
+/// The rows, and how often the records were read.
+fn rows(world: &World, query: &str, records: &[Record], max_bytes: usize) -> (Vec<ResultRow>, usize) {
     let Ok(Planned::Select(select)) = world.plan(query) else { panic!("{query}") };
     let mut run = Run::new(&select, &world.host, max_bytes).expect("it compiles");
-    assert_eq!(run.advance(), Ok(Next::Read(0)));
-    for ((key, value), timestamp) in records.iter().zip(0..) {
-        let value = value.as_deref().map(str::as_bytes);
-        run.feed(0, 0, InputRecord { key: Some(key), value, timestamp, ..InputRecord::default() })
-            .expect("it fits");
-    }
     let mut rows = Vec::new();
-    while let next = run.advance()
-        && next != Ok(Next::End)
+    let mut passes = 0;
+    while let next = run.advance().expect("it fits")
+        && next != Next::End
     {
-        assert_eq!(next, Ok(Next::Continue));
+        if next == Next::Read(0) {
+            passes += 1;
+            for ((key, value), timestamp) in records.iter().zip(0..) {
+                let value = value.as_deref().map(str::as_bytes);
+                run.feed(0, 0, InputRecord { key: Some(key), value, timestamp, ..InputRecord::default() })
+                    .expect("it fits");
+            }
+        }
         rows.extend(run.take_rows());
     }
-    rows
+    (rows, passes)
 }
 
 #[test]
@@ -52,11 +55,11 @@ fn spilling_does_not_change_the_rows_of_a_table() {
             "SELECT *, ROWTIME t FROM t;",
             "SELECT k FROM t WHERE v < 7;",
             "SELECT v, COUNT(*) FROM t GROUP BY v;",
-            "SELECT * FROM t LIMIT 3;",
+            "SELECT * FROM t LIMIT 200;",
         ];
         for query in queries {
             let expected = rows(&world, query, &records, usize::MAX);
-            assert!(expected.len() >= 3);
+            assert!(expected.0.len() >= 3 && expected.1 == 1);
             assert_eq!(
                 rows(&world, query, &records, 15_000 + random.below(15_000)),
                 expected,
@@ -65,4 +68,26 @@ fn spilling_does_not_change_the_rows_of_a_table() {
         }
         assert_eq!(world.registry.spill_files.load(Ordering::Relaxed), queries.len());
     }
+}
+
+#[test]
+fn a_limit_keeps_the_smallest_keys_and_reads_again_if_they_are_deleted() {
+    let mut world = World::new();
+    world
+        .execute("CREATE TABLE t (k INT PRIMARY KEY, v INT) WITH (KAFKA_TOPIC='t', VALUE_FORMAT='JSON', PARTITIONS=1);")
+        .expect("it is valid");
+    let key = |n: i32| n.to_be_bytes().to_vec();
+    let query = "SELECT * FROM t LIMIT 5 OFFSET 1;";
+    let mut records: Vec<Record> =
+        (0..400).map(|n| (key(n * 7 % 200), Some(format!(r#"{{"v":{n}}}"#)))).collect();
+    assert_eq!(rows(&world, query, &records, 20_000), rows(&world, query, &records, usize::MAX));
+    assert_eq!(world.registry.spill_files.load(Ordering::Relaxed), 0);
+    // The result moves from the keys of the first pass to those of the second.
+    for deleted in 0..40 {
+        records.push((key(deleted), None));
+        let (expected, _) = rows(&world, query, &records, usize::MAX);
+        assert_eq!(expected.len(), 5);
+        assert_eq!(rows(&world, query, &records, 20_000).0, expected, "after the deletion of {deleted}");
+    }
+    assert_eq!(rows(&world, query, &records, 20_000).1, 2);
 }

@@ -167,7 +167,12 @@ impl InputDecoder {
 }
 
 impl TopicInput {
-    pub fn new(pipeline: &Pipeline, filter: Option<Program>, shared: &mut Shared<'_>) -> Result<TopicInput> {
+    pub fn new(
+        pipeline: &Pipeline,
+        filter: Option<Program>,
+        limit: Option<usize>,
+        shared: &mut Shared<'_>,
+    ) -> Result<TopicInput> {
         let index = shared.next_input;
         shared.next_input += 1;
         let is_strict = shared.root.is_provisional && pipeline.source.is_inferred();
@@ -175,7 +180,7 @@ impl TopicInput {
         Ok(TopicInput {
             index,
             is_requested: false,
-            table: is_table.then(|| Table::new(shared.memory.clone(), shared.host.clone())),
+            table: is_table.then(|| Table::new(limit, shared.memory.clone(), shared.host.clone())),
             decoder: Arc::new(InputDecoder {
                 decoder: Decoder::new(pipeline, is_strict, shared.host)?,
                 used_columns: (0..pipeline.used.len()).filter(|index| pipeline.used[*index]).collect(),
@@ -201,6 +206,7 @@ impl TopicInput {
             Item::Update(key, version) => {
                 self.table.as_mut().expect("only a table has updates").update(key, version)?
             }
+            Item::Unreadable(_) if self.table.as_ref().is_some_and(Table::is_in_second_pass) => {}
             Item::Unreadable(record) => {
                 report(&*self.host, &UnusableRecord { cause: Cause::Unreadable, record: *record })?
             }

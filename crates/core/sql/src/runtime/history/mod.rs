@@ -28,6 +28,7 @@ pub use input::{Decoded, InputDecoder};
 use input::{Item, Shared, StreamRow, TopicInput};
 use join::Lookup;
 use output::Output;
+use table::Table;
 
 /// [`History::feed`] pauses when the rows of the result take this much memory, or a quarter of what is free.
 const MAX_READY_BYTES: usize = 1 << 20;
@@ -104,6 +105,14 @@ fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
     joined.chain([(pipeline, condition(pipeline, 0, true))]).collect()
 }
 
+/// The rows of its only input that satisfy a query's LIMIT, if each of them gives a row of the result at once.
+fn input_limit(select: &Select) -> Option<usize> {
+    let is_row_by_row = select.order.is_empty()
+        && !select.distinct
+        && select.pipeline.steps.iter().all(|step| matches!(step, Step::Filter(_) | Step::Project(_)));
+    select.limit.filter(|_| is_row_by_row)?.checked_add(select.offset)?.try_into().ok()
+}
+
 impl History {
     pub fn new(root: &Select, host: &Arc<dyn Host>, max_bytes: usize) -> Result<History> {
         History::of(
@@ -128,7 +137,7 @@ impl History {
                 }
                 None => {
                     let filter = filter.map(|it| Program::new(&it, host)).transpose()?;
-                    Input::Topic(Box::new(TopicInput::new(pipeline, filter, shared)?))
+                    Input::Topic(Box::new(TopicInput::new(pipeline, filter, input_limit(select), shared)?))
                 }
             });
         }
@@ -250,6 +259,9 @@ impl History {
                         .into_iter()
                         .try_for_each(|(row, timestamp)| self.accept(row, timestamp))
                         .map(|()| Next::Continue);
+                }
+                if input.table.as_mut().is_some_and(Table::start_second_pass) {
+                    return Ok(Next::Read(input.index));
                 }
             }
         }

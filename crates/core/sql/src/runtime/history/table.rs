@@ -1,4 +1,7 @@
 //! The last row of each key of a table. Rows that do not fit into memory are spilled as sorted runs, which are merged at the end.
+//!
+//! For a LIMIT, only the rows of the smallest keys are kept. If deletions or a filter leave too few of those, a second pass reads the
+//! other keys.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,8 +18,18 @@ use crate::value::Row;
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// The share of a B-tree's nodes that one entry takes.
 const NODE_BYTES: usize = 128;
+/// The memory of the rows that the first pass for a LIMIT keeps, unless the LIMIT needs more.
+const MAX_FIRST_PASS_BYTES: usize = 16 << 20;
+
+/// The keys that one pass over the records keeps.
+enum Keys {
+    All,
+    Smallest { min_count: usize, end: Option<Key> },
+    From(Key),
+}
 
 pub(super) struct Table {
+    keys: Keys,
     rows: BTreeMap<Key, Version>,
     /// The memory of `rows`.
     bytes: usize,
@@ -30,11 +43,18 @@ fn key_bytes(key: &Key) -> usize {
 }
 
 impl Table {
-    pub fn new(memory: Memory, host: Arc<dyn Host>) -> Table {
-        Table { rows: BTreeMap::new(), bytes: 0, spill: None, memory, host }
+    /// `limit` is the number of rows after which the query is expected to end.
+    pub fn new(limit: Option<usize>, memory: Memory, host: Arc<dyn Host>) -> Table {
+        let keys = limit.map_or(Keys::All, |min_count| Keys::Smallest { min_count, end: None });
+        Table { keys, rows: BTreeMap::new(), bytes: 0, spill: None, memory, host }
     }
 
     pub fn update(&mut self, key: Key, version: Version) -> Result<()> {
+        match &self.keys {
+            Keys::Smallest { end: Some(end), .. } if key >= *end => return Ok(()),
+            Keys::From(start) if key < *start => return Ok(()),
+            _ => {}
+        }
         let key_bytes = key_bytes(&key);
         // A deletion has to be kept only if a run may have an earlier row of its key.
         let replaced = if version.is_deletion() && self.spill.is_none() {
@@ -52,7 +72,33 @@ impl Table {
         if let Some(old) = replaced {
             self.release(key_bytes + old.row.len());
         }
+        self.drop_largest_keys();
         Ok(())
+    }
+
+    /// The range of keys is fixed after a spill, because a run may have any key of it.
+    fn drop_largest_keys(&mut self) {
+        while let Keys::Smallest { min_count, .. } = self.keys
+            && self.spill.is_none()
+            && self.rows.len() > min_count
+            && self.bytes > MAX_FIRST_PASS_BYTES.min(self.memory.max / 4)
+            && let Some((key, version)) = self.rows.pop_last()
+        {
+            self.release(key_bytes(&key) + version.row.len());
+            self.keys = Keys::Smallest { min_count, end: Some(key) };
+        }
+    }
+
+    /// After the last batch, returns whether keys were left out, for which the records have to be read again.
+    pub fn start_second_pass(&mut self) -> bool {
+        let Keys::Smallest { end: Some(end), .. } = &self.keys else { return false };
+        self.keys = Keys::From(end.clone());
+        self.spill = None;
+        true
+    }
+
+    pub fn is_in_second_pass(&self) -> bool {
+        matches!(self.keys, Keys::From(_))
     }
 
     fn spill_rows(&mut self) -> Result<()> {
