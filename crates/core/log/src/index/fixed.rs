@@ -125,10 +125,8 @@ impl<E: Entry> IndexFile<E> {
 
     fn read_entries(&mut self, slot: u32, count: u32, mode: ReadMode) -> io::Result<Vec<E>> {
         let mut bytes = vec![0; count as usize * E::SIZE];
-        let read = mode.read_at(&**self.open()?, &mut bytes, u64::from(slot) * E::SIZE as u64)?;
-        if read < bytes.len() {
-            return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the index is shorter than it was"));
-        }
+        // If another program has deleted or truncated the file, the missing entries are blank, and the segment rebuilds the index.
+        mode.read_at(&**self.open()?, &mut bytes, u64::from(slot) * E::SIZE as u64)?;
         Ok(bytes.chunks_exact(E::SIZE).map(E::decode).collect())
     }
 

@@ -1,7 +1,7 @@
 //! Looks up batches in a segment by offset.
 
 use headwater_base::Offset;
-use headwater_records::BatchHeader;
+use headwater_records::{BatchHeader, HEADER_SIZE};
 
 use super::scan::{HeaderScan, ScanError, check_offsets};
 use super::{Located, RECENT_BATCHES, Segment, State};
@@ -74,17 +74,25 @@ impl Segment {
         }
         let entry = self.floor_entry(state, target, mode)?;
         let start = entry.map_or(0, |entry| u64::from(entry.position));
+        // The first batch has no entry, so this one comes from a zeroed or truncated file.
+        if entry.is_some() && start == 0 {
+            return Ok(None);
+        }
         let mut scan =
             HeaderScan::lookup(self.log_file(state)?, start, end).reading(mode).skipping(&state.damage);
         let mut entry = entry;
         loop {
             match scan.next().map_err(self.failed(FileKind::Log))? {
-                None => return Ok(Some(None)),
+                None => {
+                    // An entry that points past the end would hide all batches after its offset.
+                    let matches = entry.map_or(Ok(true), |entry| self.entry_matches(state, entry, mode))?;
+                    return Ok(matches.then_some(None));
+                }
                 Some(Err(_)) if entry.is_some() => return Ok(None),
                 Some(Err(broken)) => return Err(self.broken(scan.position(), target, &broken)),
                 Some(Ok(located)) => {
                     if let Some(entry) = entry.take()
-                        && self.relative(located.header.last_offset()) != entry.relative_offset
+                        && !self.ends_at(&located.header, entry)
                     {
                         return Ok(None);
                     }
@@ -97,6 +105,27 @@ impl Segment {
                 }
             }
         }
+    }
+
+    /// Whether an index entry points at a batch with its offset. Index files have no checksum, and can change after they are loaded.
+    fn entry_matches(&self, state: &mut State, entry: OffsetEntry, mode: ReadMode) -> Result<bool, LogError> {
+        let position = u64::from(entry.position);
+        let batch = match state.recent.iter().rev().find(|batch| batch.position == position).copied() {
+            Some(batch) => Some(batch),
+            None => {
+                let size = self.valid_size(state)?;
+                let mut scan =
+                    HeaderScan::new(self.log_file(state)?, position, size, HEADER_SIZE).reading(mode);
+                scan.peek().map_err(self.failed(FileKind::Log))?
+            }
+        };
+        Ok(batch.is_some_and(|batch| self.ends_at(&batch.header, entry)))
+    }
+
+    /// The header may be arbitrary bytes, so its last offset can overflow.
+    fn ends_at(&self, header: &BatchHeader, entry: OffsetEntry) -> bool {
+        header.base_offset.0.checked_add(header.last_offset_delta.into())
+            == Some(self.base.0 + i64::from(entry.relative_offset))
     }
 
     /// The last index entry whose batch ends at or before `target`.
@@ -144,8 +173,8 @@ impl Segment {
             let after = offsets.partition_point(mode, |entry| u64::from(entry.position) <= limit)?;
             after.checked_sub(1).map(|slot| offsets.read(slot, mode)).transpose()
         };
-        let entry = last_before().map_err(self.failed(FileKind::Index))?;
-        Ok(entry.map(|entry| u64::from(entry.position)))
+        let Some(entry) = last_before().map_err(self.failed(FileKind::Index))? else { return Ok(None) };
+        Ok(self.entry_matches(state, entry, mode)?.then_some(u64::from(entry.position)))
     }
 
     /// An offset that is not smaller than any in the bytes before `position`, if the index knows one.
@@ -157,8 +186,10 @@ impl Segment {
             let slot = offsets.partition_point(mode, |entry| u64::from(entry.position) < position)?;
             (slot < offsets.len()).then(|| offsets.read(slot, mode)).transpose()
         };
-        let entry = first_behind().map_err(self.failed(FileKind::Index))?;
-        Ok(entry.map(|entry| self.base + i64::from(entry.relative_offset)))
+        let Some(entry) = first_behind().map_err(self.failed(FileKind::Index))? else { return Ok(None) };
+        let is_valid =
+            u64::from(entry.position) >= position && self.entry_matches(&mut state, entry, mode)?;
+        Ok(is_valid.then(|| self.base + i64::from(entry.relative_offset)))
     }
 
     /// The offset after the last batch, by a walk from the last index entry; the base offset when there is none.

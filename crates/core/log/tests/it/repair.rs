@@ -182,6 +182,41 @@ fn d11_one_flipped_bit_in_an_index_changes_no_result() {
     }
 }
 
+/// Checks a read from each offset of the first segment, without the positions that an earlier read has cached.
+fn assert_reads_whole_batches(log: &Log, case: &str) {
+    for from in (0..log.segment_bases().nth(1).unwrap().0).map(Offset) {
+        log.close_idle().unwrap();
+        let slice = log.read(from, 500, true, log.log_end_offset()).unwrap().unwrap();
+        assert!(slice.base_offset <= from, "{case}: offset {from} is skipped");
+        let mut bytes = vec![0; slice.len as usize];
+        slice.file.read_at(&mut bytes, slice.position).unwrap();
+        for batch in headwater_records::batches(&bytes) {
+            assert!(batch.is_ok_and(|it| it.last_offset() < slice.end_offset_bound), "{case}: from {from}");
+        }
+    }
+}
+
+#[test]
+fn d11_an_index_that_changes_after_it_was_loaded_hides_no_batch() {
+    let disk = MemDisk::new();
+    rich(&disk).close().unwrap();
+    let path = format!("{DIR}/00000000000000000000.index");
+    let check = |case: &str, change: &dyn Fn(&MemDisk)| {
+        let copy = disk.fork();
+        let (log, _) = open(&copy, small(), OpenContext::clean(NOW));
+        assert_reads_whole_batches(&log, "intact");
+        log.close_idle().unwrap();
+        change(&copy);
+        assert_reads_whole_batches(&log, case);
+    };
+    for bit in 0..8 * disk.open(&path, OpenMode::Existing).unwrap().len().unwrap() {
+        check(&format!("bit {bit}"), &|copy| copy.flip_bit(&path, bit).unwrap());
+    }
+    for (name, damage) in DAMAGES {
+        check(name, &|copy| damage(copy, &path));
+    }
+}
+
 #[test]
 fn d11_all_files_except_the_segments_can_be_rebuilt() {
     let disk = MemDisk::new();
