@@ -361,9 +361,7 @@ impl<'a> Reader<'a> {
 
     /// Begins a section of tagged fields.
     pub(crate) fn tags(&mut self) -> Tags {
-        // Kafka reads a count above 2^31 as negative, and so reads no fields.
         let left = self.unsigned_varint();
-        let left = if left.cast_signed() < 0 { 0 } else { left };
         // A tagged field has a tag and a length, so at least two bytes.
         if left as usize > self.remaining() / 2 {
             self.fail(DecodeError::ArrayTooLong);

@@ -143,12 +143,7 @@ impl Oracle {
         self.ask(3, entry.name, version, &[&bytes]);
         if !self.is_yes() {
             let reason = self.reason();
-            // A known difference: like Kafka 4.3, we read such a count as zero.
-            let is_known = reason.contains("Invalid negative number of tagged fields");
-            assert!(
-                ours.is_err() || is_known,
-                "{what}: we accept what the reference refuses, {reason}: {bytes:x?}"
-            );
+            assert!(ours.is_err(), "{what}: we accept what the reference refuses, {reason}: {bytes:x?}");
             return (false, None);
         }
         let left = self.number();
