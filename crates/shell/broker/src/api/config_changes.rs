@@ -213,12 +213,21 @@ fn check_broker(
     renewal::check(&broker.runtime, &broker.config.current(), &next).map_err(invalid_request)
 }
 
+fn has_duplicates(list: &str) -> bool {
+    let mut seen = BTreeSet::new();
+    !list.split(',').all(|entry| seen.insert(entry.trim()))
+}
+
 /// Carries out an operation on a broker's entries (`ConfigAdminManager.prepareIncrementalConfigs`).
 fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
     let (name, value) = (&key.name, key.value.as_deref().unwrap_or_default());
     let operation = AlterConfigOp::from_code(key.operation);
     match operation {
         Some(AlterConfigOp::Append | AlterConfigOp::Subtract) => {}
+        // Only a new value is checked, because earlier releases have stored duplicates.
+        Some(AlterConfigOp::Set) if name == "cordoned.log.dirs" && has_duplicates(value) => {
+            return Err(invalid_request(format!("Configuration '{name}' values must not be duplicated.")));
+        }
         Some(AlterConfigOp::Set) => {
             entries.insert(name.clone(), value.to_owned());
             return Ok(());
@@ -303,6 +312,9 @@ fn level(broker: &SharedServer, key: &Key) -> Result<Option<LogLevel>, ApiError>
         }
         Some(AlterConfigOp::Append) => not_allowed("APPEND"),
         Some(AlterConfigOp::Subtract) => not_allowed("SUBTRACT"),
-        None => Err(ApiError::of(ErrorCode::UnknownServerError)),
+        None => Err(invalid_request(format!(
+            "Unknown operation type {} is not allowed for the BROKER_LOGGER resource",
+            key.operation
+        ))),
     }
 }

@@ -1,5 +1,5 @@
 //! Cordoned log directories (KIP-1066), which need nodes with several directories. Kafka and Headwater run the same steps and must give
-//! identical results, except for [`DUPLICATES`].
+//! identical results.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -19,10 +19,6 @@ use super::reference_node::ReferenceNode;
 use super::state::creatable;
 use super::target::{MAX_POLLS, Target};
 use crate::node::{Folder, Node};
-
-/// Kafka 4.4 refuses these changes. Headwater accepts them, as Kafka 4.3 and earlier Headwater releases do.
-const DUPLICATES: [&str; 2] = ["set=*,*", "set=~/a,~/a"];
-const DUPLICATES_ERROR: &str = "Configuration 'cordoned.log.dirs' values must not be duplicated.";
 
 /// The `log.dirs` and `cordoned.log.dirs` settings for a node.
 fn overrides(folder: &Folder, cordoned: &str) -> [String; 2] {
@@ -49,13 +45,7 @@ fn compare(cordoned: &str, walk: fn(&mut Steps)) {
         walk(&mut steps);
         steps.lines
     };
-    let mut expected = run(reference.address, &folders[0]);
-    for line in &mut expected {
-        if let Some(change) = DUPLICATES.iter().find(|change| line.starts_with(&format!("{change}: "))) {
-            assert_eq!(*line, format!("{change}: 42 Some(\"{DUPLICATES_ERROR}\")"));
-            *line = format!("{change}: 0 None");
-        }
-    }
+    let expected = run(reference.address, &folders[0]);
     let found = run(node.address, &folders[1]);
     assert_eq!(expected, found);
 }
@@ -203,11 +193,10 @@ fn same_cordons_as_the_reference() {
             "set=",
             "set=~/b/",
             "set= ~/b , ~/c ",
+            "set=*,*",
+            "set=~/a,~/a",
         ] {
             steps.alter(refused, true);
-        }
-        for change in DUPLICATES {
-            steps.alter(change, true);
         }
         steps.placed("before", 3);
         steps.alter("set=~/b", false);
