@@ -42,6 +42,8 @@ pub(super) struct Handover {
     draining: Option<LeaderEpoch>,
     /// The replica has handed over its damaged log, and has not yet tried to repair it.
     awaits_repair: bool,
+    /// The replica has handed over its damaged log since it last completed a repair.
+    has_handed_over: bool,
     /// Attempts that did not end the impairment.
     attempts: u32,
     /// Monotonic time before which a damaged leader does not try again.
@@ -56,8 +58,12 @@ impl Handover {
         self.draining == Some(epoch)
     }
 
-    pub(super) fn elected(&mut self, now_ms: u64) {
-        self.not_before_ms = self.not_before_ms.max(now_ms + MIN_TENURE_MS);
+    /// A damaged replica that is elected while another one is in the ISR hands over without a delay. It does so only once: if the
+    /// leadership returns, the other replicas may be damaged too.
+    pub(super) fn elected(&mut self, now_ms: u64, is_damaged: bool, isr_size: usize) {
+        if !is_damaged || isr_size < 2 || self.has_handed_over {
+            self.not_before_ms = self.not_before_ms.max(now_ms + MIN_TENURE_MS);
+        }
     }
 
     fn back_off(&mut self, now_ms: u64) {
@@ -65,8 +71,11 @@ impl Handover {
         self.attempts = self.attempts.saturating_add(1);
     }
 
-    pub(super) fn reset_backoff(&mut self) {
-        (self.attempts, self.not_before_ms) = (0, 0);
+    /// Ends the backoff. Even a partial repair shows that another replica has the range.
+    pub(super) fn repaired(&mut self, is_complete: bool) {
+        self.attempts = 0;
+        self.not_before_ms = 0;
+        self.has_handed_over &= !is_complete;
     }
 }
 
@@ -116,7 +125,9 @@ impl Partition {
         }
         match (impairment, outcome) {
             (Impairment::Damaged, HandoverOutcome::Accepted) => {
-                (handover.awaits_repair, handover.not_before_ms) = (true, now_ms + MIN_TENURE_MS);
+                handover.awaits_repair = true;
+                handover.has_handed_over = true;
+                handover.not_before_ms = now_ms + MIN_TENURE_MS;
             }
             (Impairment::Damaged, HandoverOutcome::Unsupported) => handover.back_off(now_ms),
             _ => {}
@@ -142,6 +153,28 @@ impl State {
             ErrorCode::KafkaStorageError
         } else {
             ErrorCode::CorruptMessage
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn delay_ms(mut handover: Handover, isr_size: usize) -> u64 {
+        handover.elected(0, true, isr_size);
+        handover.not_before_ms
+    }
+
+    #[test]
+    fn a_damaged_replica_keeps_the_leadership_only_if_another_may_need_its_records() {
+        assert_eq!(delay_ms(Handover::default(), 2), 0);
+        assert_eq!(delay_ms(Handover::default(), 1), MIN_TENURE_MS);
+        for (is_complete, expected_ms) in [(false, MIN_TENURE_MS), (true, 0)] {
+            let mut handover = Handover { has_handed_over: true, ..Handover::default() };
+            handover.back_off(0);
+            handover.repaired(is_complete);
+            assert_eq!(delay_ms(handover, 3), expected_ms);
         }
     }
 }

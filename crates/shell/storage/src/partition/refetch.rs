@@ -173,13 +173,13 @@ impl Partition {
         let repaired = repair.run(fetched, &mut |change| change(&mut self.state().log));
         match repaired.map_err(|error| self.disk_failed("a repair", &error))? {
             Repaired::Not(why) => return Err(FollowError::Corrupt(format!("cannot repair the log: {why}"))),
-            Repaired::Partly => {}
+            Repaired::Partly => self.state().handover.repaired(false),
             Repaired::Completely => {
                 let directory = self.directory();
                 directory.counters.repairs.add_shared(1);
                 tracing::warn!(partition = %self.name, dir = %directory.path, damage = %repair.damage(),
                     "repaired a damaged range with the leader's records");
-                self.state().handover.reset_backoff();
+                self.state().handover.repaired(true);
             }
         }
         // This undoes `postpone_refetch`, which precedes every repair.

@@ -72,7 +72,8 @@ impl Partition {
             Role::Offline { .. } => Wakes::default(),
             _ if leads => {
                 state.log.assign_epoch(epoch);
-                state.handover.elected(self.now_ms());
+                let is_damaged = !state.log.damage().is_empty();
+                state.handover.elected(self.now_ms(), is_damaged, registration.isr.len());
                 planted!(
                     settings.planted,
                     ElectionCommitsAll,
