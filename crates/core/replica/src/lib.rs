@@ -12,6 +12,7 @@
 //! Clocks, files and messages. The caller passes the time, and decides whether a log's end means synced or only appended records.
 
 mod fetch_session;
+mod fetch_wait;
 mod fetcher;
 mod follower;
 mod isr;
@@ -22,6 +23,7 @@ mod reads;
 mod watermark;
 
 pub use fetch_session::{Ask, FetchSession, Position};
+pub use fetch_wait::{FetchWait, Round, idle_wait_ms};
 pub use fetcher::{Fetcher, Step};
 pub use follower::{LogEnd, Reset, reset, truncation_offset};
 pub use isr::{Answer, Proposal, Verdict};

@@ -16,7 +16,7 @@ use headwater_link::Answer;
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_response::PartitionData;
-use headwater_replica::{Ask, Fetcher, LogEnd, Position, Reset, Step, reset};
+use headwater_replica::{Ask, FetchWait, Fetcher, LogEnd, Position, Reset, Round, Step, idle_wait_ms, reset};
 use headwater_runtime::sync::{Either, select2, watch};
 use headwater_runtime::{LineLimit, Tick};
 use headwater_storage::log_directory::LogDirectory;
@@ -39,6 +39,7 @@ pub(super) struct ReplicaFetcher {
     changes: watch::Receiver<Assignment>,
     assigned: Assignment,
     machine: Fetcher,
+    wait: FetchWait,
     values: ReplicaFetchValues,
     /// The partitions of this round that are fetched below their log end.
     purposes: BTreeMap<TopicIdPartition, Purpose>,
@@ -65,6 +66,7 @@ impl ReplicaFetcher {
             changes,
             assigned,
             machine,
+            wait: FetchWait::default(),
             values,
             purposes: BTreeMap::new(),
             lines: LineLimit::new(),
@@ -89,7 +91,14 @@ impl ReplicaFetcher {
                 self.rest().await;
                 continue;
             };
-            let Some(outcome) = self.fetch(ask).await else { continue };
+            let wait_ms = self.wait.max_wait_ms(self.values.max_wait_ms, || self.idle_wait_ms(&positions));
+            let outcome = self.fetch(ask, wait_ms).await;
+            self.wait.record(match &outcome {
+                _ if self.purposes.values().any(|purpose| *purpose == Purpose::Repair) => Round::Repair,
+                Some(Ok(fetched)) if fetched.response.responses.is_empty() => Round::Empty,
+                _ => Round::Other,
+            });
+            let Some(outcome) = outcome else { continue };
             let now_ms = self.now_ms();
             match outcome {
                 Ok(fetched) => {
@@ -108,10 +117,25 @@ impl ReplicaFetcher {
         }
     }
 
+    /// The wait stays as configured if the user has set it, or if records could arrive without completing the fetch.
+    fn idle_wait_ms(&self, positions: &Positions) -> i32 {
+        let config = self.broker.config.file();
+        let partitions = &self.assigned.partitions;
+        if config.is_set("replica.fetch.wait.max.ms")
+            || self.values.min_bytes > 1
+            || positions.len() < partitions.len()
+            || partitions.values().any(|(_, partition)| partition.lag().is_some_and(|lag| lag > 0))
+        {
+            return self.values.max_wait_ms;
+        }
+        let timeout_ms = config.replica_lag_time_max_ms().min(self.values.socket_timeout.as_millis() as i64);
+        idle_wait_ms(self.values.max_wait_ms, self.broker.image().cluster.brokers().count(), timeout_ms)
+    }
+
     /// Fetches, or abandons the fetch if partitions are added meanwhile, because their producers wait for this replica.
-    async fn fetch(&mut self, ask: Ask) -> Option<Result<Fetched, String>> {
+    async fn fetch(&mut self, ask: Ask, wait_ms: i32) -> Option<Result<Fetched, String>> {
         let (epoch, version) = (self.broker.broker_epoch(), self.version());
-        let max_wait_ms = self.machine.max_wait_ms(self.values.max_wait_ms, self.now_ms());
+        let max_wait_ms = self.machine.max_wait_ms(wait_ms, self.now_ms());
         let values = ReplicaFetchValues { max_wait_ms, ..self.values };
         let outdated = async {
             if max_wait_ms == 0 || self.changes.wait_for(|next| next.adds_to(&self.assigned)).await.is_err() {
