@@ -63,31 +63,75 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
     let read = ReadState { key: partition.key.clone(), leader_epoch: current };
     // First, because the read replaces the stored epoch.
     let previous = if current.0 > 0 { stored_leader_epoch(partition).await? } else { current };
+    let rewound = if previous < current { rewind_before_fencing(partition, previous).await? } else { None };
     let state = persist(partition, read.clone()).await?;
+    let state_epoch = state.state_epoch;
+    // The previous leader can have written until this read, so the state is checked again.
+    let valid = match (valid_part(partition, &state, previous)?, rewound) {
+        (Some(valid), _) => {
+            // If the read has not stored the current epoch, the coordinator knew it already, and the state can be this leader's own.
+            if stored_leader_epoch(partition).await? != current {
+                return Ok(state);
+            }
+            rewind(partition, &state, valid.start_offset).await?;
+            persist(partition, read).await?;
+            valid
+        }
+        (None, Some((initialized, valid))) if initialized == state => valid,
+        (None, _) => return Ok(state),
+    };
+    write_state(partition, state_epoch, valid.clone()).await?;
+    Ok(StoredState { state_epoch, start_offset: valid.start_offset, batches: valid.batches })
+}
+
+/// Rewinds invalid state while it still has the `previous` epoch, the only evidence of a truncation. An interrupted load can then repeat
+/// records, but not skip any. Returns the state that is now stored, and the valid part of the old one.
+async fn rewind_before_fencing(
+    partition: &LeaderSharePartition,
+    previous: LeaderEpoch,
+) -> Result<Option<(StoredState, StateWrite)>, ErrorCode> {
+    let read = ReadState { key: partition.key.clone(), leader_epoch: previous.max(LeaderEpoch(0)) };
+    let state = match partition.context.persist(read.clone()).await {
+        Ok(state) => state,
+        // After an offset reset, the coordinator knows a later epoch than the stored one.
+        Err(ErrorCode::FencedLeaderEpoch) => return Ok(None),
+        Err(_) => persist(partition, read).await?,
+    };
+    let Some(valid) = valid_part(partition, &state, previous)? else { return Ok(None) };
+    rewind(partition, &state, valid.start_offset).await?;
+    Ok(Some((StoredState { start_offset: valid.start_offset, batches: Vec::new(), ..state }, valid)))
+}
+
+/// The part of the state that this leader's log still has; `None` if that is all of it.
+fn valid_part(
+    partition: &LeaderSharePartition,
+    state: &StoredState,
+    previous: LeaderEpoch,
+) -> Result<Option<StateWrite>, ErrorCode> {
+    let current = partition.leader_epoch;
     let Some(epoch) = state.written_in(previous, current, partition.offsets()?.log_end) else {
-        return Ok(state);
+        return Ok(None);
     };
     let (_, end) =
         partition.log.end_offset_for_epoch(current, epoch).map_err(|_| ErrorCode::NotLeaderOrFollower)?;
-    let Some(valid) = state.truncated_to(end).filter(|_| end >= Offset::ZERO) else { return Ok(state) };
-    // If the read has not stored the current epoch, the coordinator knew it already, and the state can be this leader's own.
-    if stored_leader_epoch(partition).await? != current {
-        return Ok(state);
-    }
+    Ok(state.truncated_to(end).filter(|_| end >= Offset::ZERO))
+}
+
+/// Only an initialization moves the start offset back. It also clears the batches and the leader epoch.
+async fn rewind(
+    partition: &LeaderSharePartition,
+    state: &StoredState,
+    start_offset: Offset,
+) -> Result<(), ErrorCode> {
     tracing::warn!(
         group = &*partition.key.group,
         partition = %partition.log.name,
-        truncated_to = end.0,
+        start_offset = start_offset.0,
         state_end_offset = state.end_offset().0,
         "the log was truncated below the share group's position; delivery resumes at the truncation point"
     );
-    // Only an initialization moves the start offset back. It clears the leader epoch, which the read stores again.
-    let state_epoch = state.state_epoch;
-    let start_offset = valid.start_offset;
-    persist(partition, InitializeState { key: partition.key.clone(), state_epoch, start_offset }).await?;
-    persist(partition, read).await?;
-    write_state(partition, state_epoch, valid.clone()).await?;
-    Ok(StoredState { state_epoch, start_offset, batches: valid.batches })
+    let key = partition.key.clone();
+    persist(partition, InitializeState { key, state_epoch: state.state_epoch, start_offset }).await
 }
 
 async fn stored_leader_epoch(partition: &LeaderSharePartition) -> Result<LeaderEpoch, ErrorCode> {
