@@ -1,6 +1,6 @@
 //! Admin requests to the controller, and their effect on concurrent producers and consumers.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -166,7 +166,7 @@ fn a_controller_listener_serves_only_controller_apis() {
 /// A cluster with static voters, so that kraft.version is 0.
 pub fn static_voters(folder: &Folder) -> (PathBuf, SocketAddr) {
     // The ports are not reserved until the node binds them. If another process takes one, the test fails with a clear error.
-    let free = || TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let free = headwater_testkit::unused_address;
     let (broker, controller) = (free(), free());
     let properties = folder.path().join("server.properties");
     let text = format!(

@@ -80,7 +80,7 @@ fn a_file_is_written_as_it_is() {
 
 #[test]
 fn a_refused_connection_is_named_at_once() {
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let closed = headwater_testkit::unused_address().to_string();
     let begun = Instant::now();
     for line in ["topics", "consume orders", "produce orders", "groups"] {
         let (code, said) = run(&closed, line, "");

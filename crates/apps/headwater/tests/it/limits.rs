@@ -1,7 +1,7 @@
 //! Connection limits, as clients observe them (case E1).
 
 use std::io::Read;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use headwater_protocol::ApiKey;
@@ -141,7 +141,7 @@ fn e1_connections_that_come_too_quickly_are_slowed_down() {
 #[test]
 fn e1_a_listener_has_its_own_limit_and_the_inter_broker_listener_stays_reachable() {
     let folder = Folder::new();
-    let free = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let free = headwater_testkit::unused_address().port();
     let listeners =
         format!("listeners=PLAINTEXT://127.0.0.1:0,INTERNAL://127.0.0.1:{free},CONTROLLER://127.0.0.1:0");
     let overrides = [

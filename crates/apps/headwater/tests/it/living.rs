@@ -239,7 +239,7 @@ fn a_second_node_has_metrics_of_its_own() {
     let home = Home::new();
     // Occupy the default metrics port. If the bind fails, it is taken already.
     let _taken = TcpListener::bind("127.0.0.1:9404");
-    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let port = headwater_testkit::unused_address().port();
     let (code, banner) = home.run(&format!("start --background --port {port}"));
     assert!(code == 0 && banner.contains("metrics at  http://127.0.0.1:"), "{banner}");
     assert!(!banner.contains(":9404"), "{banner}");

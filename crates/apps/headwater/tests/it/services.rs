@@ -4,7 +4,7 @@
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -180,7 +180,7 @@ fn the_child_is_part_of_its_node_and_never_outlives_it() {
 #[test]
 fn a_plain_start_runs_services_and_only_a_default_port_gives_way() {
     let user = User::new();
-    let free_port = || TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    let free_port = || headwater_testkit::unused_address().port();
     let start = |more: &str| user.run(0, &format!("start --background --listen {} {more}", free_port()));
     let (first, second) = (url_in(&start("--data one")), url_in(&start("--data two")));
     assert_ne!(first, second);

@@ -56,7 +56,7 @@ fn a_node_that_serves_is_healthy() {
     assert!(text.contains(folder.path().join("data").to_str().unwrap()), "{text}");
     assert_eq!(status(&["--metrics", &metrics, "--bootstrap-server", &bootstrap]).status.code(), Some(0));
 
-    let closed: SocketAddr = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed: SocketAddr = headwater_testkit::unused_address();
     let seen = status(&["--metrics", &metrics, "--bootstrap-server", &closed.to_string()]);
     let text = said(&seen);
     assert_eq!(seen.status.code(), Some(1), "{text}");
@@ -65,7 +65,7 @@ fn a_node_that_serves_is_healthy() {
 
 #[test]
 fn an_address_without_a_response_is_reported() {
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let closed = headwater_testkit::unused_address().to_string();
     let folder = Folder::new();
     let node = Node::start(&folder);
     let cases = [

@@ -219,7 +219,7 @@ fn a_consumer_that_waits_commits_what_it_has_shown() {
 
 #[test]
 fn a_broker_that_is_down_is_named_and_the_exit_code_shows_failure() {
-    let unused = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let unused = headwater_testkit::unused_address();
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
     command.args(["kafka-consumer-groups", "--list", "--timeout=4000"]);
     let output = command.arg(format!("--bootstrap-server={unused}")).output().unwrap();

@@ -229,8 +229,7 @@ struct Broker {
 
 impl Broker {
     fn start(folder: &Path) -> Broker {
-        let port =
-            std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port().to_string();
+        let port = headwater_testkit::unused_address().port().to_string();
         // The port is written into the configuration at the first start.
         let port = std::fs::read_to_string(folder.join("port")).unwrap_or(port);
         let script = format!("{REPOSITORY}/conformance/reference/start");

@@ -1,6 +1,5 @@
 //! Lag, stuck groups, rebalances, resets and history.
 
-use std::net::TcpListener;
 use std::time::Duration;
 
 use headwater_client::consumer::GroupMetadata;
@@ -218,7 +217,7 @@ fn a_streams_group_has_members_and_lag_and_can_be_reset() {
 
 #[test]
 fn a_stuck_group_is_a_problem_with_its_record_its_history_and_its_rebalance() {
-    let metrics = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let metrics = headwater_testkit::unused_address().to_string();
     let broker = TestBroker::builder()
         .topic("t", 1)
         .set("headwater.metrics.listener", &metrics)

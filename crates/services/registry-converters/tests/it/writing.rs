@@ -159,7 +159,7 @@ fn settings_select_the_subject_and_the_schema() {
 
 #[test]
 fn an_outage_is_retriable_and_a_foreign_record_is_not() {
-    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let closed = headwater_testkit::unused_address();
     let converter = &mut converter(&format!("http://{closed}"), "Avro", &[("max.retries", "0")]);
     assert!(write(converter, "t", &event()).unwrap_err().is_retriable());
     assert!(read(converter, &[0, 0, 0, 0, 1, 2]).unwrap_err().is_retriable());
