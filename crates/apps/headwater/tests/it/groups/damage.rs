@@ -55,7 +55,11 @@ fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
     let (mut member, mut other) = (member.reconnected(&node), other.reconnected(&node));
     assert_eq!(other.offsets(), [(0, 10)]);
     assert_eq!(member.commit(1, 11, ""), ErrorCode::NotCoordinator, "{}", log_of(&folder));
-    let listed: ListGroupsResponse = other.client.call(ApiKey::ListGroups, 5, &ListGroupsRequest::default());
+    let listed = headwater_testkit::wait_for("the other partitions are loaded", || {
+        let listed: ListGroupsResponse =
+            other.client.call(ApiKey::ListGroups, 5, &ListGroupsRequest::default());
+        (listed.error_code != ErrorCode::CoordinatorLoadInProgress.code()).then_some(listed)
+    });
     let names: Vec<&str> = listed.groups.iter().map(|group| &*group.group_id).collect();
     assert_eq!((listed.error_code, &*names), (0, &[OTHER][..]), "the others are told all the same");
     let log = log_of(&folder);
