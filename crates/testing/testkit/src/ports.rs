@@ -17,7 +17,8 @@ pub fn unused_address() -> SocketAddr {
         std::mem::forget(lock);
         Some(address)
     };
-    PORTS.into_iter().find_map(reserve).expect("a free port")
+    // A node may also use the ports that follow the one that it is given.
+    PORTS.step_by(10).find_map(reserve).expect("a free port")
 }
 
 #[cfg(test)]

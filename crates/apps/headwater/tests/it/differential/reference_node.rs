@@ -1,6 +1,6 @@
 //! Apache Kafka in a process of its own.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -35,9 +35,7 @@ impl ReferenceNode {
         }
         let folder = Folder::new();
         let start = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/lib/start-kafka-4.4");
-        // The port is not reserved until the broker binds it. If another process takes it, the test fails with a clear error.
-        let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
-        let address = free.expect("a free port");
+        let address = headwater_testkit::unused_address();
         let output = Command::new(start)
             .env("FORMAT_OPTIONS", FEATURES)
             .arg(address.port().to_string())
