@@ -9,8 +9,11 @@
 //! | `restart-connector-N`, `logger-cluster-L` | requests, which only running workers act on |
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
+use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_client::shared::{LogEntry, TopicLogWriter};
 use headwater_connect_data::Properties;
 use serde::{Deserialize, Serialize};
@@ -21,6 +24,9 @@ use super::{State, Table, TaskId, json_entry};
 
 /// How often a write is repeated after other workers' writes came first.
 const MAX_ATTEMPTS: u32 = 20;
+/// A retry fences the other worker's write. Without a growing delay, two workers with slow brokers would keep fencing each other.
+const FIRST_RETRY_DELAY: Duration = Duration::from_millis(250);
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(4);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -228,6 +234,8 @@ impl ConfigStore {
         let mut slot = self.writer.lock().await;
         self.table.refresh().await?;
         let mut attempts = 0;
+        let mut delays =
+            Delays::new(FIRST_RETRY_DELAY, MAX_RETRY_DELAY).with_jitter(RandomState::new().hash_one(()));
         loop {
             let entries = self.table.read(&decide)?;
             let fencing = self.table.log.as_ref().zip(self.transactional_id.as_deref());
@@ -248,6 +256,10 @@ impl ConfigStore {
                     attempts += 1
                 }
                 Err(error) => return Err(error.into()),
+            }
+            // The first failure is usually that of a kept writer, which was fenced long ago.
+            if attempts > 1 {
+                tokio::time::sleep(delays.next_delay()).await;
             }
         }
     }
