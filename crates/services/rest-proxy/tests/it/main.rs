@@ -22,7 +22,8 @@ impl Proxy {
     fn start(settings: &[(&str, &str)]) -> Proxy {
         let broker =
             TestBroker::builder().topic("t", 1).topic("wide", 3).set("auto.create.topics.enable", "false");
-        let broker = broker.start().unwrap();
+        // Some records have a fixed timestamp in the past.
+        let broker = broker.set("log.retention.ms", "-1").start().unwrap();
         let options = Options::new(broker.bootstrap_servers());
         Proxy::open(
             broker,
