@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
 use std::ops::ControlFlow;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -57,8 +57,8 @@ pub(crate) struct QueryHost {
     schemas: Schemas,
     /// Set when lookups of schemas must no longer block.
     background: OnceLock<Handle>,
-    /// Such a query writes no errors to the processing log, because each entry could cause the next one.
-    pub reads_processing_log: AtomicBool,
+    /// The sources of a push or persistent query.
+    pub followed_topics: OnceLock<Vec<String>>,
     pub error_count: AtomicU64,
     pub first_error: OnceLock<String>,
     pub skipped_records: Arc<AtomicU64>,
@@ -78,7 +78,7 @@ impl QueryHost {
             registry: OnceLock::new(),
             schemas: Schemas::default(),
             background: OnceLock::new(),
-            reads_processing_log: AtomicBool::new(false),
+            followed_topics: OnceLock::new(),
             error_count: AtomicU64::new(0),
             first_error: OnceLock::new(),
             skipped_records: Arc::default(),
@@ -94,14 +94,26 @@ impl QueryHost {
         self.server.processing_log.write(&self.query_id, &error);
     }
 
+    /// Such a query writes no errors to the processing log, because each entry could cause the next one.
+    fn follows_processing_log(&self) -> bool {
+        self.followed_topics
+            .get()
+            .into_iter()
+            .flatten()
+            .any(|topic| self.server.processing_log.reaches(topic))
+    }
+
     /// The warnings since the last call.
     pub(crate) fn take_warnings(&self) -> Vec<String> {
         let mut warnings = std::mem::take(&mut lock(&self.diagnostics).warnings);
         if let (count @ 1.., Some(first)) =
             (self.error_count.swap(0, Ordering::Relaxed), self.first_error.get())
         {
-            let log = &self.server.processing_log.topic;
-            warnings.push(format!("Errors in records: {count}; see the topic {log}. The first: {first}"));
+            let log = match self.follows_processing_log() {
+                true => "server's log".to_owned(),
+                false => format!("topic {}", self.server.processing_log.topic),
+            };
+            warnings.push(format!("Errors in records: {count}; see the {log}. The first: {first}"));
         }
         warnings
     }
@@ -175,14 +187,16 @@ impl Host for QueryHost {
     fn log(&self, error: ProcessingError) {
         let count = self.error_count.fetch_add(1, Ordering::Relaxed) + 1;
         self.first_error.get_or_init(|| error.message.clone());
-        if !self.reads_processing_log.load(Ordering::Relaxed) {
-            self.server.processing_log.write(&self.query_id, &error);
-        } else if count.is_power_of_two() {
+        if !self.follows_processing_log() {
+            return self.server.processing_log.write(&self.query_id, &error);
+        }
+        self.server.processing_log.count_error();
+        if count.is_power_of_two() {
             tracing::warn!(
                 query = self.query_id,
                 count,
                 error = error.message,
-                "a query cannot process an entry of the processing log"
+                "a query downstream of the processing log cannot process a record"
             );
         }
     }

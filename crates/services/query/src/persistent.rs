@@ -107,6 +107,7 @@ pub(crate) async fn reconcile(
     let mut supervised: BTreeMap<String, Supervised> = BTreeMap::new();
     loop {
         let state = Arc::clone(&states.borrow_and_update());
+        server.processing_log.update_derived_topics(&state.catalog);
         let active = state.catalog.queries().filter(|query| !query.paused && !stop.is_cancelled());
         let wanted: BTreeMap<String, &PersistentQuery> =
             active.map(|query| (state.application(&query.id), query)).collect();

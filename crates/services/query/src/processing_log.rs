@@ -2,19 +2,22 @@
 //!
 //! Queries never wait for it. Entries above its queue's capacity are only counted.
 
-use std::sync::OnceLock;
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, OnceLock};
 
 use headwater_client::admin::NewTopic;
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{ErrorCode, Record};
 use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{CancellationToken, Context, TaskResult};
-use headwater_sql::{ProcessingError, ProcessingErrorKind};
+use headwater_sql::{Catalog, ProcessingError, ProcessingErrorKind};
 use serde_json::json;
 use tokio::sync::mpsc;
 
 use crate::engine::now_ms;
+use crate::server::lock;
+use crate::unusable::dead_letter_topic;
 
 const MAX_QUEUED: usize = 4_096;
 const MAX_MESSAGE_CHARS: usize = 1_000;
@@ -22,6 +25,8 @@ const MAX_MESSAGE_CHARS: usize = 1_000;
 pub(crate) struct ProcessingLog {
     context: Context,
     pub topic: String,
+    /// The topics to which persistent queries pass its entries, directly or through other queries.
+    derived_topics: Mutex<BTreeSet<String>>,
     queue: OnceLock<mpsc::Sender<String>>,
     errors: AtomicU64,
     dropped: AtomicU64,
@@ -33,15 +38,40 @@ impl ProcessingLog {
         ProcessingLog {
             context: context.clone(),
             topic: named.map_or_else(|| format!("{service_id}ksql_processing_log"), str::to_owned),
+            derived_topics: Mutex::default(),
             queue: OnceLock::new(),
             errors: AtomicU64::new(0),
             dropped: AtomicU64::new(0),
         }
     }
 
+    pub(crate) fn update_derived_topics(&self, catalog: &Catalog) {
+        let mut derived = BTreeSet::new();
+        let mut pending = vec![self.topic.as_str()];
+        while let Some(topic) = pending.pop() {
+            for query in
+                catalog.queries().filter(|it| it.plan.sources().iter().any(|source| source.topic == topic))
+            {
+                let sink = query.plan.sink.iter().map(|sink| sink.topic.as_str());
+                let outputs = sink.chain(dead_letter_topic(&query.properties));
+                pending.extend(outputs.filter(|output| derived.insert((*output).to_owned())));
+            }
+        }
+        *lock(&self.derived_topics) = derived;
+    }
+
+    /// Whether an entry can cause a record in the topic.
+    pub(crate) fn reaches(&self, topic: &str) -> bool {
+        topic == self.topic || lock(&self.derived_topics).contains(topic)
+    }
+
+    pub(crate) fn count_error(&self) {
+        self.errors.fetch_add(1, Ordering::Relaxed);
+    }
+
     /// The first entry creates the topic.
     pub(crate) fn write(&self, query_id: &str, error: &ProcessingError) {
-        self.errors.fetch_add(1, Ordering::Relaxed);
+        self.count_error();
         let queue = self.queue.get_or_init(|| {
             let (sender, receiver) = mpsc::channel(MAX_QUEUED);
             self.context.spawn("processing-log", |stop| {

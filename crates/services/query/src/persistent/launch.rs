@@ -2,7 +2,6 @@
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use headwater_client::ErrorCode;
 use headwater_sql::{Host as _, PersistentQuery, TableStore, WriteLimits};
@@ -162,8 +161,7 @@ pub(super) async fn start(
     let built = tokio::task::block_in_place(|| query.plan.build(&group, &host.as_host(), limits))
         .map_err(QueryError::temporary)?;
     host.look_up_schemas_in_background();
-    let reads_log = query.plan.sources().iter().any(|source| source.topic == server.processing_log.topic);
-    host.reads_processing_log.store(reads_log, Ordering::Relaxed);
+    host.followed_topics.get_or_init(|| query.plan.sources().iter().map(|it| it.topic.clone()).collect());
     let instance = built
         .topology
         .connect_with(&context.clients().config().map_err(Failure::from)?)

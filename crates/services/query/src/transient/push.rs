@@ -37,6 +37,7 @@ impl Push {
         host: &Arc<QueryHost>,
         properties: &Properties,
     ) -> Result<Push> {
+        host.followed_topics.get_or_init(|| select.inputs.iter().map(|it| it.source.topic.clone()).collect());
         let reset = properties.get(OFFSET_RESET).map(String::as_str);
         let mut preloaded = Vec::new();
         let mut followed = Vec::new();

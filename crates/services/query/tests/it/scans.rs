@@ -93,3 +93,20 @@ fn a_persistent_query_reads_the_processing_log() {
     it.await_rows("SELECT * FROM errors;", r#"["orders"]"#);
     assert_eq!(it.query("ERRORS")["sources"], json!(["KSQL_PROCESSING_LOG"]));
 }
+
+#[test]
+fn queries_downstream_of_the_processing_log_do_not_write_to_it() {
+    let it = Fixture::start(&[("orders", 4), ("levels", 1)]);
+    it.run(&format!(
+        "{ORDERS} CREATE STREAM levels (level STRING) WITH (kafka_topic='levels', value_format='JSON');
+         CREATE STREAM numbers AS SELECT CAST(level AS INT) n FROM levels;
+         INSERT INTO levels SELECT level FROM KSQL_PROCESSING_LOG;"
+    ));
+    it.produce([Record::new("orders", "not JSON")]);
+    it.rows("SELECT * FROM orders;");
+    it.await_rows("SELECT COUNT(*) > 0 FROM numbers;", "[true]");
+    it.rows("SELECT CAST(level AS INT) FROM KSQL_PROCESSING_LOG EMIT CHANGES LIMIT 1;");
+    // The log keeps the order of the errors, so an entry for a failed CAST would be before this one.
+    it.rows("SELECT * FROM orders;");
+    it.await_rows("SELECT message->type FROM KSQL_PROCESSING_LOG;", "[0] [0]");
+}
