@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, Weak};
 
-use fjall::KeyspaceCreateOptions;
+use fjall::{AbstractTree as _, Keyspace, KeyspaceCreateOptions, LsmError, SeqNo};
 use headwater_client::Uuid;
 use headwater_runtime::sync::lock;
 
@@ -42,10 +42,27 @@ impl Opened {
         let fjall = &self.database.fjall;
         if fjall.keyspace_exists(name) {
             let keyspace = fjall.keyspace(name, KeyspaceCreateOptions::default);
-            self.database.check_write(keyspace.and_then(|it| fjall.delete_keyspace(it)))?;
+            self.database.check_write(keyspace.and_then(|it| {
+                fjall.delete_keyspace(it.clone())?;
+                if let Err(error) = release_tables(&it) {
+                    tracing::warn!(application_id = name, %error, "deleted state may take disk space until a restart");
+                }
+                Ok(())
+            }))?;
         }
         Ok(())
     }
+}
+
+/// Frees the disk space of a deleted keyspace. fjall only unlinks its tables, and keeps them open in its descriptor cache.
+fn release_tables(keyspace: &Keyspace) -> std::result::Result<(), LsmError> {
+    let tree = &keyspace.tree;
+    let _no_flush = tree.get_flush_lock();
+    tree.drop_range::<&[u8], _>(..)?;
+    // A queued flush would write a new table from the memtables.
+    tree.clear()?;
+    // A table is closed with the last version that has it. No reader is left that needs an old version.
+    tree.get_version_history_lock().maintenance(keyspace.path(), SeqNo::MAX)
 }
 
 impl SharedDatabase {

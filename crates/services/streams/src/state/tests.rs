@@ -227,3 +227,19 @@ fn a_failed_shared_database_stops_its_applications_and_is_opened_again() {
     drop(idle);
     assert!(database.open("other").unwrap().0.collect_garbage().is_ok());
 }
+
+#[test]
+fn deleting_an_application_releases_its_tables_at_once() {
+    let directory = TempDir::new("released");
+    let database = SharedDatabase::new(&directory.0);
+    let (disk, _) = database.open("app").unwrap();
+    // A sealed journal keeps such a handle too, and with it the keyspace's directory.
+    let keyspace = disk.database.fjall.keyspace("app", fjall::KeyspaceCreateOptions::default).unwrap();
+    drop(disk);
+    keyspace.insert("key", "value").unwrap();
+    keyspace.rotate_memtable_and_wait().unwrap();
+    let tables = || std::fs::read_dir(keyspace.path().join("tables")).unwrap().count();
+    assert_eq!(tables(), 1);
+    database.delete("app").unwrap();
+    assert_eq!(tables(), 0);
+}
