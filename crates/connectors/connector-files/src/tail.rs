@@ -105,7 +105,7 @@ impl Tail {
     /// The file is opened for each batch, because its name may belong to another one by now.
     fn read(&mut self, path: &Path) -> io::Result<Vec<Record>> {
         let Some((file, _)) = files::open(path)? else { return Ok(Vec::new()) };
-        if self.cursor.matches(&file)? {
+        if self.cursor.matches(&file)? && !self.is_rotated_before_first_line(&file)? {
             return self.read_lines(file, false);
         }
         let rotated = match self.last.take() {
@@ -129,6 +129,18 @@ impl Tail {
             .warn(format!("The file {name} was rotated or replaced, and is read from its start. {gap}."));
         self.cursor = Cursor::default();
         self.read_lines(file, false)
+    }
+
+    /// Every file matches the position 0, so `file` is compared with the content of the file that was last opened.
+    fn is_rotated_before_first_line(&self, file: &File) -> io::Result<bool> {
+        let Some(last) = self.last.as_ref().filter(|_| self.cursor.position == 0) else { return Ok(false) };
+        let metadata = file.metadata()?;
+        if Some(metadata.ino().cast_signed()) == self.cursor.inode {
+            return Ok(false);
+        }
+        let position = last.metadata()?.len();
+        let end = Cursor { position, checksum: checksum::of_ends(last, position).ok(), inode: None };
+        Ok(metadata.len() == 0 || !end.matches(file)?)
     }
 
     /// The file beside `path` that has what was read: the one with the stored inode, or else the newest whose name extends that of `path`.

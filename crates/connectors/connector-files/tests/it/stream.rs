@@ -147,6 +147,20 @@ async fn a_rotated_file_is_followed_while_the_new_one_is_empty() {
     assert!(poll(&mut task).await.starts_with(r#"["b"]"#));
 }
 
+#[tokio::test]
+async fn a_rotation_before_the_first_line_was_read_loses_no_line() {
+    let scratch = Scratch::new();
+    let settings = properties(&[("file", "log"), ("topic", "t")]);
+    let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
+    scratch.append("log", "");
+    assert_eq!(poll(&mut task).await, "[]");
+    scratch.append("log", "a\n");
+    std::fs::rename(scratch.path("log"), scratch.path("log.1")).unwrap();
+    scratch.append("log", "b\n");
+    assert!(poll(&mut task).await.starts_with(r#"["a"]"#));
+    assert!(poll(&mut task).await.starts_with(r#"["b"]"#));
+}
+
 /// Starts a task, and returns the lines of its first poll and its warnings.
 async fn run_once(scratch: &Scratch, offsets: &mut SourceOffsets) -> (String, String) {
     let context = scratch.context();
