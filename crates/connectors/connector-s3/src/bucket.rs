@@ -68,8 +68,8 @@ settings! {
         .only("directory.delim", "/", "keys are separated by slashes");
         /// Whether the bucket's name is in the path of a request, and not in the host name.
         is_path_style: bool = boolean("s3.path.style.access.enabled").default(true).low();
-        /// Only the source defines this name.
-        is_path_style_alias: Option<bool> = external(PATH_STYLE_ALIAS);
+        /// Only the source defines this name. For the sink, any value but true means false.
+        path_style_alias: Option<String> = external(PATH_STYLE_ALIAS);
         /// The algorithm of server-side encryption; by default the bucket's.
         encryption: Encryption = string(ENCRYPTION).low();
         /// The KMS key for s3.ssea.name=aws:kms.
@@ -130,7 +130,8 @@ impl Bucket {
     pub fn new(config: &BucketConfig, checksum: Option<Checksum>, context: &Context) -> Result<Self> {
         let aws = Aws::new(&SERVICE, &config.aws, context, REQUEST_TIMEOUT)?;
         let name = &config.name;
-        let is_path_style = config.is_path_style && config.is_path_style_alias != Some(false);
+        let is_path_style = config.is_path_style
+            && config.path_style_alias.as_ref().is_none_or(|it| it.eq_ignore_ascii_case("true"));
         let endpoint = match is_path_style {
             true => aws.endpoint().to_owned(),
             false => aws.endpoint().replacen("://", &format!("://{name}."), 1),

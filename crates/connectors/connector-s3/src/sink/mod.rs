@@ -12,7 +12,7 @@ use headwater_connect_data::{ConfigDef, Properties, Result};
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
 use object_store::aws::Checksum;
 
-use crate::bucket::Bucket;
+use crate::bucket::{Bucket, PATH_STYLE_ALIAS};
 use settings::{Settings, SinkConfig};
 use task::Task;
 
@@ -31,6 +31,10 @@ impl Connector for S3Sink {
 
     fn config_def(&self) -> ConfigDef {
         SinkConfig::declaration().config_def()
+    }
+
+    fn passes_on(&self, setting: &str) -> bool {
+        setting == PATH_STYLE_ALIAS
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
@@ -58,5 +62,22 @@ impl SinkConnector for S3Sink {
         // During an outage the task stays out of its consumer group.
         bucket.list(&settings.topics_dir, 1, None).await?;
         Ok(Box::new(Task::new(bucket, settings, context)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_alias_of_path_style_access_may_have_any_value() {
+        let settings = [
+            ("s3.bucket.name", "bucket"),
+            ("format.class", "io.confluent.connect.s3.format.json.JsonFormat"),
+            ("flush.size", "1"),
+            (PATH_STYLE_ALIAS, "no"),
+        ];
+        let properties = Properties::from(settings.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        SinkConfig::declaration().parse(&properties).expect("valid settings");
     }
 }
