@@ -93,6 +93,12 @@ impl Reader {
             let name = &self.topic.name;
             if error.is(ErrorCode::UnknownTopicOrPartition) {
                 self.context.warn(format!("The signal topic {name} was not found in the worker's cluster. It is read once it exists."));
+            } else if error.is(ErrorCode::GroupAuthorizationFailed) {
+                self.context.warn(format!(
+                    "The signal topic {name} is not read until the connector has DESCRIBE on the group {}, whose offsets show which \
+                     signals Debezium has applied. To apply all signals in the topic, set signal.kafka.groupId to an empty value.",
+                    self.topic.group
+                ));
             } else if !error.retriable() {
                 self.context.warn(format!("Cannot read the signal topic {name}: {error:#}"));
             }
@@ -139,9 +145,9 @@ impl Reader {
         let described = self.admin.describe_topic(&self.topic.name).await?;
         let topic_id = described.id.to_string();
         if self.position.topic_id != topic_id {
-            let committed = match self.admin.last_committed_offsets(&self.topic.group).await {
-                Err(error) if error.is(ErrorCode::GroupAuthorizationFailed) => Vec::new(),
-                committed => Vec::from_iter(committed?),
+            let committed = match self.topic.group.is_empty() {
+                true => Vec::new(),
+                false => Vec::from_iter(self.admin.last_committed_offsets(&self.topic.group).await?),
             };
             let committed = committed.into_iter().filter(|(partition, _)| partition.topic == described.name);
             self.position = Position {
