@@ -1,5 +1,6 @@
 """Java plugins beside a native connector, behind one REST port: a source from Kafka's system tests, and Debezium with a feature that we lack."""
 import base64
+import contextlib
 import json
 import os
 import re
@@ -104,7 +105,10 @@ def both(connect: Connect) -> None:
 
 
 def move(connect: Connect) -> None:
-    with PostgreSQL() as database:
+    with PostgreSQL() as database, contextlib.ExitStack() as ends:
+        # An orderly shutdown would wait for a connector that a failure has left running.
+        ends.callback(database.wait)
+        ends.callback(database.signal, signal.SIGQUIT)
         native = {"connector.class": "io.debezium.connector.postgresql.PostgresConnector", "plugin.name": "pgoutput", "database.hostname": "127.0.0.1",
                   "database.port": str(database.port), "database.user": "postgres", "database.password": "", "database.dbname": "postgres", "topic.prefix": "db"}
         routed = {**native, "transforms": "r", "transforms.r.type": "io.debezium.transforms.ByLogicalTableRouter",
@@ -116,8 +120,13 @@ def move(connect: Connect) -> None:
         connect.wait_beyond(lambda: len(before.read()), 0)
         foreign = {**native, "transforms": "v", "transforms.v.type": "io.debezium.transforms.VectorToJsonConverter"}
         must(connect.worker.exchange("PUT", "/connectors/capture/config", foreign)[0] == 409, "a native connector accepts a Java class")
-        unsafe = {**routed, "database.sslfactory": "org.postgresql.ssl.NonValidatingFactory"}
-        must(connect.worker.exchange("PUT", "/connectors/unsafe/config", unsafe)[0] == 400, "a refusal about access falls back to Java")
+        # The second would create a publication that makes the application's updates of the table fail.
+        refused = [{"database.socketFactory": "example.Factory"}, {"publication.name": "all", "publication.autocreate.mode": "all_tables"}]
+        database.sql("CREATE TABLE keyless (n int)")
+        for config in routed, foreign:
+            for settings in refused:
+                must_be_refused(connect.worker, "PUT", "unsafe", {**config, "slot.name": "unsafe", **settings})
+        database.sql("DROP TABLE keyless")
         connect.worker.stop_connector("capture")
         connect.delete("capture")
         database.sql("INSERT INTO items VALUES (2)")
@@ -127,7 +136,15 @@ def move(connect: Connect) -> None:
         must((event["op"], event["after"]) == ("c", {"id": 2}), f"the first event is {event}")
         shown = subprocess.check_output([HEADWATER, "connectors", "status", "capture", "--url", connect.worker.url], text=True, timeout=120)
         must("runs on the Java worker because of xmin.fetch.interval.ms" in shown, shown)
+        must_be_refused(connect.worker, "PUT", "capture", routed | refused[0])
+        must_be_refused(connect.worker, "PATCH", "capture", refused[0])
+        connect.until(lambda: connect.worker.request("PATCH", "/connectors/capture/config", {"max.batch.size": "100"}))
         connect.delete("capture")
+
+
+def must_be_refused(worker: Worker, method: str, name: str, config: dict[str, str]) -> None:
+    status, body = worker.exchange(method, f"/connectors/{name}/config", config)
+    must(status == 400 and re.search("property of the JDBC driver|keyless", body["message"]), f"{method} {config}: {status} {body}")
 
 
 def own_port(connect: Connect) -> None:

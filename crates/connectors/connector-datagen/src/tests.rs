@@ -104,7 +104,7 @@ async fn a_schema_that_cannot_be_generated_is_refused() {
         assert!(error.message().contains(expected), "{error}");
     }
     let outside = generate(("schema.filename", "../Cargo.toml"), 1, &mut SourceOffsets::new()).await;
-    assert!(outside.is_err_and(|error| FileAccess::is_refusal(error.message())));
+    assert!(outside.is_err_and(|error| error.message().contains("headwater.connect.allowed.paths")));
 }
 
 #[tokio::test]

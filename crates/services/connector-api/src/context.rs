@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use headwater_connect_data::{ConnectError, Result};
 
@@ -37,6 +37,7 @@ pub struct Context {
     connector: Arc<str>,
     task: u32,
     files: Arc<FileAccess>,
+    path_refusal: Arc<OnceLock<String>>,
     report: Arc<Mutex<Report>>,
     warnings: Arc<Mutex<Warnings>>,
     retrying: Arc<Mutex<Option<ConnectError>>>,
@@ -50,6 +51,7 @@ impl Context {
             connector: connector.into(),
             task,
             files: Arc::new(files),
+            path_refusal: Arc::default(),
             report: Arc::default(),
             warnings: Arc::default(),
             retrying: Arc::default(),
@@ -74,7 +76,15 @@ impl Context {
     /// # Errors
     /// An error that names the allowed directories.
     pub fn allowed_path(&self, path: impl AsRef<Path>) -> Result<PathBuf> {
-        self.files.resolve(path.as_ref())
+        self.files.resolve(path.as_ref()).inspect_err(|error| {
+            self.path_refusal.get_or_init(|| error.message().to_owned());
+        })
+    }
+
+    /// The first error of [`Self::allowed_path`]. It tells a refused path from the other problems of a validation.
+    #[must_use]
+    pub fn path_refusal(&self) -> Option<&str> {
+        self.path_refusal.get().map(String::as_str)
     }
 
     /// Shows the progress of a snapshot in the task's status; `None` when it is complete.

@@ -23,12 +23,6 @@ pub enum FileAccess {
 }
 
 impl FileAccess {
-    /// Whether a message contains a refusal of [`Self::resolve`].
-    #[must_use]
-    pub fn is_refusal(message: &str) -> bool {
-        message.contains(SETTING)
-    }
-
     /// Only the files below one directory.
     pub fn within(directory: impl Into<PathBuf>) -> Self {
         Self::Restricted { allowed: vec![directory.into()], denied: Vec::new() }

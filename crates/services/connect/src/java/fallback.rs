@@ -1,10 +1,14 @@
-//! Features that a native connector lacks, and for which the Java connector of the same class may run instead.
+//! Features that a native connector lacks, and for which the Java connector of the same class may run instead; and the
+//! native refusals that also apply on the Java worker.
 
 use headwater_connect_data::{Properties, Support};
 
-use super::selects;
+use super::{foreign_settings, selects};
 use crate::config::validation::Validation;
 use crate::settings::WorkerConfig;
+use crate::task::converters::Part;
+
+const STRING_CONVERTER: &str = "org.apache.kafka.connect.storage.StringConverter";
 
 /// Refused settings that only select a feature. A refusal about paths, credentials, access or lost data must never be listed, so a
 /// new refusal does not fall back until it is added here.
@@ -14,16 +18,23 @@ const FEATURES: &[&str] = &[
     "cloud.events.schema.name.pattern",
     "collection.naming.*",
     "collection.naming.strategy",
+    "collection.table.format",
     "column.naming.*",
     "column.naming.strategy",
     "converters",
+    "custom.query",
     "data.stream.enabled",
     "date.calendar.system",
     "date.timezone",
     "directory.delim",
+    "existing.resource.type",
+    "external.resource.usage",
     "field.name.adjustment.mode",
+    "field.value.transformer",
     "file.metadata.headers.enable",
     "guardrail.collections.limit.action",
+    "keyed.message.batch.mode",
+    "mode",
     "notification.enabled.channels",
     "post.processors",
     "provide.transaction.metadata",
@@ -31,14 +42,24 @@ const FEATURES: &[&str] = &[
     "redis.cluster",
     "regex.patterns",
     "regex.replacements",
+    "routing.*",
     "s3.schema.partition.affix.type",
+    "schema.compatibility",
+    "signal.data.collection",
+    "skip.messages.without.change",
     "snapshot.query.mode",
     "sourceinfo.struct.maker",
     "table.naming.strategy",
+    "timeseries.timefield.auto.convert.date.format",
+    "timeseries.timefield.auto.convert.locale.language.tag",
     "timestamp.fields.list",
     "topic.mapper",
     "topic.naming.strategy",
+    "topic.regex.list",
+    "topic.to.existing.resource.mapping",
+    "topic.to.external.resource.mapping",
     "transaction.metadata.factory",
+    "value.schema",
     "xmin.fetch.interval.ms",
 ];
 
@@ -59,15 +80,49 @@ pub(super) fn lacking_features<'a>(worker: &WorkerConfig, config: &'a Properties
     config.iter().filter(is_lacking).map(|(name, _)| name.as_str()).collect()
 }
 
-/// The validation of the other settings, if lacking features are the only errors.
-pub(crate) fn validate_rest(worker: &WorkerConfig, config: &Properties) -> Option<Validation> {
-    let lacking = lacking_features(worker, config);
-    if lacking.is_empty() || selects(config, "native") {
-        return None;
+/// Whether lacking features are the only errors.
+pub(crate) fn lacks_only_features(worker: &WorkerConfig, config: &Properties) -> bool {
+    !lacking_features(worker, config).is_empty()
+        && !selects(config, "native")
+        && Validation::without_io(worker, &without_features(worker, config))
+            .is_ok_and(|validation| validation.errors().is_empty())
+}
+
+/// What the native connector of the same class refuses, in the settings or in the external system, apart from the classes and features
+/// that it lacks. Empty if there is no such connector, or if the user has selected the Java worker.
+pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<String> {
+    let plugin = config.get("connector.class").and_then(|class| worker.plugin(class).ok());
+    let Some(plugin) = plugin.filter(|_| !selects(config, "java")) else { return Vec::new() };
+    let mut rest = without_features(worker, config);
+    let classes: Vec<_> = foreign_settings(plugin, &rest).map(|(name, _)| name.clone()).collect();
+    rest.retain(|name, _| !classes.contains(name) && !is_validated_by_java(name));
+    // The worker's default converters may be Java classes too.
+    rest.extend(Part::ALL.map(|part| (part.setting().to_owned(), STRING_CONVERTER.to_owned())));
+    let mut validation = match Validation::without_io(worker, &rest) {
+        Ok(validation) => validation,
+        Err(message) => return vec![message],
+    };
+    // Such a class can be a credentials provider, without which the check would connect as another user.
+    if classes.is_empty() {
+        validation.check_system(worker).await;
     }
+    let errors =
+        validation.problems.into_iter().filter(|it| !it.is_warning && !classes.contains(&it.setting));
+    errors.map(|it| it.message).collect()
+}
+
+/// Whether a setting belongs to a transform, a predicate or a converter, or names a class for a Kafka client.
+fn is_validated_by_java(name: &str) -> bool {
+    let mut prefixes = ["transforms", "predicates"].into_iter().chain(Part::ALL.map(Part::setting));
+    prefixes.any(|prefix| name.starts_with(prefix))
+        || (name.contains(".override.") && (name.ends_with(".class") || name.ends_with(".classes")))
+}
+
+fn without_features(worker: &WorkerConfig, config: &Properties) -> Properties {
+    let lacking = lacking_features(worker, config);
     let mut rest = config.clone();
     rest.retain(|name, _| !lacking.contains(&name.as_str()));
     // A request can have the name in its path.
     rest.entry("name".to_owned()).or_insert_with(|| "unnamed".to_owned());
-    Validation::without_io(worker, &rest).ok().filter(|validation| validation.errors().is_empty())
+    rest
 }

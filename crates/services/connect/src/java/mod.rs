@@ -2,7 +2,7 @@
 //!
 //! | File | Job |
 //! | --- | --- |
-//! | `fallback.rs` | the features of a native connector for which it runs there |
+//! | `fallback.rs` | the features for which a native connector runs there, and the refusals that still apply |
 //! | `process.rs` | one run of the JVM: its files, its password, its log, its end |
 //! | `settings.rs` | its worker file and class path |
 //! | `../rest/java.rs` | which requests go to it, and merged lists |
@@ -22,7 +22,7 @@ use axum::http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, 
 use headwater_base::backoff::Delays;
 use headwater_connect_data::converters::CLOUD_EVENTS;
 use headwater_connect_data::{Properties, SettingType, predicates, transforms};
-use headwater_connector_api::{FileAccess, Plugin, Problem};
+use headwater_connector_api::{Plugin, Problem};
 use headwater_host::{CancellationToken, Context, HttpError, Peers};
 use tokio::sync::{OnceCell, watch};
 use tokio::time::{Instant, sleep, timeout};
@@ -76,14 +76,22 @@ fn foreign_settings(plugin: Plugin, config: &Properties) -> impl Iterator<Item =
 }
 
 /// A path that the built-in connector of this class refuses. The Java worker must not be a way around that refusal.
-pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option<Problem> {
+pub(crate) fn refused_path(worker: &WorkerConfig, config: &Properties) -> Option<String> {
     let connector = worker.plugin(config.get("connector.class")?).ok()?.connector();
     let mut supported = config.clone();
     for problem in connector.config_def().validate(config) {
         supported.remove(&problem.name);
     }
     let context = headwater_connector_api::Context::new("", 0, worker.files.clone());
-    connector.validate(&supported, &context).into_iter().find(|it| FileAccess::is_refusal(&it.message))
+    // A validation may end at its first error, so it is repeated without the settings that have errors.
+    loop {
+        let problems = connector.validate(&supported, &context);
+        let count = supported.len();
+        supported.retain(|name, _| problems.iter().all(|it| it.is_warning || it.setting != *name));
+        if context.path_refusal().is_some() || supported.len() == count {
+            return context.path_refusal().map(str::to_owned);
+        }
+    }
 }
 
 /// The first class in a connector's settings that needs the Java worker.
@@ -418,7 +426,7 @@ mod tests {
                 (feature, "x"),
                 setting,
             ]);
-            assert_eq!(fallback::validate_rest(&worker, &config).is_some(), expected, "{setting:?}");
+            assert_eq!(fallback::lacks_only_features(&worker, &config), expected, "{setting:?}");
         }
         for (format, expected) in [("json", None), ("avro", Some(CLOUD_EVENTS))] {
             let config = properties([
@@ -427,6 +435,32 @@ mod tests {
                 ("value.converter.serializer.type", format),
             ]);
             assert_eq!(foreign_class(&worker, &config), expected);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_java_class_does_not_hide_a_refusal() {
+        let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
+        let worker =
+            WorkerConfig::new(Mode::Service, settings, const { &[Plugin::Sink(&Partitioned)] }, None);
+        for class in ["value.converter", "transforms.t.type", "partitioner"] {
+            for (setting, selection, expected) in [
+                ("timestamp.fields.list", "auto", 0),
+                ("acl", "auto", 1),
+                ("encryption", "auto", 1),
+                ("acl", "java", 0),
+            ] {
+                let config = properties([
+                    ("connector.class", "Partitioned"),
+                    ("topics", "t"),
+                    ("transforms", "t"),
+                    (class, "x.Foreign"),
+                    (setting, "on"),
+                    (WORKER, selection),
+                ]);
+                let refusals = fallback::refusals(&worker, &config).await;
+                assert_eq!(refusals.len(), expected, "{class}, {setting}: {refusals:?}");
+            }
         }
     }
 

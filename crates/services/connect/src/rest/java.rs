@@ -59,7 +59,8 @@ pub(super) async fn route(
                     && (foreign_class(&instance.config, &config).is_some()
                         || routing.falls_back(&config).await?) =>
             {
-                routing.forward_settings(&config).await
+                routing.check_restrictions(&config)?;
+                routing.forward().await
             }
             _ => Ok(routing.native(next).await),
         },
@@ -116,18 +117,38 @@ impl Routing<'_> {
         Ok(self.java.names(&self.worker).await?.contains(name))
     }
 
-    /// Whether only features are lacking, and the Java worker has the class. What the native connector refuses about the external system
-    /// is an error.
+    /// Whether only features are lacking, and the Java worker has the class.
     async fn falls_back(&self, config: &Properties) -> Result<bool> {
-        let Some(mut rest) = fallback::validate_rest(&self.instance.config, config) else { return Ok(false) };
-        let path = format!("/connector-plugins/{}/config", rest.plugin.connector().class());
-        let call =
-            Call { method: Method::GET, path: &path, headers: &self.parts.headers, body: Bytes::new() };
-        if !self.java.send(&self.worker, call, true).await?.status().is_success() {
+        let worker = &self.instance.config;
+        let plugin = config.get("connector.class").and_then(|class| worker.plugin(class).ok());
+        let Some(plugin) = plugin.filter(|_| fallback::lacks_only_features(worker, config)) else {
             return Ok(false);
+        };
+        let path = format!("/connector-plugins/{}/config", plugin.connector().class());
+        Ok(self.get(&path).await?.status().is_success())
+    }
+
+    async fn get(&self, path: &str) -> Result<axum::http::Response<Bytes>> {
+        let call = Call { method: Method::GET, path, headers: &self.parts.headers, body: Bytes::new() };
+        self.java.send(&self.worker, call, true).await
+    }
+
+    /// The settings of the Java connector that this request changes. Empty for a new connector.
+    async fn stored_config(&self) -> Result<Properties> {
+        if self.parts.method == Method::POST {
+            return Ok(Properties::new());
         }
-        rest.check_system(&self.instance.config).await;
-        if rest.errors().is_empty() { Ok(true) } else { Err(bad_request(rest.errors().join("\n"))) }
+        let response = self.get(self.parts.uri.path()).await?;
+        let json: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+        match response.status() {
+            StatusCode::OK => Ok(texts(&json).map_err(bad_request)?.0),
+            StatusCode::NOT_FOUND => Ok(Properties::new()),
+            status => {
+                let message =
+                    json["message"].as_str().unwrap_or("The Java worker returned no configuration.");
+                Err(HttpError::new(status, message.to_owned()))
+            }
+        }
     }
 
     /// Adds `"worker":"java"` and the reason to a connector's status.
@@ -164,14 +185,39 @@ impl Routing<'_> {
         }
     }
 
+    /// Creates or changes a Java connector, unless the native worker refuses the settings that it would then have.
+    async fn forward_settings(&self, given: &Properties) -> Result<Response> {
+        let stored = self.stored_config().await?;
+        let mut config = Properties::new();
+        if self.parts.method == Method::PATCH {
+            // A patch removes the settings that are null in it.
+            let patch: Value = serde_json::from_slice(&self.body).unwrap_or_default();
+            config.extend(stored.clone().into_iter().filter(|(name, _)| patch.get(name).is_none()));
+        }
+        config.extend(given.clone());
+        self.check_restrictions(&config)?;
+        let mut refusals = fallback::refusals(&self.instance.config, &config).await;
+        // A connector that already runs with a refused setting can still get a new password.
+        if !refusals.is_empty() {
+            let known = fallback::refusals(&self.instance.config, &stored).await;
+            refusals.retain(|refusal| !known.contains(refusal));
+        }
+        if refusals.is_empty() {
+            return self.forward().await;
+        }
+        Err(bad_request(format!(
+            "{}\nThe native connector's checks also apply on the Java worker. To run it there without them, set headwater.worker=java.",
+            refusals.join("\n")
+        )))
+    }
+
     /// A worker that restricts files applies its checks of variables and client settings to the Java worker's connectors too.
-    async fn forward_settings(&self, config: &Properties) -> Result<Response> {
+    fn check_restrictions(&self, config: &Properties) -> Result<()> {
         if self.instance.config.is_restricted() {
             let (resolved, problems) = variables::resolve(&self.instance.config, config);
-            if let Some(problem) =
-                problems.into_iter().next().or_else(|| refused_path(&self.instance.config, &resolved))
-            {
-                return Err(bad_request(problem.message));
+            let problem = problems.into_iter().next().map(|it| it.message);
+            if let Some(message) = problem.or_else(|| refused_path(&self.instance.config, &resolved)) {
+                return Err(bad_request(message));
             }
             // Kafka would send the worker's credentials there.
             if let Some(name) = config.keys().find(|name| name.contains(".override.bootstrap.")) {
@@ -180,7 +226,7 @@ impl Routing<'_> {
                 )));
             }
         }
-        self.forward().await
+        Ok(())
     }
 
     async fn send(&self, waits: bool) -> Result<axum::http::Response<Bytes>> {
