@@ -134,9 +134,28 @@ class Scenario:
 
     def signal(self, key: str, condition: str | None) -> None:
         value = {"type": "execute-snapshot", "data": {"data-collections": ["shop.items"], "additional-condition": condition}}
-        done = headwater("kafka-console-producer", "--bootstrap-server", self.bootstrap, "--topic", "checked-signal", "--property", "parse.key=true",
+        self.produce("checked-signal", key, value)
+
+    def produce(self, topic: str, key: str, value: object) -> None:
+        done = headwater("kafka-console-producer", "--bootstrap-server", self.bootstrap, "--topic", topic, "--property", "parse.key=true",
                          stdin=f"{key}\t{json.dumps(value)}\n")
         must(done.returncode == 0, done.stderr)
+
+    def suspect_topics(self) -> None:
+        self.configure({"skipped.operations": "d,t"})
+        self.database.sql("DELETE FROM shop.items WHERE id > 0")
+        self.await_change()
+        self.configure({})
+        self.must_need_force("more keys would be deleted than the table has rows")
+        self.await_equal("id < 99")
+        event = {"op": "c", "after": {"id": 77, "n": 0}, "source": {"name": "checked", "db": "another", "table": "items"}}
+        self.produce(TOPIC, json.dumps({"schema": None, "payload": {"id": 77}}), {"schema": None, "payload": event})
+        self.must_need_force("is from another table or database")
+
+    def must_need_force(self, reason: str) -> None:
+        report = verify(self.worker, "source", "--repair", code=1)
+        must(report["destinations"][TOPIC]["repaired"] == 0 and reason in str(report["notes"]), str(report))
+        must(verify(self.worker, "source", "--repair", "--force")["differences"] == report["differences"], "the refused repair has written records")
 
     def signals(self) -> None:
         """A snapshot restores the rows 4 and 5 of the damaged copy."""
@@ -164,3 +183,4 @@ def run(checks: Checks, database: PostgreSQL | binlog.Server, bootstrap: str, wo
         checks.check("missing, extra and different keys of a topic are listed and repaired under load", scenario.repair)
         checks.check("missing, extra and different rows of a sink's table are listed under load", scenario.damaged_copy)
         checks.check("a signal from Kafka is obeyed once, and its SQL needs a setting", scenario.signals)
+        checks.check("a repair of a nearly empty table, or of a topic with another writer, needs --force", scenario.suspect_topics)

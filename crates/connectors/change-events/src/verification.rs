@@ -14,6 +14,16 @@ pub fn require_stream(streams: bool) -> Result<()> {
     })
 }
 
+/// A replica may lag behind the task, so its rows would count as differences, and a repair would write old values.
+pub fn require_same_server(of_task: Option<&str>, reached: &str) -> Result<()> {
+    (of_task == Some(reached)).then_some(()).ok_or_else(|| {
+        ConnectError::retriable(
+            "A connection of the verification reached another database server than the task, or the server has restarted. \
+             database.hostname must always lead to the same server.",
+        )
+    })
+}
+
 /// The settings for a snapshot of only these tables that blocks no writer.
 pub fn scan_properties(properties: &Properties, tables: &[String]) -> Properties {
     let patterns: Vec<_> =

@@ -168,9 +168,9 @@ impl SourceTask for Task {
         Ok(self.ready.pop_front().unwrap_or(SourceBatch { boundary, ..SourceBatch::default() }))
     }
 
-    async fn end_position(&mut self) -> Result<Fields> {
-        let position = Connection::open(&self.session.settings).await?.position(&self.session.server).await?;
-        Ok(Offset { position, ..Offset::default() }.to_fields())
+    async fn end_position(&mut self) -> Result<Option<Fields>> {
+        let tracks_gtids = self.reported.as_ref().is_some_and(|offset| offset.position.gtids.is_some());
+        crate::verification::end_position(&self.session, tracks_gtids).await
     }
 
     async fn has_reached(&mut self, position: &Fields) -> Result<bool> {

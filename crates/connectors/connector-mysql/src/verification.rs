@@ -3,13 +3,16 @@
 use std::sync::Arc;
 
 use headwater_change_events::now_us;
-use headwater_change_events::verification::{captured_table, require_stream, scan_properties};
-use headwater_connect_data::{Properties, Record, Result, Value};
+use headwater_change_events::verification::{
+    captured_table, require_same_server, require_stream, scan_properties,
+};
+use headwater_connect_data::{ConnectError, Properties, Record, Result, Value};
 use headwater_connector_api::tables::{CapturedTable, SourceTables};
-use headwater_connector_api::{Context, async_trait};
+use headwater_connector_api::{Context, Fields, async_trait};
 use tokio::sync::mpsc::Sender;
 
 use crate::events::{Events, Source};
+use crate::offset::Offset;
 use crate::schema::Schemas;
 use crate::server::{Connection, Server};
 use crate::settings::Settings;
@@ -47,19 +50,39 @@ impl SourceTables for BinlogConnector {
         Ok(tables)
     }
 
+    async fn check_repair(
+        &self,
+        properties: &Properties,
+        context: &Context,
+        task_position: &Fields,
+    ) -> Result<()> {
+        let (_, Session { settings, server, .. }) =
+            connect(Settings::parse(*self, properties, context)?, context).await?;
+        let has_gtids = Offset::parse(task_position)?.position.usable_gtids(&settings, &server).is_some();
+        if server.is_mariadb || has_gtids || settings.common.config.string(LOCKING) != "none" {
+            return Ok(());
+        }
+        Err(ConnectError::config(format!(
+            "Without GTIDs and with {LOCKING}=none, a repair could undo a commit that is in the binary log but not yet visible. \
+             Set {LOCKING}=minimal, or take an incremental snapshot."
+        )))
+    }
+
     async fn scan(
         &self,
         properties: &Properties,
         context: &Context,
         tables: &[String],
+        task_position: &Fields,
         sender: Sender<Vec<Record>>,
     ) -> Result<()> {
-        let (mut connection, mut session) =
+        let (connection, mut session) =
             connect(Settings::parse(*self, properties, context)?, context).await?;
+        let end = Offset::parse(task_position)?;
+        require_same_server(end.server.as_deref(), session.server.identity())?;
         let mut own = scan_properties(properties, tables);
         // Without GTIDs, only the lock ensures that MySQL's snapshot sees every transaction that was streamed.
-        let end = connection.position(&session.server).await?;
-        if end.usable_gtids(&session.settings, &session.server).is_none()
+        if end.position.usable_gtids(&session.settings, &session.server).is_none()
             && session.settings.common.config.string(LOCKING) != "none"
         {
             own.insert(LOCKING.to_owned(), "minimal".to_owned());
@@ -76,6 +99,20 @@ impl SourceTables for BinlogConnector {
             }
         }
     }
+}
+
+/// `None` if a new connection reaches another server than the task's, whose log positions mean nothing to the task.
+/// It has GTIDs only if the task tracks them, which it does not if they were enabled after its snapshot.
+pub async fn end_position(task: &Session, tracks_gtids: bool) -> Result<Option<Fields>> {
+    let mut connection = Connection::open(&task.settings).await?;
+    let server = Server::inspect(&mut connection).await?;
+    if let Err(error) = require_same_server(Some(task.server.identity()), server.identity()) {
+        task.context.warn(error.message());
+        return Ok(None);
+    }
+    let mut position = connection.position(&server).await?;
+    position.gtids = position.gtids.filter(|_| tracks_gtids);
+    Ok(Some(Offset { position, server: Some(server.identity().to_owned()), ..Offset::default() }.to_fields()))
 }
 
 async fn connect(settings: Settings, context: &Context) -> Result<(Connection, Session)> {

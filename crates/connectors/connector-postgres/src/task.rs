@@ -290,9 +290,9 @@ impl SourceTask for Task {
         self.note(outcome)
     }
 
-    async fn end_position(&mut self) -> Result<Fields> {
+    async fn end_position(&mut self) -> Result<Option<Fields>> {
         let outcome = verification::end_position(&mut self.session.catalog).await;
-        self.note(outcome)
+        self.note(outcome).map(Some)
     }
 
     async fn has_reached(&mut self, position: &Fields) -> Result<bool> {

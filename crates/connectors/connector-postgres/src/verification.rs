@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use headwater_change_events::verification::{captured_table, fill_required, require_stream, scan_properties};
+use headwater_change_events::verification::{
+    captured_table, fill_required, require_same_server, require_stream, scan_properties,
+};
 use headwater_change_events::{Batch, Change, Envelopes, Operation, now_us};
 use headwater_connect_data::{Properties, Record, Result, Value};
 use headwater_connector_api::tables::{CapturedTable, SourceTables};
@@ -21,6 +23,8 @@ use crate::wire::{Cell, Lsn};
 
 /// Added to the time within which PostgreSQL flushes an asynchronous commit.
 const FLUSH_MARGIN_US: i64 = 2_000_000;
+/// The field of an end position that has [`server_identity`].
+const SERVER: &str = "server";
 
 #[async_trait]
 impl SourceTables for PostgresConnector {
@@ -66,6 +70,7 @@ impl SourceTables for PostgresConnector {
         properties: &Properties,
         context: &Context,
         tables: &[String],
+        task_position: &Fields,
         sender: Sender<Vec<Record>>,
     ) -> Result<()> {
         let settings = Arc::new(Settings::parse(&scan_properties(properties, tables), context)?);
@@ -73,6 +78,7 @@ impl SourceTables for PostgresConnector {
         // Rows that a policy hides would count as extra, and a repair would delete them.
         catalog.connection.query("SET row_security = off").await?;
         begin_snapshot(&mut catalog.connection).await?;
+        require_same_server(task_position.text(SERVER), &server_identity(&mut catalog).await?)?;
         let lsn = catalog.end_of_log().await?;
         let mut events = Events::new(&settings, context);
         let mut snapshot = Snapshot::start(catalog.connection, settings, context.clone(), lsn, None).await?;
@@ -95,7 +101,14 @@ pub async fn end_position(catalog: &mut Catalog) -> Result<Fields> {
         FROM pg_settings WHERE name = 'wal_writer_delay'";
     let row = catalog.connection.query_one(sql).await?;
     let flushed_us = now_us() + row.parse::<i64>(1)? + FLUSH_MARGIN_US;
-    Ok(Fields::new().with("lsn", row.parse::<Lsn>(0)?.signed()).with("flushed_us", flushed_us))
+    let position = Fields::new().with("lsn", row.parse::<Lsn>(0)?.signed()).with("flushed_us", flushed_us);
+    Ok(position.with(SERVER, server_identity(catalog).await?))
+}
+
+/// The microsecond of the server's start, because a standby has the system identifier and the timeline of its primary.
+async fn server_identity(catalog: &mut Catalog) -> Result<String> {
+    let row = catalog.connection.query_one("SELECT extract(epoch FROM pg_postmaster_start_time())").await?;
+    Ok(row.text(0).to_owned())
 }
 
 /// `position` is from [`end_position`].

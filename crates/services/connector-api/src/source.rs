@@ -80,9 +80,10 @@ pub trait SourceTask: Send {
         Ok(())
     }
 
-    /// A position that is after every change that queries can see now.
-    async fn end_position(&mut self) -> Result<Fields> {
-        Ok(Fields::new())
+    /// A position that is after every change that queries can see now. It identifies the server. `None`, with a warning, if the
+    /// task cannot determine it.
+    async fn end_position(&mut self) -> Result<Option<Fields>> {
+        Ok(None)
     }
 
     /// Whether the polls have returned all changes before an [end position](Self::end_position), queries see all changes that they have

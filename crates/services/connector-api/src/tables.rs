@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use headwater_connect_data::{Properties, Record, Result, Value};
 use tokio::sync::mpsc::Sender;
 
+use crate::Fields;
 use crate::context::Context;
 use crate::sink::SinkRecord;
 
@@ -15,12 +16,24 @@ pub trait SourceTables: Sync {
     /// The captured tables.
     async fn list(&self, properties: &Properties, context: &Context) -> Result<Vec<CapturedTable>>;
 
-    /// Sends a read event for each row of these tables, as of one moment. It changes nothing in the database.
+    /// Fails if a scan could miss a change that the task has already written, so that a repair would undo it.
+    async fn check_repair(
+        &self,
+        _properties: &Properties,
+        _context: &Context,
+        _task_position: &Fields,
+    ) -> Result<()> {
+        Ok(())
+    }
+
+    /// Sends a read event for each row of these tables, as of one moment. It changes nothing in the database, and fails unless it
+    /// reaches the server of the task's [`end_position`](crate::SourceTask::end_position).
     async fn scan(
         &self,
         properties: &Properties,
         context: &Context,
         tables: &[String],
+        task_position: &Fields,
         events: Sender<Vec<Record>>,
     ) -> Result<()>;
 }

@@ -66,7 +66,7 @@ pub(super) async fn serve(
             "Connector {other} has the same topic.prefix, so a repair could delete or overwrite its keys. Take an incremental snapshot instead."
         )));
     }
-    match verification::start(worker, connector, &task, repair) {
+    match verification::start(worker, connector, &task, repair, parameters.flag("force") == Some(true)) {
         report if report.repair == repair => Ok((StatusCode::ACCEPTED, Json(report)).into_response()),
         report => Err(conflict(format!(
             "A verification of {name} with repair={} is running. Wait for it, or cancel it.",

@@ -180,7 +180,7 @@ impl Running<'_, '_> {
         let task = self.attempt.task;
         if let Some(request) = task.status.verification.take_barrier_request() {
             let position = self.source.task.end_position().await;
-            self.barrier = Some((request, self.source.note(position)?));
+            self.barrier = self.source.note(position)?.map(|position| (request, position));
         }
         let Some((request, position)) = self.barrier.take().filter(|(request, _)| !request.is_cancelled())
         else {
@@ -195,7 +195,7 @@ impl Running<'_, '_> {
             |encoded| Batch { encoded, is_boundary: Some(true), confirm: true, ..Batch::default() };
         self.write(confirmed(EncodedRecords::default())).await?;
         if let Some((repairs, outcome)) =
-            self.source.wait(task.unless_stopped(request.grant())).await?.flatten()
+            self.source.wait(task.unless_stopped(request.grant(position))).await?.flatten()
         {
             let failure = self.write(confirmed(repairs)).await?.pop();
             // The verification may have been cancelled.

@@ -78,6 +78,9 @@ pub enum ConnectorsCommand {
         /// For a source: write missing and different rows again, and deletes for extra ones.
         #[arg(long)]
         repair: bool,
+        /// Also repair a topic that has events of other tables, or more extra keys than its table has rows.
+        #[arg(long, requires = "repair")]
+        force: bool,
         /// Cancel the running verification.
         #[arg(long, conflicts_with = "repair")]
         cancel: bool,
@@ -122,7 +125,9 @@ pub fn run(arguments: &ConnectorsArguments) -> Result<ExitCode, Failure> {
             )?;
         }
         ConnectorsCommand::Verify { name, cancel: true, .. } => verify::cancel(&worker, name)?,
-        ConnectorsCommand::Verify { name, repair, .. } => is_healthy = verify::run(&worker, name, *repair)?,
+        ConnectorsCommand::Verify { name, repair, force, .. } => {
+            is_healthy = verify::run(&worker, name, *repair, *force)?;
+        }
         ConnectorsCommand::Delete { name } => worker.change("DELETE", &[name], "", "Deleted")?,
         ConnectorsCommand::Plugins => {
             let plugins = worker.get(&["connector-plugins"], "")?;

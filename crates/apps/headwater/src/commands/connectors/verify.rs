@@ -13,9 +13,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Returns whether something was compared and no difference remains.
-pub(super) fn run(worker: &Worker, name: &str, repair: bool) -> Result<bool, Failure> {
+pub(super) fn run(worker: &Worker, name: &str, repair: bool, force: bool) -> Result<bool, Failure> {
     let path = ["connectors", name, "verification"];
-    let mut report = worker.call("POST", &path, &format!("?repair={repair}"), None)?;
+    let mut report = worker.call("POST", &path, &format!("?repair={repair}&force={force}"), None)?;
     let mut shown = String::new();
     let mut shown_at = Instant::now();
     while report["state"] == "RUNNING" {

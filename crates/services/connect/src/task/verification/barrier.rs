@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::Fields;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -26,15 +27,19 @@ impl Request {
     }
 
     /// Returns when the task may continue, with any records that it must write first.
-    pub(in crate::task) async fn grant(self) -> Option<Write> {
+    pub(in crate::task) async fn grant(self, position: Fields) -> Option<Write> {
         let (sender, receiver) = oneshot::channel();
-        self.0.send(Barrier(sender)).ok()?;
+        self.0.send(Barrier { position, writes: sender }).ok()?;
         timeout(MAX_STOP, receiver).await.ok()?.ok()
     }
 }
 
 /// The verification's side. The task continues when it is dropped.
-pub(super) struct Barrier(oneshot::Sender<Write>);
+pub(super) struct Barrier {
+    /// The end position that the task has reached.
+    pub position: Fields,
+    writes: oneshot::Sender<Write>,
+}
 
 impl Barrier {
     pub(super) async fn reach(job: &Job) -> Result<Self> {
@@ -54,13 +59,13 @@ impl Barrier {
     /// Confirms that the task has not continued yet, and has it commit these records first.
     pub(super) async fn release(self, records: EncodedRecords) -> Result<()> {
         let (sender, receiver) = oneshot::channel();
-        self.0.send((records, sender)).map_err(|_| interrupted())?;
+        self.writes.send((records, sender)).map_err(|_| interrupted())?;
         receiver.await.map_err(|_| interrupted())?
     }
 }
 
 fn interrupted() -> ConnectError {
     ConnectError::retriable(
-        "The task was paused, had an outage, or could not wait for the verification. See its status, and try again.",
+        "The task was paused, had an outage, reached another database server, or could not wait for the verification. See its status, and try again.",
     )
 }

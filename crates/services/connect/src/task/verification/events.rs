@@ -22,6 +22,10 @@ pub(super) struct Topic {
     path: &'static [&'static str],
     /// With the marker that an event has if the value is unchanged and not in the log.
     columns: BTreeMap<Arc<str>, Option<Value>>,
+    /// The [`origin`] of each of its tables.
+    origins: Vec<[String; 4]>,
+    /// The offset and partition of the first consumed event with another origin.
+    pub foreign_event: Option<String>,
 }
 
 pub(super) struct Events {
@@ -88,7 +92,13 @@ impl Events {
             Some(record) => unless_invalid(self.pipeline.read_back(record).await)?.flatten(),
             None => None,
         };
-        let empty = Topic { tables: Vec::new(), path, columns: BTreeMap::new() };
+        let empty = Topic {
+            tables: Vec::new(),
+            path,
+            columns: BTreeMap::new(),
+            origins: Vec::new(),
+            foreign_event: None,
+        };
         let topic = self.topics.entry(Arc::clone(&blank.topic)).or_insert(empty);
         if topic.path != path {
             return Err(ConnectError::data("another table has records of another form in its topic"));
@@ -104,13 +114,22 @@ impl Events {
             let marker = placeholders.as_ref().and_then(|record| row_at(record, path)?.get(&field.name));
             topic.columns.insert(Arc::clone(&field.name), marker.filter(|it| *it != blank).cloned());
         }
+        topic.origins.extend(origin(blank, path).map(|names| names.map(str::to_owned)));
         topic.tables.push(table);
         Ok(())
     }
 
     pub(super) async fn of_consumed(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Effect> {
-        let effect = self.pipeline.read(consumed).await.and_then(|record| self.effect(&record));
-        Ok(unless_invalid(effect)?.unwrap_or(Effect::Invalid))
+        let Some(record) = unless_invalid(self.pipeline.read(consumed).await)? else {
+            return Ok(Effect::Invalid);
+        };
+        if let Some(topic) = self.topics.get_mut(&record.topic)
+            && topic.foreign_event.is_none()
+            && origin(&record, topic.path).is_some_and(|found| topic.origins.iter().all(|own| *own != found))
+        {
+            topic.foreign_event = Some(format!("offset {} of {}", consumed.offset(), consumed.place()));
+        }
+        Ok(unless_invalid(self.effect(&record))?.unwrap_or(Effect::Invalid))
     }
 
     /// For an event as the connector makes it.
@@ -162,6 +181,15 @@ pub(super) fn unless_invalid<T>(outcome: Result<T>) -> Result<Option<T>> {
         Err(error) if error.kind() == ErrorKind::Data => Ok(None),
         other => other.map(Some),
     }
+}
+
+/// The topic prefix, database, schema and table that an envelope names. In a record of another form, `source` could be a column.
+fn origin<'a>(record: &'a Record, row_path: &[&str]) -> Option<[&'a str; 4]> {
+    let source = record.value.value.get("source").filter(|_| row_path == ["after"])?;
+    Some(
+        ["name", "db", "schema", "table"]
+            .map(|name| source.get(name).and_then(Value::as_str).unwrap_or_default()),
+    )
 }
 
 fn row_at<'a>(record: &'a Record, path: &[&str]) -> Option<&'a Value> {

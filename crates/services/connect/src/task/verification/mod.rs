@@ -7,7 +7,7 @@
 //! | `topics.rs` | reads topics up to their end offsets |
 //! | `comparison.rs` | the verdict for each key, from the entries that `sorter.rs` orders on disk |
 //! | `repair.rs` | writes the differing rows through the task |
-//! | `writers.rs` | keeps a repair out of topics that other connectors write to |
+//! | `writers.rs` | keeps a repair out of topics that have other writers |
 //! | `barrier.rs` | stops a source task for a moment after it has caught up |
 //!
 //! A record is *recent* if it may be newer than the scan of its table. A key with a recent record is never reported or repaired.
@@ -76,6 +76,7 @@ pub(crate) fn start(
     connector: ConnectorConfig,
     task: &Arc<LiveStatus>,
     repair: bool,
+    is_forced: bool,
 ) -> Report {
     let mut slot = lock(&task.verification.report);
     if let Some(running) = slot.as_ref().map(current).filter(|report| report.state == State::Running) {
@@ -85,7 +86,8 @@ pub(crate) fn start(
     let (report, receiver) = watch::channel(first.clone());
     *slot = Some(receiver);
     let span = tracing::error_span!("verification", connector = connector.name());
-    tokio::spawn(Job { worker, connector, task: Arc::downgrade(task), report }.run(repair).instrument(span));
+    let job = Job { worker, connector, task: Arc::downgrade(task), report, is_forced };
+    tokio::spawn(job.run(repair).instrument(span));
     first
 }
 
@@ -94,6 +96,8 @@ struct Job {
     connector: ConnectorConfig,
     task: Weak<LiveStatus>,
     report: watch::Sender<Report>,
+    /// Whether a repair includes topics that seem to have other writers.
+    is_forced: bool,
 }
 
 impl Job {

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use headwater_client::ConsumedRecord;
 use headwater_connect_data::{ConnectError, Record, Result, Struct, Value, json};
-use headwater_connector_api::Context;
 use headwater_connector_api::tables::{CapturedTable, Effect, SourceTables};
+use headwater_connector_api::{Context, Fields};
 use tokio::sync::mpsc;
 
 use super::Job;
@@ -41,6 +41,7 @@ impl<'a> Repair<'a> {
         mut keys: Keys,
         tables: &dyn SourceTables,
         context: &Context,
+        task_position: &Fields,
     ) -> Result<()> {
         self.job.begin("reading the differing rows");
         let properties = self.job.connector.properties();
@@ -51,7 +52,7 @@ impl<'a> Repair<'a> {
             .map(|table| table.name.clone())
             .collect();
         let (sender, mut batches) = mpsc::channel(1);
-        let scan = tables.scan(properties, context, &names, sender);
+        let scan = tables.scan(properties, context, &names, task_position, sender);
         tokio::try_join!(scan, async {
             while let Some(batch) = batches.recv().await {
                 self.job.report.send_modify(|report| report.rows_read += batch.len() as u64);

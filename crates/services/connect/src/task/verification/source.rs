@@ -3,7 +3,7 @@
 //! The scan is between two barriers. It sees every change that was written before the first, and every change that it sees is written
 //! before the second. So a key without a record after the first barrier must have the scanned row.
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Context;
 use headwater_connector_api::tables::{Effect, SourceTables};
 use tokio::sync::mpsc;
@@ -15,7 +15,7 @@ use super::events::Events;
 use super::repair::{Repair, unreadable};
 use super::report::Counts;
 use super::topics::TopicReader;
-use super::writers::exclude_shared_topics;
+use super::writers::{exclude_shared_topics, exclude_suspect_topics};
 use crate::clients::ROLES;
 use crate::task::pipeline::EncodedRecords;
 
@@ -26,12 +26,7 @@ pub(super) async fn verify(
     repairs: bool,
 ) -> Result<()> {
     let properties = job.connector.properties();
-    let clusters = ROLES.map(|role| properties.get(&format!("{role}.override.bootstrap.servers")));
-    if clusters.iter().any(|cluster| *cluster != clusters[0]) {
-        return Err(ConnectError::config(
-            "A verification needs the same override of bootstrap.servers for producer, consumer and admin.",
-        ));
-    }
+    require_one_cluster(properties)?;
     job.begin("listing the tables");
     let mut events = Events::new(job, tables.list(properties, context).await?).await?;
     let topics: Vec<_> = events.topics.keys().map(ToString::to_string).collect();
@@ -45,14 +40,18 @@ pub(super) async fn verify(
     let barrier = Barrier::reach(job).await?;
     reader.extend().await?;
     reader.recent = reader.ends.clone();
+    let task_position = barrier.position.clone();
     barrier.release(EncodedRecords::default()).await?;
+    if repairs {
+        tables.check_repair(properties, context, &task_position).await?;
+    }
 
     job.begin("reading the tables");
     let mut comparison = Comparison::default();
     let names: Vec<_> =
         events.topics.values().flat_map(|topic| &topic.tables).map(|table| table.name.clone()).collect();
     let (sender, mut batches) = mpsc::channel(1);
-    let scan = tables.scan(properties, context, &names, sender);
+    let scan = tables.scan(properties, context, &names, &task_position, sender);
     tokio::try_join!(scan, async {
         while let Some(batch) = batches.recv().await {
             job.report.send_modify(|report| report.rows_read += batch.len() as u64);
@@ -81,9 +80,20 @@ pub(super) async fn verify(
     let mut keys = comparison.finish(Destination::Topic, &job.report).await?;
     if repairs {
         exclude_shared_topics(job, &mut keys).await?;
+        exclude_suspect_topics(job, &events, &mut keys);
     }
     if repairs && !keys.is_empty() {
-        Repair::new(job, events, reader).run(keys, tables, context).await?;
+        Repair::new(job, events, reader).run(keys, tables, context, &task_position).await?;
+    }
+    Ok(())
+}
+
+fn require_one_cluster(properties: &Properties) -> Result<()> {
+    let clusters = ROLES.map(|role| properties.get(&format!("{role}.override.bootstrap.servers")));
+    if clusters.iter().any(|cluster| *cluster != clusters[0]) {
+        return Err(ConnectError::config(
+            "A verification needs the same override of bootstrap.servers for producer, consumer and admin.",
+        ));
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Finds other connectors that write to a source's topics. Their keys count as extra or different, so a repair would destroy them.
+//! Finds other writers of a source's topics. Their keys count as extra or different, so a repair would destroy them.
 
 use std::collections::BTreeSet;
 
@@ -7,6 +7,8 @@ use headwater_connector_api::Plugin;
 
 use super::Job;
 use super::comparison::Keys;
+use super::events::Events;
+use super::report::Counts;
 use crate::clients::connect_error;
 
 /// Whether both connectors have a `topic.prefix`, and it is the same.
@@ -36,6 +38,32 @@ pub(super) async fn exclude_shared_topics(job: &Job, keys: &mut Keys) -> Result<
         }
     }
     Ok(())
+}
+
+/// Unless the repair is forced, removes the keys of each topic whose content suggests another writer or the wrong database.
+pub(super) fn exclude_suspect_topics(job: &Job, events: &Events, keys: &mut Keys) {
+    if job.is_forced {
+        return;
+    }
+    let counts = job.report.borrow().destinations.clone();
+    let differing: BTreeSet<_> = keys.iter().map(|(topic, _)| topic.clone()).collect();
+    for name in differing {
+        let reason = match &events.topics[&name].foreign_event {
+            Some(place) => format!("the event at {place} is from another table or database"),
+            None if counts.get(&*name).is_some_and(is_mostly_extra) => {
+                "more keys would be deleted than the table has rows".to_owned()
+            }
+            None => continue,
+        };
+        job.note(&format!(
+            "{name} was not repaired: {reason}. If the topic should have only the table's present rows, repeat with --force."
+        ));
+        keys.retain(|(topic, _)| *topic != name);
+    }
+}
+
+fn is_mostly_extra(counts: &Counts) -> bool {
+    counts.extra > counts.equal + counts.missing + counts.different
 }
 
 #[cfg(test)]
