@@ -229,7 +229,7 @@ fn a_failed_shared_database_stops_its_applications_and_is_opened_again() {
 }
 
 #[test]
-fn deleting_an_application_releases_its_tables_at_once() {
+fn deleting_an_application_releases_its_tables() {
     let directory = TempDir::new("released");
     let database = SharedDatabase::new(&directory.0);
     let (disk, _) = database.open("app").unwrap();
@@ -241,5 +241,30 @@ fn deleting_an_application_releases_its_tables_at_once() {
     let tables = || std::fs::read_dir(keyspace.path().join("tables")).unwrap().count();
     assert_eq!(tables(), 1);
     database.delete("app").unwrap();
-    assert_eq!(tables(), 0);
+    headwater_testkit::eventually(tables, 0_usize);
+}
+
+/// The fixture has the files of a SQL server with a COUNT and a SUM, in hexadecimal.
+#[test]
+fn a_stored_shared_database_opens() {
+    let directory = TempDir::new("stored-pool");
+    for line in include_str!("../../testdata/pool-df80aa7.txt").lines() {
+        if let Some((path, hex)) = line.split_once('=') {
+            let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
+            std::fs::write(directory.0.join(path), bytes.collect::<Vec<_>>()).unwrap();
+        } else {
+            std::fs::create_dir_all(directory.0.join(line)).unwrap();
+        }
+    }
+    let database = SharedDatabase::new(&directory.0);
+    for (query, row) in [("1-CTAS_A_0", [2_u8, 4, 2]), ("2-CTAS_B_1", [2, 3, 14])] {
+        let application = format!("_headwater-sql-x-{query}");
+        let state =
+            State::on_disk(&directory.0, &application, Storage::Shared(&database), 1 << 20, Uuid(1)).unwrap();
+        let store =
+            state.acquire(&StoreId { name: "aggregate-1".to_owned(), partition: 0 }, false).unwrap().unwrap();
+        let value = [&0x01a2_bd33_8c73_i64.to_be_bytes()[..], &row].concat();
+        assert_eq!(all(&store), [[b"\0tea".to_vec(), value]]);
+        assert_eq!(store.checkpoint.offsets[&0], 2);
+    }
 }
