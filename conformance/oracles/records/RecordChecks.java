@@ -33,8 +33,8 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
-import org.apache.kafka.common.utils.BufferSupplier;
-import org.apache.kafka.common.utils.CloseableIterator;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.apache.kafka.common.utils.internals.CloseableIterator;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.server.storage.log.FetchIsolation;
@@ -304,7 +304,7 @@ public class RecordChecks {
         } catch (Exception e) {
             lines.add("refused " + Errors.forException(e) + ": " + e.getMessage());
         } finally {
-            log.closeHandlers();
+            log.close();
             try (var files = Files.walk(parent)) {
                 for (Path path : files.sorted(Comparator.reverseOrder()).toList())
                     Files.delete(path);

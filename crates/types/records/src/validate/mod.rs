@@ -170,7 +170,7 @@ fn recompress(
         return Err(Refusal::new(
             ErrorCode::MessageTooLarge,
             format!(
-                "Message batch size is {size} bytes in append topartition {} which exceeds the maximum configured \
+                "Message batch size is {size} bytes in append to partition {} which exceeds the maximum configured \
                  size of {}.",
                 rules.topic_partition, rules.max_message_bytes
             ),

@@ -458,7 +458,7 @@ fn r3() -> Vec<Case> {
         add("negative delta", 2, &[record(0, 0, &[0]), record(-1, 0, &[0])], not_sequential);
         let sizes = if plain { Reference::SameCode } else { STORES };
         add("size too small", 2, &[record(0, -1, &[0]), record(1, 0, &[0])], sizes);
-        add("size negative", 2, &[record(0, 0, &[0]), record(1, -100, &[0])], sizes);
+        add("size negative", 2, &[record(0, 0, &[0]), record(1, -100, &[0])], Reference::SameCode);
         add("headers negative", 1, &[record(0, 0, &[1])], Reference::SameCode);
         add("header key null", 1, &[record(0, 0, &[2, 1, 1])], Reference::SameCode);
         add("headers beyond", 1, &[record(0, 0, &[40])], Reference::SameCode);

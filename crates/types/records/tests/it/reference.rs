@@ -1,6 +1,6 @@
 //! Against Apache Kafka's own classes: their batches are read here, ours there, and both judge the same requests.
 //!
-//! Runs where the reference's jars are (`$HEADWATER_CACHE/kafka-4.3.1/libs`); with `HEADWATER_REQUIRE_REFERENCE=1` their
+//! Runs where the reference's jars are (`$HEADWATER_CACHE/kafka-4.4.0/libs`); with `HEADWATER_REQUIRE_REFERENCE=1` their
 //! absence is a failure.
 
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ fn jars() -> Option<PathBuf> {
         Some(cache) => PathBuf::from(cache),
         None => PathBuf::from(std::env::var_os("HOME")?).join(".cache/headwater"),
     };
-    let libs = cache.join("kafka-4.3.1/libs");
+    let libs = cache.join("kafka-4.4.0/libs");
     libs.is_dir().then_some(libs)
 }
 
