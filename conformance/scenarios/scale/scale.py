@@ -1,8 +1,10 @@
 """See `run`."""
 import os
 import re
+import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections import Counter
 from contextlib import ExitStack
@@ -19,7 +21,8 @@ from harness.services import Services
 SETTINGS = [f"headwater.failover.timeout.ms={os.environ.get('FAILOVER_MS', '2000')}", "default.replication.factor=3", "min.insync.replicas=2",
             "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3", "group.initial.rebalance.delay.ms=0"]
 PARTITIONS_PER_BROKER = 30
-IDLE_S = 30
+SETTLE_S = 10
+IDLE_S = 20
 SLOW_DISK = ["strace", "-D", "-f", "--seccomp-bpf", "-o", os.devnull, "-e", "trace=fsync,fdatasync", "-e", "inject=fsync,fdatasync:delay_exit=200ms"]
 
 
@@ -38,7 +41,7 @@ def wait_in_sync(cluster: Cluster, node: Node) -> None:
         must(view.brokers == set(cluster.brokers), f"fenced: {set(cluster.brokers) - view.brokers}")
         lagging = [name for name, it in view.partitions.items() if it.leader < 0 or len(it.isr) < len(it.replicas)]
         must(not lagging, f"{len(lagging)} partitions are not in sync, such as {lagging[:3]}")
-    eventually(check, 300, every=0.5)
+    eventually(check, 300, every=0.1)
 
 
 def must_have_no_timeout(cluster: Cluster, apart_from: int | None = None) -> None:
@@ -53,7 +56,7 @@ def cpu_seconds(nodes: list[Node]) -> float:
 
 
 def print_idle_cost(nodes: list[Node]) -> None:
-    time.sleep(IDLE_S)
+    time.sleep(SETTLE_S)
     before = cpu_seconds(nodes)
     time.sleep(IDLE_S)
     percent = (cpu_seconds(nodes) - before) * 100 / IDLE_S
@@ -112,9 +115,13 @@ def open_console(cluster: Cluster) -> None:
         console.close()
 
 
-def brokers(checks: Checks, cluster: Cluster, count: int) -> None:
+def idle(checks: Checks, cluster: Cluster, count: int) -> None:
     checks.check(f"{count} brokers have {count * PARTITIONS_PER_BROKER} partitions in sync", fill, cluster, count)
     print_idle_cost(cluster.nodes)
+
+
+def brokers(checks: Checks, cluster: Cluster, count: int) -> None:
+    idle(checks, cluster, count)
     client = {"bootstrap.servers": cluster.bootstrap}
     workload = Workload("billing", client)
     checks.check("they serve", workload.advance)
@@ -144,7 +151,8 @@ def overload(checks: Checks, cluster: Cluster, seconds: int) -> None:
     epoch = quorum_epoch(cluster)
     with ExitStack() as hogs:
         for _ in range(int(os.environ.get("HOGS", 4 * (os.cpu_count() or 1)))):
-            hogs.enter_context(subprocess.Popen(["timeout", str(seconds), "sh", "-c", "while :; do :; done"]))
+            hog = hogs.enter_context(subprocess.Popen(["timeout", str(seconds), "sh", "-c", "while :; do :; done"]))
+            hogs.callback(hog.terminate)
         time.sleep(seconds)
         print(f"# load average {os.getloadavg()[1]:.0f}", flush=True)
     checks.check("no broker was fenced", must_have_no_timeout, cluster)
@@ -153,15 +161,24 @@ def overload(checks: Checks, cluster: Cluster, seconds: int) -> None:
     checks.check("each acknowledged record is stored once", workload.verify, client)
 
 
-def main(work: str, part: str, number: str) -> int:
+def interrupt(*_: object) -> None:
+    # `timeout` signals both the process and its group, and the second signal must not interrupt the cleanup.
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    sys.exit("stopped")
+
+
+def main(part: str, number: str) -> int:
+    signal.signal(signal.SIGTERM, interrupt)
     checks = Checks()
-    cluster = Cluster(work, "static")
-    try:
-        {"brokers": brokers, "overload": overload}[part](checks, cluster, int(number))
-    except Failed:
-        pass
-    finally:
-        cluster.end()
+    with tempfile.TemporaryDirectory(prefix="headwater-scale.") as work:
+        os.environ["HEADWATER_RUN_DIR"] = f"{work}/run"
+        cluster = Cluster(work, "static")
+        try:
+            {"brokers": brokers, "idle": idle, "overload": overload}[part](checks, cluster, int(number))
+        except Failed:
+            pass
+        finally:
+            cluster.end()
     print(f"{checks.passed} passed, {checks.failed} failed")
     return checks.failed
 
