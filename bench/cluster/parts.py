@@ -1,4 +1,4 @@
-"""How the figures of a cluster are measured. Both kinds have their default timeouts."""
+"""How the figures of a cluster are measured. Apache Kafka has its default timeouts, and Headwater those of `headwater start`."""
 import itertools
 import os
 import signal
@@ -40,7 +40,8 @@ class Bench:
             cluster.tool(None, "org.apache.kafka.tools.FeatureCommand", "describe", at="--bootstrap-controller", address=cluster.controllers_at)
             self.brokers = [cluster.add(node, kind, "broker") for node in (10, 11, 12)]
         else:
-            self.brokers = [cluster.add(node, kind, BOTH) for node in cluster.voters]
+            options = ["headwater.failover.timeout.ms=2000"] if kind == "headwater" else []
+            self.brokers = [cluster.add(node, kind, BOTH, options) for node in cluster.voters]
         cluster.format(*self.brokers)
         with self.timed("fresh"):
             for broker in self.brokers:
@@ -110,8 +111,8 @@ class Bench:
     def failure(self, name: str, topic: str, node: Node, number: signal.Signals) -> None:
         witness = next(broker for broker in self.brokers if broker is not node)
         commands = [[LEAN, "pauses", self.cluster.bootstrap, topic, "--partitions", "3"]]
-        # Behind a frozen leader an application waits for its own timeout, whatever the cluster does.
-        if number != signal.SIGSTOP:
+        # With a frozen leader, librdkafka waits for its own timeout, so one such case is enough.
+        if name != "frozen controller":
             commands.append([sys.executable, str(Path(__file__).with_name("producer.py")), self.cluster.bootstrap, topic, "3"])
         with writers(commands) as found:
             node.signal(number)
@@ -142,6 +143,7 @@ class Bench:
         self.failure("stopped", topic, self.bystander(1), signal.SIGTERM)
         if self.subject.name != "under":
             self.failure("controller", topic, self.cluster.leader(), signal.SIGKILL)
+            self.failure("frozen controller", topic, self.cluster.leader(), signal.SIGSTOP)
         self.failure("frozen", topic, self.bystander(), signal.SIGSTOP)
 
     def partitions(self) -> None:

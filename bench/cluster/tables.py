@@ -64,7 +64,9 @@ FAILURES = [
     Row("… from its next start until it is in the ISR, ms", "controller back", 2000),
     *pauses("Controlled stop of a broker", "stopped", 150),
     Row("… from its next start until it is in the ISR, ms", "stopped back"),
-    *pauses("A frozen broker", "frozen"),
+    *pauses("A frozen broker", "frozen", 3000)[:2],
+    Row("… of a producer of librdkafka, which waits for its own timeout, ms", "frozen application"),
+    *pauses("A frozen broker that is the active controller", "frozen controller", 5000),
 ]
 PARTITIONS = [
     Row("Created, until each has taken a record, ms", "created"),
@@ -79,7 +81,8 @@ PARTS = {
                "disk three times. CPU is that of the three brokers together.")),
     "failures": ("Failures", FAILURES,
                  ("A partition's pause is its longest time without an acknowledgement while a record is offered to every broker each 10 ms. "
-                  "That of librdkafka includes its own back-off. To the other nodes a power loss or a network partition looks like a frozen broker.")),
+                  "That of librdkafka includes its own back-off. To the other nodes a power loss or a network partition looks like a frozen broker. "
+                  "Under its own controllers, Headwater has the failover timeout of `headwater start`.")),
     "partitions": ("10,000 partitions", PARTITIONS, "Ten topics. Headwater syncs each record on all replicas; Kafka does not."),
 }
 
