@@ -213,7 +213,7 @@ fn archives(of_clusters: bool) -> Vec<PathBuf> {
         releases.flat_map(|release| entries(&release).collect::<Vec<_>>()).collect();
     archives.retain(|path| path.extension().is_some_and(|it| it == "zst"));
     archives.retain(|path| name_of(path).starts_with("cluster-") == of_clusters);
-    archives.retain(|path| name_of(path) != "platform");
+    archives.retain(|path| !["platform", "level-33"].contains(&name_of(path)));
     archives.sort();
     archives
 }
@@ -276,6 +276,20 @@ fn what_a_release_stored_is_read_by_every_later_build() {
             scope.spawn(move || check(archive));
         }
     });
+}
+
+#[test]
+fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
+    let folder = Folder::new();
+    let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/1c28a7d/level-33.tar.zst");
+    unpack(&archive, folder.path());
+    let node = open(&folder, "level-33");
+    let access = Access::of(&node);
+    assert!(tool(&access, "kafka-features describe").contains("FinalizedVersionLevel: 4.4-IV2"));
+    assert!(tool(&access, "kafka-acls --list").contains("host=2001:db8::/32"));
+    // The topic `denied` allows only other networks.
+    assert_eq!(tool(&access, "kafka-get-offsets --exclude-internal-topics"), "allowed:0:3\n");
+    node.stop();
 }
 
 /// The nodes of a cluster remember their ports.
