@@ -18,6 +18,10 @@ Data = str | bytes | None
 # Converter settings for a connector. Without them, keys and values are JSON with schemas.
 STRINGS = {"key.converter": STRING_CONVERTER, "value.converter": STRING_CONVERTER}
 PLAIN_JSON = {"key.converter": STRING_CONVERTER, "value.converter": JSON_CONVERTER, "value.converter.schemas.enable": "false"}
+# For a sink with one task that must not repeat records: its session outlasts a stall, and a restarted worker does not wait for it.
+STATIC_MEMBER = {"consumer.override.group.instance.id": "sink", "consumer.override.session.timeout.ms": "60000"}
+# For a topic whose records are older than the default retention, which is first checked 30 seconds after the broker's start.
+NO_RETENTION = {"retention.ms": "-1"}
 PATIENCE_S = 300
 
 
@@ -79,11 +83,11 @@ class Connect:
         self.cleanup = contextlib.ExitStack()
         self.connectors: list[str] = []
         self._worker: Worker | None = None
-        # A killed worker's tasks resume after its sessions have expired.
-        session = {"session.timeout.ms": 1000 if records <= 10_000 else 4000, "heartbeat.interval.ms": 200}
+        # A killed worker's sinks resume after their consumers' sessions have expired. The worker itself removes its predecessor from its
+        # group, so it keeps the default session timeout.
+        session = {"consumer.session.timeout.ms": 1000 if records <= 10_000 else 4000, "heartbeat.interval.ms": 200}
         # Change these before the first use of `worker`.
-        self.worker_settings: dict[str, object] = {"exactly.once.source.support": "enabled", "consumer.isolation.level": "read_committed",
-                                                   **session, **{f"consumer.{setting}": value for setting, value in session.items()}}
+        self.worker_settings: dict[str, object] = {"exactly.once.source.support": "enabled", "consumer.isolation.level": "read_committed", **session}
         self.worker_environment: dict[str, str] = {}
 
     def __enter__(self) -> Self:

@@ -14,7 +14,7 @@ from pathlib import Path
 from harness.broker import Broker
 from harness.paths import HEADWATER, TARGET
 from harness.processes import Process
-from harness.results import must, wait_for
+from harness.results import eventually, must, wait_for
 from load import writers
 from servers import Postgres, Server
 
@@ -38,10 +38,15 @@ def table_definition(url: str, table: str = "outbox") -> str:
     return subprocess.check_output([HEADWATER, "outbox", "--database", url, "--table", table, "--print-table"], text=True)
 
 
-def committed(bootstrap: str, topic: str) -> list[list[str]]:
-    """Key, headers and value of each committed record."""
+def committed(bootstrap: str, topic: str, at_least: int) -> list[list[str]]:
+    """Key, headers and value of each committed record. A transaction's markers follow the response to its commit, so this waits for them."""
+    def read() -> list[list[str]]:
+        lines = subprocess.check_output(command, text=True, timeout=PATIENCE_S).splitlines()
+        must(len(lines) >= at_least, f"{topic} has {len(lines)} of {at_least} records")
+        return [line.split("\t") for line in lines]
+
     command = ["kcat", "-C", "-b", bootstrap, "-t", topic, "-e", "-q", "-X", "isolation.level=read_committed", "-X", "fetch.wait.max.ms=10", "-f", r"%k\t%h\t%s\n"]
-    return [line.split("\t") for line in subprocess.check_output(command, text=True, timeout=PATIENCE_S).splitlines()]
+    return eventually(read, 60)
 
 
 def transaction(numbers: random.Random, kind: str, is_postgres: bool, most_events: int) -> str:
@@ -112,8 +117,9 @@ def kills(server: Server, broker: Broker, work: Path, events: int, faults: int) 
                 wait_until_sent(max(counts()[1] + 1, events * number // (len(steps) + 1)))
                 step()
             wait_for(lambda: counts()[0] >= events, PATIENCE_S, "the writers are not done", every=0.2)
-        wait_until_sent(counts()[0])
-    records = committed(broker.bootstrap, f"outbox.event.{kind}")
+        total = counts()[0]
+        wait_until_sent(total)
+    records = committed(broker.bootstrap, f"outbox.event.{kind}", total)
     versions = defaultdict(list)
     for key, _, value in records:
         versions[key].append(int(value))
@@ -134,7 +140,7 @@ def example(broker: Broker, work: Path) -> None:
         wait_for(lambda: relay.ended() or not database.execute("SELECT 1 FROM outbox WHERE sent_at IS NULL").fetchall(), PATIENCE_S, "nothing is sent")
         relay.must_run()
         expected = [["ann", f"id={event}", f'{{"order":{order}}}'] for order, event in database.execute("SELECT seq, id FROM outbox ORDER BY seq")]
-    found = committed(broker.bootstrap, "outbox.event.customer")
+    found = committed(broker.bootstrap, "outbox.event.customer", 2)
     must(found == expected and len(found) == 2, str(found))
 
 
@@ -157,11 +163,11 @@ def failures(broker: Broker, work: Path) -> None:
         relay.start()
         wait_for_rows("failures > 2", [2])
         wait_for_rows("sent_at IS NOT NULL", [1, 4])
-        alert = json.loads(committed(broker.bootstrap, "alerts")[0][2])
+        alert = json.loads(committed(broker.bootstrap, "alerts", 1)[0][2])
         must((alert["seq"], alert["aggregateid"], alert["failures"]) == (2, "a", 2), str(alert))
         database.execute("UPDATE outbox SET payload = '2' WHERE seq = 2")
         wait_for_rows("sent_at IS NULL", [])
-        found = [(key, value) for key, _, value in committed(broker.bootstrap, "outbox.event.large")]
+        found = [(key, value) for key, _, value in committed(broker.bootstrap, "outbox.event.large", 4)]
         must(sorted(found, key=lambda it: it[0]) == [("a", "1"), ("a", "2"), ("a", "3"), ("b", "4")], str(found))
         process = relay.process
         relay.stop()

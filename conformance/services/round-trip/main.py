@@ -68,6 +68,12 @@ class RoundTrip:
             self.worker.put(name, config)
 
     def kill_worker(self) -> None:
+        def has_position() -> None:
+            offsets = self.worker.request("GET", f"/connectors/{self.name}-source/offsets")["offsets"]
+            must(any(it["offset"].keys() & {"lsn", "pos"} for it in offsets), "the source has stored no position")
+
+        # Without a stored position the source takes a new snapshot, which has no events for the rows that were deleted since the first.
+        eventually(has_position, PATIENCE_S)
         self.worker.kill()
         self.sql(*self.workload.changes(10))
         self.start()

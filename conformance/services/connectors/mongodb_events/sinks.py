@@ -3,7 +3,7 @@ import json
 import re
 from typing import Any
 
-from fixture import STRINGS, Connect
+from fixture import NO_RETENTION, STRINGS, Connect
 from harness.connect import Worker
 from harness.mongodb import ReplicaSet, driver
 from harness.results import eventually, must
@@ -75,7 +75,7 @@ def start(connect: Connect, worker: Worker, server: ReplicaSet) -> None:
         return value if value is None or isinstance(value, str) else json.dumps(value)
     for name, (settings, records) in CASES.items():
         topic = f"sink-{name}"
-        connect.create_topic(topic, 1)
+        connect.create_topic(topic, 1, NO_RETENTION)
         connect.produce(topic, ({"key": text(key), "value": text(value), "timestamp": 1700000000000} for key, value in records))
         worker.put(topic, {"connector.class": "com.mongodb.kafka.connect.MongoSinkConnector", "connection.uri": server.uri, "database": "sinks", "topics": topic,
                            **STRINGS, **settings})

@@ -1,7 +1,7 @@
 """The HTTP sink and source, against an API that throttles and is killed."""
 import json
 
-from fixture import PLAIN_JSON, Connect, must_match, restart
+from fixture import PLAIN_JSON, STATIC_MEMBER, Connect, must_match, restart
 from harness.results import must
 from mocks import Journal, Mock
 
@@ -34,7 +34,8 @@ def relay(connect: Connect, api: Mock) -> None:
         "http.response.data.json.pointer": "/items", "http.key.json.pointer": "/id", "request.interval.ms": "20", "exactly.once.support": "required", **COMMON})
     connect.create("http-sink", {
         "connector.class": "io.confluent.connect.http.HttpSinkConnector", "topics": "http-items", "http.api.url": f"{api.url}/orders",
-        "request.body.format": "json", "batch.max.size": "100", "errors.tolerance": "all", "errors.deadletterqueue.topic.name": "http-dead", **COMMON})
+        "request.body.format": "json", "batch.max.size": "100", "errors.tolerance": "all", "errors.deadletterqueue.topic.name": "http-dead",
+        **COMMON, **STATIC_MEMBER})
     connect.under_faults(lambda numbers: items.append([item(number) for number in numbers]), lambda: len(received()), [restart(connect.worker), restart(api)])
     expected = [json.dumps(item(number)) for number in range(connect.records)]
     connect.wait_beyond(lambda: len(received()), connect.records - 1)

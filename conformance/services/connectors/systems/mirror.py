@@ -11,7 +11,7 @@ from confluent_kafka.cimpl import NewPartitions, NewTopic
 from fixture import PATIENCE_S, Connect, Reader, must_match, restart
 from harness.broker import Broker
 from harness.paths import HEADWATER
-from harness.results import must
+from harness.results import eventually, must
 
 PACKAGE = "org.apache.kafka.connect.mirror"
 PARTITIONS = 3
@@ -55,10 +55,10 @@ class Cluster:
 
     def read(self, topic: str, count: int) -> list[Any]:
         reader = Reader(self.bootstrap, topic)
-        for _ in range(PATIENCE_S * 20):
-            if len(reader.read()) >= count:
-                break
-        reader.consumer.close()
+        try:
+            eventually(lambda: must(len(reader.read()) >= count, f"{topic} has {len(reader.messages)} of {count} records"), PATIENCE_S, every=0.02)
+        finally:
+            reader.consumer.close()
         return reader.messages
 
     def commit(self, group: str, topic: str, offsets: Mapping[int, int]) -> None:

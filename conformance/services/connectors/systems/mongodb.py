@@ -115,6 +115,9 @@ def lost_position(connect: Connect, server: SecuredReplicaSet) -> None:
         connect.worker.put(f"lost-{mode}", settings | {"topic.prefix": mode, "snapshot.mode": mode})
         connect.wait_beyond(count_of(reader), 0)
         connect.worker.stop_connector(f"lost-{mode}")
+    # A stopped connector's last poll could still get the next document. A stopped worker has no tasks.
+    connect.worker.stop()
+    connect.worker.start()
     server.client.shop.items.insert_one({"_id": 2})
     stopped_at = server.client.admin.command("ping")["operationTime"]
     eventually(truncated, 120, every=0.3)

@@ -2,7 +2,7 @@
 import json
 from collections.abc import Iterator
 
-from fixture import PLAIN_JSON, STRINGS, Connect, must_match, restart
+from fixture import PLAIN_JSON, STATIC_MEMBER, STRINGS, Connect, must_match, restart
 from harness import certificates
 from harness.databases import Redis
 from harness.network import free_port
@@ -77,7 +77,7 @@ def missing_replica(connect: Connect, server: Redis, plain: dict[str, str]) -> N
     connect.create_topic("redis-waiting", 1)
     connect.produce("redis-waiting", records(range(1, 2)))
     connect.worker.put("redis-waiting", plain | PLAIN_JSON | {"topics": "redis-waiting", "redis.type": "STREAM", "redis.wait.replicas": "1",
-                                                              "redis.wait.timeout": "50", "errors.retry.timeout": "2000"})
+                                                              "redis.wait.timeout": "50", "errors.retry.timeout": "2000", **STATIC_MEMBER})
     connect.until(lambda: must("Only 0 of 1 replicas" in connect.worker.task("redis-waiting").get("trace", ""), "the task has not failed"))
     must((length := server.call("XLEN", "redis-waiting")) == "1", f"the stream has {length} entries")
     offsets = connect.worker.request("GET", "/connectors/redis-waiting/offsets")["offsets"]

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from fixture import Connect, must_match, restart
+from fixture import NO_RETENTION, Connect, must_match, restart
 from harness.connect import JSON_CONVERTER, STRING_CONVERTER
 from harness.databases import Database
 from harness.results import must
@@ -19,8 +19,6 @@ from systems.aws_tools import CREDENTIALS, KEY_ID, PYTHON, SECRET
 
 INSTALL = ("minio", "aws_python")
 TOPIC, PARTITIONS, START_MS = "s3-orders", 3, 1_735_686_000_000
-# The records are older than the default retention, whose first check comes 30 seconds after the broker's start.
-NO_RETENTION = {"retention.ms": "-1"}
 REGIONS = ["eu", "a/../b c", "Zürich+%", None]
 FORMATS = {name: f"io.confluent.connect.s3.format.{name}.{name.title()}Format" for name in ("json", "avro", "parquet")}
 PARTITIONER = "io.confluent.connect.storage.partitioner."

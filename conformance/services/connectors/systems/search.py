@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from confluent_kafka.admin import AdminClient
-from fixture import PLAIN_JSON, Connect, must_match, restart
+from fixture import NO_RETENTION, PLAIN_JSON, Connect, must_match, restart
 from harness.databases import Database
 from harness.network import free_port
 from harness.results import eventually, must
@@ -82,7 +82,7 @@ class Sink:
 
     def __init__(self, connect: Connect, server: OpenSearch, name: str, settings: dict[str, str], partitions: int = 1) -> None:
         self.connect, self.server, self.name, self.index = connect, server, name, name
-        connect.create_topic(name, partitions)
+        connect.create_topic(name, partitions, NO_RETENTION)
         connect.create(name, {"connector.class": "io.confluent.connect.elasticsearch.ElasticsearchSinkConnector", "topics": name,
                               "connection.url": f"127.0.0.1:{server.port}", "behavior.on.null.values": "delete", "errors.retry.delay.max.ms": "1000",
                               "consumer.override.metadata.max.age.ms": "500", **PLAIN_JSON, **settings})
