@@ -95,7 +95,10 @@ pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<
     let Some(plugin) = plugin.filter(|_| !selects(config, "java")) else { return Vec::new() };
     let mut rest = without_features(worker, config);
     let classes: Vec<_> = foreign_settings(plugin, &rest).map(|(name, _)| name.clone()).collect();
-    rest.retain(|name, _| !classes.contains(name) && !is_validated_by_java(name));
+    // The class in `x.class` reads the other settings `x.*`.
+    let is_of_class =
+        |name: &str| classes.iter().any(|class| name.starts_with(class.trim_end_matches("class")));
+    rest.retain(|name, _| !is_of_class(name) && !is_validated_by_java(name));
     // The worker's default converters may be Java classes too.
     rest.extend(Part::ALL.map(|part| (part.setting().to_owned(), STRING_CONVERTER.to_owned())));
     let mut validation = match Validation::without_io(worker, &rest) {
