@@ -206,6 +206,10 @@ impl Operator for SessionAggregate {
             let layout = state.spec.segmented();
             let mut sessions = state.fetch(key, time - gap_ms..=i64::MAX)?;
             sessions.retain(|(session, _)| session.start - gap_ms <= time);
+            // Whether a closed session is still stored depends on the retention and on the lag of the watermark.
+            if cx.plan.uses_watermarks {
+                sessions.retain(|(session, _)| session.end >= close_time);
+            }
             let alone = Window { start: time, end: time };
             let merged = sessions.iter().fold(alone, |merged, (session, _)| Window {
                 start: merged.start.min(session.start),

@@ -91,3 +91,20 @@ fn a_push_query_coalesces_the_updates_of_a_backlog() {
     assert_eq!(it.rows("SELECT k, COUNT(*) FROM s GROUP BY k EMIT CHANGES LIMIT 1;"), "[1,31]");
     assert_eq!(it.rows("SELECT SUM(k) FROM s EMIT CHANGES LIMIT 1;"), "[31]");
 }
+
+#[test]
+fn a_delayed_record_does_not_reopen_a_closed_session() {
+    let it = Fixture::start(&[("s", 1)]);
+    let start = recent_ms();
+    // At 4 minutes the first session has closed, but that of a record at 2 minutes is still open.
+    let views = [("a", 0), ("b", 4), ("a", 2), ("b", 20)];
+    it.produce(views.map(|(page, n)| record("s", 0, json!({"page": page, "t": start + n * MINUTE}))));
+    it.run(VIEWS);
+    let query =
+        "SELECT page, COUNT(*) n FROM s WINDOW SESSION (3 MINUTES, GRACE PERIOD 0 SECONDS) GROUP BY page";
+    for emit in ["CHANGES", "FINAL"] {
+        it.run(&format!("CREATE TABLE t_{emit} AS {query} EMIT {emit};"));
+        it.await_rows(&format!("SELECT n FROM t_{emit} WHERE page = 'a';"), "[1] [1]");
+    }
+    assert_eq!(it.rows(&format!("{query} EMIT FINAL LIMIT 2;")), r#"["a",1] ["a",1]"#);
+}
