@@ -31,7 +31,13 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
                 let _ = runtime.timeout_at(due, link.wake_member.notified()).await;
                 continue;
             }
-            Step::Heartbeat(request) => heartbeat(instance, link, &admin, &request).await,
+            Step::Heartbeat(request) => {
+                let is_unchanged = heartbeat(instance, link, &admin, &request).await;
+                // A dormant thread has no use for a routine response.
+                if is_unchanged && instance.config.placement.is_some() {
+                    continue;
+                }
+            }
             Step::Describe => {
                 let request =
                     StreamsGroupDescribeRequest { group_ids: vec![group.to_owned()], ..Default::default() };
@@ -57,12 +63,13 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
     link.member().failure().cloned().map_or(Ok(()), Err)
 }
 
+/// Returns whether the member was settled before the response, and still is.
 async fn heartbeat(
     instance: &Instance,
     link: &ThreadLink,
     admin: &Admin,
     request: &StreamsGroupHeartbeatRequest,
-) {
+) -> bool {
     let group = &request.group_id;
     let outcome = admin.call_once(&Target::Group(group.clone()), request, REQUEST_TIMEOUT).await;
     let (mut member, now_ms) = (link.member(), instance.runtime.now().as_millis());
@@ -70,15 +77,21 @@ async fn heartbeat(
         Ok(response) => response,
         Err(error) => {
             tracing::debug!(group, %error, "heartbeat failed");
-            return member.on_error(now_ms, &error);
+            member.on_error(now_ms, &error);
+            return false;
         }
     };
     let old_status = member.status().map(str::to_owned);
+    let was_settled = member.is_settled();
     member.on_response(now_ms, &response);
+    if instance.config.placement.is_some() {
+        member.align_heartbeat(now_ms);
+    }
     if let Some(status) = member.status().filter(|status| Some(*status) != old_status.as_deref()) {
         tracing::info!(group, status, "waiting for an assignment");
     }
     if let Some(members) = &response.partitions_by_user_endpoint {
         *lock(&instance.hosts) = host_map(members);
     }
+    was_settled && member.is_settled()
 }

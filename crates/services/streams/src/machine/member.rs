@@ -285,6 +285,14 @@ impl Member {
         }
     }
 
+    /// Moves the next heartbeat earlier by at most a quarter of its delay, so that the members of a pool wake their thread together.
+    pub(crate) fn align_heartbeat(&mut self, now_ms: u64) {
+        const ALIGNMENT_MS: u64 = 500;
+        if self.due_ms >= now_ms + 4 * ALIGNMENT_MS {
+            self.due_ms -= self.due_ms % ALIGNMENT_MS;
+        }
+    }
+
     /// Takes the active, standby and warm-up tasks of the coordinator.
     fn assign<'a>(&mut self, lists: [impl Iterator<Item = (&'a str, &'a [i32])>; 3]) {
         let subtopologies = self.join.topology.as_ref().map_or(0, |topology| topology.subtopologies.len());

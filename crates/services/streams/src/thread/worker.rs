@@ -223,7 +223,7 @@ impl Worker {
         let until_punctuation = punctuation.map(|at_ms| {
             Duration::from_millis(at_ms.saturating_sub(runtime.wall_clock_ms()).max(1).unsigned_abs())
         });
-        // Fetch and heartbeat responses wake a dormant thread earlier.
+        // Fetch responses and changes of its member wake a dormant thread earlier.
         let dormant_tick = RECOMMIT_INTERVAL
             .min(Duration::from_millis(self.instance.config.max_poll_interval_ms.unsigned_abs().into()) / 4);
         let tick = match (is_idling, is_dormant) {

@@ -205,3 +205,17 @@ fn a_response_does_not_revive_a_member_that_is_leaving() {
     assert!(matches!(member.next(0, TaskOffsets::new), Step::Leave(_)));
     assert_eq!(member.next(0, TaskOffsets::new), Step::End);
 }
+
+#[test]
+fn alignment_moves_only_a_distant_heartbeat_and_never_delays_it() {
+    for (interval_ms, due_ms) in [(2_000, 7_000), (500, 5_900)] {
+        let mut member = joined(&[0]);
+        heartbeat(&mut member, 5_000);
+        member.on_response(
+            5_400,
+            &StreamsGroupHeartbeatResponse { heartbeat_interval_ms: interval_ms, ..response(1, None) },
+        );
+        member.align_heartbeat(5_400);
+        assert_eq!(member.next(5_400, TaskOffsets::new), Step::WaitUntil(due_ms));
+    }
+}
