@@ -8,17 +8,17 @@ use crate::{Category, Event, Outcome, PARTITIONS};
 const REPEAT_WINDOW_MS: u64 = 60_000;
 /// The minimum time between two reports of omitted events.
 const OMISSION_INTERVAL_MS: u64 = 1_000;
-/// A burst may use the allowance of this much time.
+/// A burst may use as many events as the rate limit allows in this time.
 const BURST_MS: u64 = 100_000;
-/// Limits for each partition.
+/// The limits on queued and repeating events for each audit topic partition.
 const MAX_QUEUED: usize = 5_000;
 const MAX_REPEATING: usize = 1_000;
-/// So that a batch stays below 1 MiB even if JSON escapes every character.
+/// The maximum events per batch, so that a batch stays below 1 MiB even if JSON escapes every character.
 const MAX_BATCH: usize = 40;
-/// The cost of an event. The allowance grows each millisecond by the rate per second.
+/// The rate limiter's cost of one event. Each millisecond adds as many units as the limit has events per second.
 const COST: u64 = 1_000;
 
-/// Counts for metrics.
+/// The numbers of omitted and queued audit events, for metrics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Totals {
@@ -28,7 +28,7 @@ pub struct Totals {
     pub queued: usize,
 }
 
-/// Times named `now_ms` are monotonic.
+/// Queues audit events until they are written. Times named `now_ms` are monotonic.
 #[derive(Debug)]
 pub struct Buffer {
     events_per_second: u64,
@@ -38,10 +38,10 @@ pub struct Buffer {
 #[derive(Debug, Default)]
 struct Partition {
     queue: VecDeque<Event>,
-    /// The used part of the burst, at `charged_ms`.
+    /// The part of the burst allowance that was in use at `charged_ms`.
     debt: u64,
     charged_ms: u64,
-    /// By the event without its time.
+    /// The repetition counts, keyed by the event without its time.
     repeating: BTreeMap<Event, Repetitions>,
     /// The next report of omitted events.
     omission: Option<Event>,
@@ -83,7 +83,7 @@ impl Buffer {
         partition.queue.push_back(event);
     }
 
-    /// Queues the counts that are due. With `u64::MAX`, at a shutdown, all are.
+    /// Queues the repetition and omission counts that are due. At shutdown, `u64::MAX` makes all of them due.
     pub fn advance(&mut self, now_ms: u64) {
         self.partitions.iter_mut().for_each(|partition| partition.advance(now_ms));
     }
@@ -164,7 +164,7 @@ impl Partition {
         for event in due {
             if self.queue.len() < MAX_QUEUED { self.queue.push_back(event) } else { self.omit(event) }
         }
-        // The report has a place of its own in a full queue.
+        // The report of omitted events may exceed the queue's limit by one.
         if now_ms >= self.next_omission_ms
             && self.queue.len() <= MAX_QUEUED
             && let Some(report) = self.omission.take()

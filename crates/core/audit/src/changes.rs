@@ -8,7 +8,7 @@ use headwater_protocol::{ApiKey, Message, Reader, Request};
 
 use crate::{Category, Event, Outcome, requests};
 
-/// A description can be a hundred times the size of its part of the request.
+/// The maximum changes listed per request. A change's description can be a hundred times the size of its part of the request.
 const MAX_CHANGES: usize = 10_000;
 
 /// What a request does to one resource.
@@ -47,7 +47,7 @@ impl FromIterator<Change> for ChangeList {
 pub(crate) struct Results {
     /// The error of the whole request, or 0.
     pub overall: i16,
-    /// Has an entry for each listed change.
+    /// The error code of each listed change.
     by_key: BTreeMap<String, i16>,
     /// The resources that the request names only by id.
     pub resources: BTreeMap<String, String>,
@@ -70,7 +70,7 @@ pub(crate) trait Audited: Request {
         false
     }
 
-    /// By default, any error is that of the whole request.
+    /// Collects the error codes of the response. By default, any error applies to the whole request.
     fn results(response: Self::Response, results: &mut Results) {
         response.visit_error_codes(&mut |code| {
             if results.overall == 0 {
@@ -89,7 +89,7 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// `None` if the request is not administrative, only validates, or is malformed.
+    /// Decodes the changes of a request. `None` if it is not administrative, only validates, or is malformed.
     #[must_use]
     pub fn of_request(api: ApiKey, version: i16, body: &[u8]) -> Option<Self> {
         requests::reader(api)?(version, body)

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Clients choose most of the texts.
+/// The size limit of a name in an event, because clients choose most names.
 const MAX_NAME_BYTES: usize = 512;
 const MAX_DETAIL_BYTES: usize = 2_048;
 
@@ -32,15 +32,15 @@ pub enum Outcome {
     Omitted,
 }
 
-/// A text that is not known or does not apply is empty.
+/// An audit event. A string field that is unknown or does not apply is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Event {
-    /// Milliseconds since 1970.
+    /// The time of the event, in milliseconds since 1970.
     pub time: i64,
     pub category: Category,
     pub outcome: Outcome,
-    /// Such as `User:ann`. After a failed authentication it is only what the client claimed.
+    /// The principal, such as `User:ann`. After a failed authentication it is only what the client claimed.
     pub principal: String,
     pub action: String,
     pub resource: String,
@@ -88,7 +88,7 @@ impl Event {
         Self { client: client.into(), ..self }
     }
 
-    /// 0 for changes, 1 for denials and refused changes, 2 for authentications and 3 for failed ones.
+    /// The audit topic partition: 0 for changes, 1 for denials and refused changes, 2 for authentications and 3 for failed ones.
     #[must_use]
     pub fn partition(&self) -> usize {
         match (self.category, self.outcome) {
@@ -99,7 +99,7 @@ impl Event {
         }
     }
 
-    /// The record's value.
+    /// The event as JSON, which is the value of its audit record.
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("an event has only strings and numbers")

@@ -40,12 +40,12 @@ const BROKER_LOGGER: i8 = 8;
 const CLIENT_METRICS: i8 = 16;
 const GROUP: i8 = 32;
 
-/// Requests name a delegation token by its secret.
+/// The resource name logged for every delegation token, because requests identify a token by its secret.
 const TOKEN: &str = "DELEGATION_TOKEN";
 
 type ReadRequest = fn(i16, &[u8]) -> Option<Changes>;
 
-/// `None` for an API that is not administrative.
+/// The decoder of an API's requests; `None` if the API is not administrative.
 pub(crate) fn reader(api: ApiKey) -> Option<ReadRequest> {
     Some(match api {
         ApiKey::CreateTopics => Changes::read::<CreateTopicsRequest>,
@@ -94,7 +94,7 @@ fn topic(name: &str) -> String {
     format!("TOPIC {name}")
 }
 
-/// No valid topic name is cut.
+/// The resource name of a partition. Only topic names that are too long to be valid are truncated.
 fn partition(topic: &str, index: i32) -> String {
     format!("TOPIC {topic:.255} partition {index}")
 }
