@@ -111,7 +111,7 @@ impl fmt::Debug for ConnectError {
     }
 }
 
-/// Ignores the source.
+/// Compares the kind and message of errors, but not their sources.
 impl PartialEq for ConnectError {
     fn eq(&self, other: &Self) -> bool {
         self.kind == other.kind && self.message == other.message

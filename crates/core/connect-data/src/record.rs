@@ -47,11 +47,11 @@ impl Header {
     }
 }
 
-/// What source and sink records have in common, and all that a transform sees.
+/// The fields that source and sink records share. Transforms see only these.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Record {
     pub topic: Arc<str>,
-    /// A source leaves it empty to let the producer choose.
+    /// The partition. A source connector leaves it empty to let the producer choose.
     pub partition: Option<i32>,
     /// The offset in the topic. Only sink records have one.
     pub offset: Option<i64>,

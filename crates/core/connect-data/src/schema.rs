@@ -260,7 +260,7 @@ impl SchemaBuilder {
         self
     }
 
-    /// For schemas whose field names are known to differ. Use [`Self::try_build`] if they come from records or settings.
+    /// Builds a schema whose field names are known to be distinct. Use [`Self::try_build`] if they come from records or settings.
     pub fn build(self) -> Schema {
         let logical = match (self.name.as_deref(), self.schema_type) {
             (Some(Logical::DECIMAL), SchemaType::Bytes) => {
@@ -417,7 +417,7 @@ impl fmt::Display for Schema {
     }
 }
 
-/// What was derived from each schema, by the schema's identity.
+/// A cache of values derived from schemas, keyed by the schema's address.
 #[derive(Debug)]
 pub struct SchemaCache<T> {
     /// An entry holds its schema, so that the address is not reused.

@@ -21,10 +21,10 @@ pub enum Value {
     Int64(i64),
     Float32(f32),
     Float64(f64),
-    /// Shared, so that text which many records repeat is not copied.
+    /// A string. It is shared, so that text which many records repeat is not copied.
     String(Arc<str>),
     Bytes(Vec<u8>),
-    /// With a schema, its scale must be the schema's.
+    /// A decimal. If it has a schema, their scales must be equal.
     Decimal(Box<BigDecimal>),
     /// Days since 1970-01-01.
     Date(i32),
@@ -246,7 +246,8 @@ impl Struct {
         &self.schema
     }
 
-    /// Whether `schema` has the same fields. A default value cannot have the very schema that it is a part of.
+    /// Whether `schema` has this struct's fields. Only fields are compared, because a default value cannot refer to the schema that
+    /// holds it.
     pub fn has_fields_of(&self, schema: &Schema) -> bool {
         self.schema.is_same(schema) || self.schema.fields() == schema.fields()
     }

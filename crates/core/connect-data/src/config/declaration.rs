@@ -93,7 +93,7 @@ impl<T: 'static> Declaration<T> {
         Self::new(definition, move |config, outer| (self.reader)(config, &format!("{outer}{prefix}")))
     }
 
-    /// For settings that only some classes of a connector have.
+    /// Defines these settings only if `is_defined`, for settings that only some classes of a connector have.
     pub fn only_if(self, is_defined: bool) -> Declaration<Option<T>> {
         match is_defined {
             true => Declaration::new(self.definition, move |config, prefix| {
@@ -107,7 +107,7 @@ impl<T: 'static> Declaration<T> {
         self.definition
     }
 
-    /// The error belongs to the first invalid setting, and its message names all that the definitions refuse.
+    /// Parses the settings. An error is attributed to the first invalid setting, and its message lists all validation failures.
     pub fn parse(&self, properties: &Properties) -> Result<T, ConfigProblem> {
         self.read(&self.definition.check(properties)?)
     }
@@ -145,7 +145,7 @@ pub mod declare {
         Declaration::new(ConfigDef::new(), |config, _| Ok(config.clone()))
     }
 
-    /// What can follow the `=` of a field with the type `T`.
+    /// The right-hand side of a `settings!` field of type `T`: a setting or a nested declaration.
     pub trait FieldSource<T> {
         fn add_to(self, definition: &mut ConfigDef, doc: &str) -> Reader<T>;
     }
@@ -173,7 +173,7 @@ pub mod declare {
     }
 }
 
-/// Whether a password is a secret, and the type can hold every choice and the value that the setting has if it is not set.
+/// Whether `T` suits the setting: it must hide a password, and parse every allowed value and the default.
 fn fits<T: FromSetting>(setting: &Setting) -> bool {
     let unset = (!setting.required).then(|| setting.default.as_deref().unwrap_or_default());
     let mut values = setting.recommended_values().iter().copied().chain(unset);

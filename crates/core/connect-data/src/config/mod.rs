@@ -104,7 +104,7 @@ impl ConfigDef {
         exact.or_else(|| self.settings.iter().find(|setting| setting.matches(name)))
     }
 
-    /// All problems, in the order of the definitions.
+    /// Returns all validation errors, in the order of the setting definitions.
     pub fn validate(&self, properties: &Properties) -> Vec<ConfigProblem> {
         let mut problems = Vec::new();
         for setting in &self.settings {

@@ -13,9 +13,9 @@ use super::{ConfigDef, Properties, Setting, SettingType, Support};
 #[derive(Clone)]
 pub struct Config {
     originals: Properties,
-    /// Has an entry for every defined name.
+    /// The effective values, with an entry for every defined setting.
     values: Properties,
-    /// The obeyed settings with a `*`.
+    /// The supported settings whose names have a `*` wildcard.
     patterns: Vec<Setting>,
 }
 
@@ -80,7 +80,7 @@ impl Config {
         self.values.get(name).map_or("", String::as_str)
     }
 
-    /// None also if the value is empty.
+    /// The setting's value; `None` if it is missing or empty.
     pub fn optional_string(&self, name: &str) -> Option<&str> {
         Some(self.string(name)).filter(|value| !value.is_empty())
     }

@@ -68,9 +68,9 @@ impl Importance {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Support {
     Obeyed,
-    /// It only tunes the Java implementation. Any value is accepted.
+    /// The setting only tunes the Java implementation. Any value is accepted.
     Ignored,
-    /// Ignoring it would change the data. Only an empty value and the default are accepted; the text says why.
+    /// Ignoring the setting would change the data. Only an empty value and the default are accepted; the string is the reason.
     Refused(String),
 }
 
@@ -121,7 +121,7 @@ pub(super) fn split_list(value: &str) -> Vec<&str> {
 #[derive(Debug, Clone)]
 #[must_use]
 pub struct Setting {
-    /// A `*` matches any text.
+    /// The setting's name, in which `*` matches any text.
     pub name: String,
     pub setting_type: SettingType,
     pub required: bool,

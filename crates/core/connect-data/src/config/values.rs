@@ -60,7 +60,7 @@ impl FromSetting for Arc<str> {
     }
 }
 
-/// From milliseconds.
+/// Parses a duration from milliseconds.
 impl FromSetting for Duration {
     fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
         u64::parse(value).map(Self::from_millis)
@@ -76,7 +76,7 @@ impl FromSetting for Regex {
     }
 }
 
-/// `None` if the value is missing or empty.
+/// An optional setting, which is `None` if its value is missing or empty.
 impl<T: FromSetting> FromSetting for Option<T> {
     const VALIDATOR: Option<Validator> = T::VALIDATOR;
     const IS_SECRET: bool = T::IS_SECRET;
@@ -155,7 +155,7 @@ impl<T> Named<T> {
 }
 
 impl<T> Named<Option<T>> {
-    /// The value, which `cause` makes necessary.
+    /// The setting's value, or an error which says that `cause` requires the setting.
     pub fn required_by(&self, cause: impl fmt::Display) -> Result<&T, ConfigProblem> {
         self.value
             .as_ref()
@@ -201,7 +201,7 @@ macro_rules! choices {
         }
 
         impl $name {
-            /// Every accepted value.
+            /// Every value that the setting accepts.
             pub const NAMES: &[&str] = &[$(concat!($prefix, $text), $(concat!($prefix, $alias),)*)+];
         }
 

@@ -8,7 +8,7 @@ use crate::{
     Setting, Struct, Value, Written,
 };
 
-/// The conventions of one connector.
+/// The mapping of one connector's change events to CloudEvents.
 struct Origin {
     connector: &'static str,
     /// The parts of an event's id after the name: a label, and a field of the block `source`.
@@ -65,7 +65,7 @@ pub(super) fn create(config: &Config) -> Result<Box<dyn Converter>> {
 
 struct CloudEventsConverter {
     data: Box<dyn Converter>,
-    /// By the schema of the envelope.
+    /// The schemas of the `data` attribute, keyed by the envelope's schema.
     data_schemas: SchemaCache<Schema>,
     has_extensions: bool,
 }

@@ -67,7 +67,7 @@ struct JsonConverter {
     fixed_schema: Option<Schema>,
     /// The JSON of each schema.
     written: SchemaCache<Vec<u8>>,
-    /// The schema of each text.
+    /// The parsed schemas, keyed by their JSON.
     parsed: BTreeMap<String, Option<Schema>>,
     parsed_bytes: usize,
     /// The last envelope up to its payload, and its schema. The schema is most of a record, and comparing it is far cheaper than parsing it.

@@ -47,10 +47,10 @@ const PLUGINS: &[Plugin<dyn Converter>] = &[
     },
 ];
 
-/// The converters for keys and values: all except the last.
+/// The converters for keys and values: all except `SimpleHeaderConverter`.
 pub const ALL: &[Plugin<dyn Converter>] = PLUGINS.split_at(PLUGINS.len() - 1).0;
 
-/// The converters for headers: all except the first.
+/// The converters for headers: all except `CloudEventsConverter`.
 pub const HEADER: &[Plugin<dyn Converter>] = PLUGINS.split_at(1).1;
 
 pub fn find(name: &str) -> Option<&'static Plugin<dyn Converter>> {

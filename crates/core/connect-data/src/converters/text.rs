@@ -34,7 +34,7 @@ enum Charset {
     SingleByte {
         last: u8,
     },
-    /// With a byte order mark.
+    /// UTF-16 with a byte order mark.
     Utf16,
     Utf16Be,
     Utf16Le,

@@ -32,7 +32,7 @@ pub fn days_of(year: i64, month: i64, day: i64) -> i64 {
     (if gregorian >= FIRST_GREGORIAN_DAY { gregorian } else { common - 32_083 }) - EPOCH_DAY
 }
 
-/// Sunday is 0.
+/// The day of the week; Sunday is 0.
 pub(super) fn weekday(days: i64) -> i64 {
     (days + 4).rem_euclid(7)
 }

@@ -40,7 +40,7 @@ const ZONES: [(&str, i64); 16] = [
     ("PST", -8),
     ("PDT", -7),
 ];
-/// Java takes the century from the clock, which would make a replay differ.
+/// The earliest year that a two-digit year can mean. Java derives it from the clock, which would make a replay differ.
 const FIRST_TWO_DIGIT_YEAR: i64 = 1950;
 
 #[derive(Debug, Clone)]
@@ -92,7 +92,7 @@ impl SimpleDateFormat {
         }
     }
 
-    /// For patterns in this crate's code.
+    /// Compiles a hard-coded pattern. Panics if it is invalid.
     pub(super) fn constant(pattern: &'static str) -> Self {
         Self::new(pattern).expect("a valid pattern")
     }
@@ -120,7 +120,7 @@ impl SimpleDateFormat {
             match *part {
                 Part::Literal(character) => text = text.strip_prefix(character)?,
                 Part::Field(letter, count) => {
-                    // Only the count can separate two numbers without a literal between them.
+                    // Only the field's width can separate two numbers without a literal between them.
                     let abuts = self.parts.get(index + 1).is_some_and(Part::is_number);
                     text = text.trim_start_matches([' ', '\t']);
                     parsed.field(&mut text, letter, count, abuts)?;
@@ -242,7 +242,7 @@ fn take_number(text: &mut &str, max_length: usize) -> Option<i64> {
     number.parse::<i32>().ok().map(i64::from)
 }
 
-/// `+01`, `+0130` or `+01:30`, in minutes.
+/// Parses a zone offset (`+01`, `+0130` or `+01:30`) into minutes.
 fn take_offset(text: &mut &str, has_minutes: bool, has_colon: bool) -> Option<i64> {
     let sign = [1, -1][take_name(text, &["+", "-"])?];
     let hours = take_number(text, 2).filter(|hours| (0..24).contains(hours))?;

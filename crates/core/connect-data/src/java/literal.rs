@@ -7,7 +7,7 @@ use super::{SimpleDateFormat, parse_decimal};
 use crate::value::DAY_MS;
 use crate::{Schema, SchemaAndValue, SchemaBuilder, SchemaType, Value};
 
-/// Deeper text stays a string.
+/// Text with deeper nesting than this is parsed as a plain string.
 const MAX_DEPTH: usize = 64;
 
 /// Text that is not a boolean, number, date, time, array or map is a string.

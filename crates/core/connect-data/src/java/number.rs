@@ -7,7 +7,7 @@ pub use headwater_java::{FloatText, parse_float};
 
 use crate::schema::MAX_SCALE;
 
-/// Jackson's limit. Parsing takes quadratic time.
+/// The maximum length of a decimal, as in Jackson. Parsing takes quadratic time.
 const MAX_DECIMAL_LENGTH: usize = 1000;
 
 /// `new BigDecimal(text)`, within limits on length and exponent.

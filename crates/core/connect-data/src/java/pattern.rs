@@ -18,7 +18,7 @@ fn compile(pattern: &str) -> Result<Regex, String> {
 /// A pattern that must match the whole text, as with Java's `Matcher.matches`. The error is one line.
 pub fn full_match_regex(pattern: &str) -> Result<Regex, String> {
     let pattern = translated(pattern);
-    // On its own first, because the added group would balance a pattern such as `a)(b`.
+    // Compile the pattern alone first, because the added group would balance a pattern such as `a)(b`.
     compile(&pattern)?;
     compile(&format!("^(?:{pattern})$"))
 }
@@ -27,7 +27,7 @@ pub fn full_match_regex(pattern: &str) -> Result<Regex, String> {
 pub(crate) struct Replacement {
     whole: Regex,
     first: Regex,
-    /// In the syntax of the `regex` crate.
+    /// The replacement string, in the syntax of the `regex` crate.
     template: String,
 }
 

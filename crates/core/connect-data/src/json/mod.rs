@@ -8,7 +8,7 @@ pub use read::{Members, read};
 pub use schema::{read_schema, write_schema};
 pub use write::{write, write_string};
 
-/// The defaults are those of `JsonConverter`.
+/// Options for reading and writing JSON, with the defaults of `JsonConverter`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Options {
     /// A null becomes its schema's default value, in both directions.

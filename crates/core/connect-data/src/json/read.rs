@@ -31,7 +31,7 @@ fn invalid(error: serde_json::Error) -> ConnectError {
 pub struct Members<'a>(Vec<(String, &'a RawValue)>);
 
 impl<'a> Members<'a> {
-    /// None if the text is JSON but not an object.
+    /// Splits a JSON object into its members. `None` if the text is JSON but not an object.
     pub fn parse(text: &'a str) -> Result<Option<Self>> {
         if text.trim_start().starts_with('{') {
             return serde_json::from_str(text).map(Some).map_err(invalid);
@@ -85,7 +85,7 @@ impl<'a> Reader<'a> {
         Self { schema, ..self }
     }
 
-    /// `default` if there is no schema.
+    /// The schema's type, or `default` if there is no schema.
     fn schema_type(self, default: SchemaType) -> SchemaType {
         self.schema.map_or(default, Schema::schema_type)
     }
@@ -102,7 +102,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The message leaves the value out, because it goes to logs and statuses.
+    /// A type mismatch error. It omits the value, because the message goes to logs and statuses.
     fn unexpected<E: de::Error>(self, found: &str) -> E {
         E::invalid_type(Unexpected::Other(found), &self)
     }

@@ -8,7 +8,7 @@ use crate::{ConnectError, Result, Schema, SchemaBuilder, SchemaType};
 
 const MAX_DEPTH: usize = 100;
 
-/// In the order of [`SchemaType`].
+/// The JSON type names, in the order of [`SchemaType`].
 const TYPE_NAMES: [&str; 12] = [
     "int8", "int16", "int32", "int64", "float", "double", "boolean", "string", "bytes", "array", "map",
     "struct",
@@ -22,7 +22,7 @@ pub fn write_schema(out: &mut Vec<u8>, schema: Option<&Schema>, options: Options
     Ok(())
 }
 
-/// Starts a member that is not the first.
+/// Writes a comma and the name of the next object member.
 fn member<'a>(out: &'a mut Vec<u8>, name: &str) -> &'a mut Vec<u8> {
     out.push(b',');
     write_string(out, name);
@@ -72,7 +72,7 @@ fn write_named(out: &mut Vec<u8>, schema: &Schema, field_name: Option<&str>, opt
     Ok(())
 }
 
-/// None for `null`.
+/// Parses a schema from JSON; `None` for `null`.
 pub fn read_schema(text: &str, options: Options) -> Result<Option<Schema>> {
     if text.trim() == "null" { Ok(None) } else { schema_of(&members(text)?, options, 0).map(Some) }
 }

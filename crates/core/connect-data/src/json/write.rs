@@ -1,4 +1,4 @@
-//! Writes values with Jackson's bytes, straight into a buffer.
+//! Writes values as JSON directly into a buffer, byte for byte as Jackson does.
 
 use std::fmt;
 use std::io::Write;

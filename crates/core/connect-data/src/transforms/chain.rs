@@ -5,7 +5,7 @@ use crate::{
     Transform, Validator, predicates,
 };
 
-/// What the settings `transforms`, `predicates` and those below them describe.
+/// The transforms and predicates configured by a connector's `transforms` and `predicates` settings.
 #[derive(Default)]
 pub struct TransformChain {
     stages: Vec<Stage>,
@@ -19,7 +19,7 @@ struct Stage {
 }
 
 impl TransformChain {
-    /// The error names every invalid setting.
+    /// Creates the chain from a connector's settings. The error names every invalid setting.
     pub fn new(properties: &Properties) -> Result<Self> {
         let config = Self::config_def(properties).parse(properties)?;
         let stages = aliases(properties, "transforms").map(|alias| {
@@ -59,7 +59,7 @@ impl TransformChain {
         def
     }
 
-    /// All problems. One that concerns several settings of a transform is reported for its `type`.
+    /// Returns all validation errors. An error that concerns several settings of a transform is reported for its `type`.
     pub fn validate(properties: &Properties) -> Vec<ConfigProblem> {
         let def = Self::config_def(properties);
         let Ok(config) = def.parse(properties) else { return def.validate(properties) };

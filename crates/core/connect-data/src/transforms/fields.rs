@@ -105,7 +105,7 @@ impl Entries {
         Ok(())
     }
 
-    /// Null if the key is absent.
+    /// Removes an entry and returns its value, or null if the key is absent.
     pub fn remove(&mut self, name: &str) -> Value {
         self.position(name).map_or(Value::Null, |position| self.0.remove(position).1)
     }

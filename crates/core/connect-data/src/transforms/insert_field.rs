@@ -18,7 +18,7 @@ enum Source {
     Static,
 }
 
-/// In the order in which the fields are added.
+/// The insertable values and their settings, in the order in which the fields are added.
 const SOURCES: [(Source, &str, &str); 5] = [
     (Source::Topic, "topic.field", "the topic"),
     (Source::Partition, "partition.field", "the partition"),

@@ -30,7 +30,7 @@ trait Configurable: Sized + Send + 'static {
 
 /// A transform with the two classes `$Key` and `$Value`.
 trait PartTransform: Configurable {
-    /// `data` has been taken out of `record`.
+    /// Transforms `data`, the key or value that has been taken out of `record`.
     fn apply(&mut self, data: SchemaAndValue, record: &mut Record) -> Result<SchemaAndValue>;
 }
 

@@ -24,7 +24,7 @@ struct Selection {
 }
 
 impl Selection {
-    /// None if the field is removed.
+    /// The field's name after renaming; `None` if the field is removed.
     fn new_name(&self, name: &Arc<str>) -> Option<Arc<str>> {
         let is_kept =
             !self.exclude.contains(name) && (self.include.is_empty() || self.include.contains(name));

@@ -14,7 +14,7 @@ use crate::{
 const PURPOSE: &str = "converting timestamp formats";
 
 pub(super) struct TimestampConverter {
-    /// None for the entire value.
+    /// The field to convert; `None` for the entire value.
     field: Option<Arc<str>>,
     conversion: Conversion,
     defaults: Defaults,

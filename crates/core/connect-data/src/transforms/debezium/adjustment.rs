@@ -11,7 +11,7 @@ pub enum Adjustment {
 }
 
 impl Adjustment {
-    /// For a value of `schema.name.adjustment.mode` or `field.name.adjustment.mode`.
+    /// Parses a value of `schema.name.adjustment.mode` or `field.name.adjustment.mode`.
     pub fn named(mode: &str) -> Self {
         match mode {
             "avro" => Self::Avro,

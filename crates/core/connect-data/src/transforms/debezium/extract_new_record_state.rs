@@ -21,11 +21,11 @@ pub(in crate::transforms) struct ExtractNewRecordState {
     added_headers: Vec<Reference>,
     dropped_fields: Option<DroppedFields>,
     defaults: Defaults,
-    /// By the envelope's schema.
+    /// The output schemas and field positions, keyed by the envelope's schema.
     plans: SchemaCache<Plan>,
 }
 
-/// What a delete event becomes.
+/// The output for a Debezium delete event.
 #[derive(Clone, Copy, PartialEq)]
 enum Deletes {
     Drop,
@@ -43,7 +43,7 @@ struct Reference {
     name: Arc<str>,
 }
 
-/// For one kind of envelope: the new schemas, and the references that it has.
+/// The output schemas for one envelope schema, and the positions of the values to add as fields and headers.
 struct Plan {
     before: Schema,
     after: Schema,
@@ -163,7 +163,7 @@ impl Configurable for ExtractNewRecordState {
 }
 
 impl Reference {
-    /// `field`, `parent.field`, or either with `:name`.
+    /// Parses a field reference: `field`, `parent.field`, or either with `:name`.
     fn parse(prefix: &str, text: &str) -> Result<Self> {
         let (path, name) = text.split_once(':').map_or((text, None), |(path, name)| (path, Some(name)));
         if path.is_empty() || name.is_some_and(|name| name.contains(':')) {
@@ -275,7 +275,7 @@ impl Transform for ExtractNewRecordState {
         let is_delete = event.get("after").is_none_or(Value::is_null);
         let index =
             schema.field_index(if is_delete { "before" } else { "after" }).expect("the plan has found both");
-        // A truncate event has neither row.
+        // A truncate event has neither a `before` nor an `after` row.
         let row = match std::mem::take(&mut event.values_mut()[index]) {
             Value::Null => return Ok(None),
             Value::Struct(row) if row.has_fields_of(&schema.fields()[index].schema) => row,

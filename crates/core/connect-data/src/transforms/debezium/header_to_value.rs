@@ -19,9 +19,9 @@ pub(in crate::transforms) struct HeaderToValue {
 
 struct Insertion {
     header: Arc<str>,
-    /// With dots between the names of nested structs.
+    /// The target field, with dots between the names of nested structs.
     path: Arc<str>,
-    /// By the schema of the header, and then by that of the value.
+    /// The header's schema, and the output schemas for it, keyed by the value's schema.
     schemas: (Schema, SchemaCache<Schema>),
 }
 
@@ -92,7 +92,7 @@ fn extend_schema(schema: &Schema, path: &str, new: &Schema, is_optional: bool) -
     struct_like(schema).optional_if(is_optional).fields(fields).try_build()
 }
 
-/// `schema` is from [`extend_schema`]. A nested struct that is null stays null.
+/// Inserts `new` at `path`. `schema` is from [`extend_schema`]. A nested struct that is null stays null.
 fn extend_value(original: Struct, schema: &Schema, path: &str, new: Value) -> Struct {
     let mut values = original.into_values();
     if let Some((name, rest)) = path.split_once('.') {

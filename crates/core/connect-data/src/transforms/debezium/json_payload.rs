@@ -24,7 +24,7 @@ impl JsonPayload {
         if let Value::Struct(expanded) = convert(value, &schema) { Some(expanded) } else { None }
     }
 
-    /// The schema of all values in one position; none if the position is left out.
+    /// Infers the common schema of the values at one JSON path; `None` if that field is omitted.
     fn infer(self, name: &str, values: &[&Value]) -> Result<Option<Schema>, MixedTypes> {
         let present: Vec<&Value> = values.iter().copied().filter(|value| !value.is_null()).collect();
         let type_of = |value: &Value| match value {

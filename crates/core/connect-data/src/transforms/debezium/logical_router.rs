@@ -20,13 +20,13 @@ const MAX_ROUTES: usize = 4096;
 pub(in crate::transforms) type ByLogicalTableRouter = LogicalRouter<true>;
 pub(in crate::transforms) type ToLogicalTopicRouter = LogicalRouter<false>;
 
-/// The two classes differ only in the default name of the key's new field.
+/// Implements `ByLogicalTableRouter` and `ToLogicalTopicRouter`, which differ only in the default name of the key's new field.
 pub(in crate::transforms) struct LogicalRouter<const BY_TABLE: bool> {
     topics: Replacement,
     key_field: Option<Field>,
     identifiers: Option<Replacement>,
     names: Adjustment,
-    /// By the original topic. None if it does not match.
+    /// The route of each original topic; `None` if the topic does not match the regex.
     routes: BTreeMap<Arc<str>, Option<Route>>,
 }
 
@@ -148,7 +148,7 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
     }
 }
 
-/// MongoDB's events have text in these fields.
+/// Whether the field is a `before` or `after` struct. In MongoDB's events these fields are strings.
 fn is_row(field: &Field) -> bool {
     matches!(&*field.name, "before" | "after") && !field.schema.fields().is_empty()
 }

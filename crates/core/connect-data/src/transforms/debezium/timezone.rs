@@ -15,7 +15,7 @@ const MILLIS: i64 = 1_000;
 const MICROS: i64 = 1_000_000;
 const NANOS: i64 = 1_000_000_000;
 
-/// What the name in a rule is compared with.
+/// Whether an include or exclude rule matches the topic name, the table name or either.
 #[derive(Clone, Copy)]
 enum Subject {
     Topic,
@@ -118,7 +118,7 @@ impl TimezoneConverter {
         (is_row || (block == "source" && names_source())) && is_listed == self.is_include_list
     }
 
-    /// None for other types, and for values such as null and infinity that are the same in every zone.
+    /// Converts a temporal value to the target zone. `None` for other types, and for zone-independent values such as null and infinity.
     fn convert(&self, block: &str, field: &Field, value: &Value, event_time: Timestamp) -> Option<Value> {
         let instant = |count: i64, per_second: i64| Timestamp::from_second(count.div_euclid(per_second)).ok();
         let from_local = |count: i64, per_second: i64| {
