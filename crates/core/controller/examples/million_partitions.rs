@@ -103,7 +103,7 @@ impl Measured {
         );
     }
 
-    /// Decides, encodes and applies. As in a node, the state before a batch is kept until that is applied.
+    /// Runs an operation, and encodes and applies its records. As in a node, the previous state is kept until each batch is applied.
     fn ask<O: Operation>(&mut self, operation: &O) -> O::Answer {
         let next_offset = self.end();
         let context = Context { now_ms: 0, next_offset, random: [next_offset.0.unsigned_abs(), 1] };

@@ -17,12 +17,12 @@ pub struct ConfigReplacement {
     pub configs: BTreeMap<String, String>,
 }
 
-/// AlterConfigs, by resource.
+/// An AlterConfigs request, grouped by resource.
 #[derive(Clone, Debug)]
 pub struct AlterConfigs {
     /// The new configuration of each resource.
     pub replacements: Vec<ConfigReplacement>,
-    /// The options of the request.
+    /// The options of the AlterConfigs request.
     pub mode: AlterMode,
 }
 

@@ -1,4 +1,4 @@
-//! The only way in which the replicated state changes.
+//! Applies metadata records, which is the only way to change the controller's replicated state.
 
 use std::fmt;
 

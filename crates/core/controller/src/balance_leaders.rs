@@ -8,12 +8,12 @@ use crate::election::MAX_PERIODIC_ELECTIONS;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;
 
-/// Runs every [`ControllerConfig::balance_interval_ms`](crate::ControllerConfig::balance_interval_ms).
+/// The preferred leader election, run every [`ControllerConfig::balance_interval_ms`](crate::ControllerConfig::balance_interval_ms).
 #[derive(Clone, Copy, Debug)]
 pub struct BalanceLeaders;
 
 impl Controller {
-    /// The result is whether more elections may be pending.
+    /// Elects preferred leaders. The result is whether more elections may be pending.
     pub(crate) fn balance_leaders(&self) -> Decision<bool> {
         let mut records = Vec::new();
         let is_imbalanced = |partition: &Partition| {

@@ -87,7 +87,7 @@ impl ControllerConfig {
         self.node_value("delete.topic.enable") != Value::Boolean(false)
     }
 
-    /// A number that is taken from `dynamic` if that is valid, else from the node's file.
+    /// A numeric setting: the `dynamic` value if it is valid, else the value in the node's configuration file.
     pub(crate) fn number_or(&self, key: &str, dynamic: Option<&str>, fallback: i64) -> i64 {
         let parse = |row: &Definition| match dynamic.map(|text| row.parse(text)) {
             Some(Ok(config::Value::Integer(number))) => Some(number),

@@ -32,7 +32,7 @@ use crate::topic_name;
 /// The maximum number of partitions per request (`ReplicationControlManager.MAX_PARTITIONS_PER_BATCH`).
 const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
 
-/// Kafka's error message, followed by the limit.
+/// The error for too many partitions in a request: Kafka's message, followed by the limit.
 pub(crate) fn too_many_partitions() -> ApiError {
     let message = format!(
         "Excessively large number of partitions per request. The limit is {MAX_PARTITIONS_PER_REQUEST}."

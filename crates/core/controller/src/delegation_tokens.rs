@@ -33,7 +33,7 @@ pub struct CreateDelegationToken {
     pub wall_clock_ms: i64,
 }
 
-/// A new token.
+/// A newly created delegation token.
 pub struct CreatedToken {
     /// The record that is stored in the metadata log.
     pub token: DelegationTokenRecord,
@@ -53,10 +53,10 @@ pub struct TokenChange {
     pub wall_clock_ms: i64,
 }
 
-/// Returns the new expiry time. A period of zero or less means the configured maximum.
+/// Renews a token and returns its new expiry time. A period of zero or less means the configured maximum.
 pub struct RenewDelegationToken(pub TokenChange);
 
-/// Returns the new expiry time. A negative period removes the token.
+/// Sets a token's expiry time and returns it. A negative period removes the token.
 pub struct ExpireDelegationToken(pub TokenChange);
 
 /// Returns the number of tokens removed; more expired tokens may remain.

@@ -11,15 +11,15 @@ use crate::state::Controller;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i8)]
 pub enum ConfigSource {
-    /// Set on the topic.
+    /// The value is set on the topic.
     Topic = 1,
-    /// Set dynamically on the broker.
+    /// The value is set dynamically on the broker.
     DynamicBroker = 2,
-    /// Set dynamically for all brokers.
+    /// The value is set dynamically for all brokers.
     DynamicDefaultBroker = 3,
-    /// Set in the broker's file.
+    /// The value is set in the broker's properties file.
     StaticBroker = 4,
-    /// Kafka's default.
+    /// The value is Kafka's default.
     Default = 5,
 }
 

@@ -12,12 +12,12 @@ use crate::election::{MAX_PERIODIC_ELECTIONS, empty_replicas};
 use crate::partition_change::PartitionChange;
 use crate::state::Controller;
 
-/// The controller has become active, or `unclean.leader.election.interval.ms` has passed.
+/// Elects leaders for leaderless partitions, at controller activation and every `unclean.leader.election.interval.ms`.
 #[derive(Clone, Copy, Debug)]
 pub struct ElectMissingLeaders;
 
 impl Controller {
-    /// The result is whether more elections may be pending.
+    /// Elects leaders for leaderless partitions. The result is whether more elections may be pending.
     pub(crate) fn elect_missing_leaders(&self) -> Decision<bool> {
         let places = self.led_by(NodeId::NONE);
         let changes = self.with_rules(&places).filter_map(|(rules, index, partition)| {

@@ -10,7 +10,7 @@ use headwater_protocol::metadata::MetadataRecord;
 /// The level of the quorum's protocol (KIP-853). It lives in control records of the log, not in the image.
 pub const KRAFT_VERSION: &str = "kraft.version";
 
-/// Whether partitions have eligible leader replicas (KIP-966).
+/// The feature that enables eligible leader replicas (KIP-966).
 pub const ELIGIBLE_LEADER_REPLICAS: &str = "eligible.leader.replicas.version";
 
 /// Every feature that Kafka 4.4 knows, with the levels that are implemented here.
@@ -62,7 +62,7 @@ pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Res
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnsupportedFeature {
     pub name: String,
-    /// The finalized level.
+    /// The feature's finalized level.
     pub level: i16,
     /// The supported range of levels.
     pub supported: VersionRange,
@@ -102,7 +102,7 @@ pub(crate) fn check(name: &str, level: i16) -> Result<(), UnsupportedFeature> {
     }
 }
 
-/// The finalized levels with which registrations are compared.
+/// The finalized feature levels, including `kraft.version`, that a registering broker must support.
 pub(crate) fn finalized(image: &Image, kraft_version: i16) -> BTreeMap<String, i16> {
     let mut levels: BTreeMap<String, i16> =
         image.features.iter().map(|(name, level)| (name.to_owned(), level)).collect();

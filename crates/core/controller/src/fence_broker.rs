@@ -13,11 +13,11 @@ use crate::election::AvailabilityChange;
 use crate::sessions::Soft;
 use crate::state::Controller;
 
-/// Runs at [`Controller::next_expiry_ms`].
+/// Fences a broker whose session has expired. Runs at [`Controller::next_expiry_ms`].
 #[derive(Clone, Copy, Debug)]
 pub struct FenceStaleBroker;
 
-/// The process of a broker has ended. If that is wrong, its next heartbeat unfences it.
+/// Fences a broker whose process appears to have exited. If it is alive, its next heartbeat unfences it.
 #[derive(Clone, Copy, Debug)]
 pub struct FenceDeadBroker {
     pub broker: NodeId,
@@ -26,7 +26,7 @@ pub struct FenceDeadBroker {
 }
 
 impl Controller {
-    /// The result is whether to run the operation again.
+    /// Handles one expired broker session. The result is whether to run the operation again.
     pub(crate) fn fence_stale_broker(&self, context: &Context) -> Decision<bool> {
         let (now_ms, timeout_ms) = (context.now_ms, self.config.session_timeout_ms());
         let mut records = Vec::new();
@@ -55,7 +55,7 @@ impl Controller {
         decision
     }
 
-    /// The result is whether the broker was unfenced until now.
+    /// Fences a broker whose process has exited. The result is whether it was unfenced until now.
     pub(crate) fn fence_dead_broker(
         &self,
         FenceDeadBroker { broker, epoch }: FenceDeadBroker,

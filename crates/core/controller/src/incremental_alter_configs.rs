@@ -16,9 +16,9 @@ use crate::state::Controller;
 /// An operation on a setting (`AlterConfigOp.OpType`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlterConfigOp {
-    /// Sets the value.
+    /// Sets the setting to the given value.
     Set,
-    /// Removes the override.
+    /// Deletes the setting, so that its default applies.
     Delete,
     /// Adds entries to a list.
     Append,
@@ -39,7 +39,7 @@ impl AlterConfigOp {
         }
     }
 
-    /// The wire code.
+    /// The operation's code in an IncrementalAlterConfigs request.
     #[must_use]
     pub const fn code(self) -> i8 {
         match self {
@@ -77,7 +77,7 @@ pub struct AlterMode {
     pub direct: bool,
 }
 
-/// IncrementalAlterConfigs, by resource.
+/// An IncrementalAlterConfigs request, grouped by resource.
 #[derive(Clone, Debug)]
 pub struct IncrementalAlterConfigs {
     pub changes: Vec<ConfigChange>,

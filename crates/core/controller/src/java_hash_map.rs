@@ -1,7 +1,7 @@
 //! The iteration order of a `java.util.HashMap`. Where Kafka stops at the first invalid entry of such a map, the order determines which
 //! error it reports.
 
-/// `String.hashCode`.
+/// Java's `String.hashCode`, as an unsigned number.
 #[must_use]
 pub fn text_hash(text: &str) -> u32 {
     headwater_java::string_hash(text).cast_unsigned()

@@ -15,7 +15,7 @@ use crate::state::Controller;
 pub struct LowerFeatures(pub Waivers);
 
 impl Controller {
-    /// The result lists the lowered features with their previous levels.
+    /// Lowers the unsupported features in `headwater.lower.features` to 0. Returns them with their previous levels.
     pub(crate) fn lower_features(&self, waivers: &Waivers) -> Decision<Vec<UnsupportedFeature>> {
         let mut lowered = features::unsupported(&self.state.image);
         lowered.retain(|feature| waives(waivers, feature));

@@ -116,7 +116,7 @@ impl PartitionQuota {
         self.0.as_ref().map_or(0, |it| i32::try_from(it.wait.as_millis()).unwrap_or(i32::MAX))
     }
 
-    /// The soft change that stores the updated token bucket.
+    /// The change to unreplicated state that stores the updated token bucket.
     pub(crate) fn soft(self) -> Vec<Soft> {
         let remembered = self.0.map(|it| Soft::PartitionsCounted {
             shared_by: (it.limit.user, it.limit.client_id),

@@ -43,7 +43,7 @@ impl Controller {
         })
     }
 
-    /// `ReplicationControlManager.validateManualPartitionAssignment`.
+    /// Validates a manual replica assignment (`ReplicationControlManager.validateManualPartitionAssignment`).
     ///
     /// # Errors
     /// Kafka's message, for `INVALID_REPLICA_ASSIGNMENT`.

@@ -225,7 +225,8 @@ impl<'a> PartitionChange<'a> {
         self.target_adding.clear();
     }
 
-    /// The record, or `None` when nothing changes. `default_directory` names the directory of a replica that has none.
+    /// Builds the `PartitionChangeRecord`; `None` if nothing changes. `default_directory` gives the log directory of a replica without
+    /// one.
     pub(crate) fn build(
         mut self,
         default_directory: &dyn Fn(NodeId) -> Uuid,

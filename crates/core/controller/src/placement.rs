@@ -65,7 +65,7 @@ impl Rack {
     }
 }
 
-/// The racks in placement order.
+/// The racks, in the order in which they get replicas.
 struct RackList {
     racks: Vec<Rack>,
     total: usize,

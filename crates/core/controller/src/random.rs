@@ -29,7 +29,7 @@ impl Random {
     pub(crate) fn below(&mut self, end: usize) -> usize {
         assert!(end > 0, "a range has a number in it");
         let wide = u128::from(splitmix(&mut self.0[0])) * end as u128;
-        // The high half of the product is below `end`.
+        // The high 64 bits of a random `u64` times `end` are always less than `end`.
         (wide >> 64) as usize
     }
 

@@ -12,10 +12,10 @@ use headwater_base::{NodeId, TopicPartition};
 use headwater_metadata::{Changes, Image, Partition};
 
 const EPOCH_MARGIN: i32 = 1_000_000;
-/// A million producer id blocks.
+/// The amount by which quorum recovery raises the next producer id: a million blocks.
 const PRODUCER_ID_MARGIN: i64 = 1_000_000_000;
 
-/// `image` with all counters raised. `None` if one would overflow.
+/// `image` with its leader epochs, partition epochs and next producer id raised by safety margins. `None` on overflow.
 #[must_use]
 pub fn advanced(image: &Image) -> Option<Image> {
     let next_producer_id = Some(image.next_producer_id.unwrap_or(0).checked_add(PRODUCER_ID_MARGIN)?);
@@ -103,7 +103,7 @@ mod tests {
 
     const TOPIC: Uuid = Uuid(500);
 
-    /// One partition for each pair of an ISR and eligible leader replicas.
+    /// A metadata image with one partition for each pair of an ISR and an ELR.
     fn image(leader_epoch: i32, partitions: &[(&[i32], &[i32])]) -> Image {
         let (mut image, mut changes) = (Image::default(), Changes::default());
         let topic = TopicRecord { name: "t".to_owned(), topic_id: TOPIC };

@@ -39,7 +39,7 @@ pub struct RegisterRemoteBroker {
     pub connected_epoch: Option<i64>,
 }
 
-/// Two processes cannot have the same listeners and the lock of the same directory.
+/// Whether the registration has the old incarnation's listeners and one of its log directories, which two live processes cannot share.
 fn takes_place_of(request: &BrokerRegistrationRequest, old: &BrokerRegistration) -> bool {
     let same_listeners = request.listeners.iter().all(|new| {
         old.listeners.get(&new.name).is_some_and(|old| (&old.host, old.port) == (&new.host, new.port))
@@ -63,7 +63,7 @@ impl Controller {
         RegisterRemoteBroker { request, connected_epoch }: &RegisterRemoteBroker,
     ) -> Decision<(BrokerRegistrationResponse, Option<ApiError>)> {
         let is_restart = self.state.image.cluster.broker(NodeId(request.broker_id)).is_some_and(|old| {
-            // The broker of this process needs no connection.
+            // A broker in the controller's own process has no connection, so a missing connection does not show that it has exited.
             old.id != self.config.node_id
                 && *connected_epoch != Some(old.epoch)
                 && takes_place_of(request, old)
@@ -71,7 +71,7 @@ impl Controller {
         self.register_broker(context, request, is_restart)
     }
 
-    /// `is_restart`: the previous incarnation is known to have exited, even if its session is still valid.
+    /// Registers a broker. With `is_restart`, its previous incarnation is known to have exited, even if its session is still valid.
     fn register_broker(
         &self,
         context: &Context,
@@ -156,7 +156,7 @@ impl Controller {
         Ok((records, epoch))
     }
 
-    /// `is_intact`: the broker has all records that its old incarnation has acknowledged.
+    /// Updates leaders and ISRs for a restarted broker. With `is_intact`, it has all records that its old incarnation acknowledged.
     fn end_incarnation(&self, broker: NodeId, is_intact: bool, records: &mut Vec<MetadataRecord>) {
         let in_sync = self.in_sync_on(broker);
         planted!(

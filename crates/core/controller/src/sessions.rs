@@ -13,7 +13,7 @@ use crate::mutation_quota::MutationQuotas;
 pub enum Soft {
     /// A broker contacted the controller, which renews its session.
     Contact {
-        /// The broker.
+        /// The id of the broker that made contact.
         broker: NodeId,
         /// The broker epoch.
         epoch: i64,
@@ -24,26 +24,26 @@ pub enum Soft {
     },
     /// A broker is in controlled shutdown. It may stop once the other brokers have replayed the last applied offset.
     ControlledShutdown {
-        /// The broker.
+        /// The id of the broker that is shutting down.
         broker: NodeId,
     },
     /// A broker's session is over.
     Gone {
-        /// The broker.
+        /// The id of the broker whose session has ended.
         broker: NodeId,
         /// The broker epoch.
         epoch: i64,
     },
     /// A broker's process seems to have ended. Its session is over, but unclean elections wait until it would have expired.
     PresumedDead {
-        /// The broker.
+        /// The id of the broker that is presumed dead.
         broker: NodeId,
         /// The broker epoch.
         epoch: i64,
     },
     /// A broker that was presumed dead is back, or its session would have expired by now.
     PresumptionEnded {
-        /// The broker.
+        /// The id of the broker that is no longer presumed dead.
         broker: NodeId,
     },
     /// Partitions were created or deleted by clients with a quota.
@@ -108,12 +108,12 @@ impl Sessions {
             Soft::PresumptionEnded { broker } => {
                 self.presumed_dead.remove(broker);
             }
-            // Handled by `MutationQuotas`.
+            // Quota usage is not session state; `MutationQuotas` applies it.
             Soft::PartitionsCounted { .. } => {}
         }
     }
 
-    /// Ends a session. Returns its last contact.
+    /// Ends a broker's session. Returns the time of its last contact.
     fn end(&mut self, broker: NodeId, epoch: i64) -> Option<i64> {
         let heard_ms = self.contacts.remove(&(broker, epoch));
         // Keep the liveness state if it may belong to a later incarnation.
@@ -176,7 +176,7 @@ impl crate::Controller {
         }
     }
 
-    /// Applies one of a decision's soft changes, after its records.
+    /// Applies one of a decision's changes to unreplicated state, after the decision's records.
     pub fn apply_soft(&mut self, soft: &Soft) {
         if let Soft::PartitionsCounted { shared_by, left, now_ms } = soft {
             self.mutations.apply(self.config.mutation_windows(), shared_by, *left, *now_ms);

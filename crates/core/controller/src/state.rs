@@ -38,7 +38,7 @@ pub(crate) struct State {
     pub(crate) in_sync: OrdSet<IndexEntry>,
     /// Every eligible leader replica.
     pub(crate) eligible: OrdSet<IndexEntry>,
-    /// Every partition under its leader; under [`NodeId::NONE`] those without one.
+    /// All partitions, indexed by leader. Leaderless partitions are under [`NodeId::NONE`].
     pub(crate) led: OrdSet<IndexEntry>,
     /// Every partition whose reassignment is not complete: topic, index.
     pub(crate) reassigning: OrdSet<(Uuid, PartitionIndex)>,
@@ -123,7 +123,7 @@ fn all_of(broker: NodeId) -> std::ops::RangeInclusive<IndexEntry> {
 }
 
 impl Controller {
-    /// A controller before the first record.
+    /// Creates a controller with empty metadata.
     #[must_use]
     pub fn new(config: ControllerConfig) -> Self {
         Self::from_image(config, Image::default())
@@ -194,7 +194,7 @@ impl Controller {
         self.state.led.range(all_of(broker)).next().is_some()
     }
 
-    /// The broker epochs that registrations have now.
+    /// The current epoch of each registered broker.
     #[must_use]
     pub fn broker_epochs(&self) -> BTreeMap<NodeId, i64> {
         self.state.image.cluster.brokers().map(|broker| (broker.id, broker.epoch)).collect()

@@ -15,12 +15,12 @@ pub fn is_internal(topic: &str) -> bool {
 /// The maximum length, which leaves room for the partition index and a suffix in a directory name.
 pub const MAX_NAME_LENGTH: usize = 249;
 
-/// Checks a name.
+/// Validates a topic name.
 ///
 /// # Errors
 /// Kafka's message, for `INVALID_TOPIC_EXCEPTION`.
 pub fn validate(name: &str) -> Result<(), String> {
-    // Java counts UTF-16 units.
+    // Count the length in UTF-16 units, as Java does.
     let length = name.encode_utf16().count();
     let reason = if name.is_empty() {
         "the empty string is not allowed".to_owned()

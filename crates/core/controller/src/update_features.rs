@@ -57,7 +57,7 @@ fn invalid(feature: &str, level: i16, why: &str) -> ApiError {
     ApiError::new(ErrorCode::InvalidUpdateVersion, message)
 }
 
-/// Why a node cannot have a level (`QuorumFeatures.reasonNotSupported`).
+/// The reason why a node does not support a feature level, if any (`QuorumFeatures.reasonNotSupported`).
 fn reason_not_supported(level: i16, who: &str, range: VersionRange) -> Option<String> {
     if range.contains(level) {
         return None;
@@ -130,7 +130,7 @@ impl Controller {
         decision
     }
 
-    /// `metadata_version` is the version in effect after the request.
+    /// Validates one feature update and adds it to `updated`. `metadata_version` is the version in effect after the request.
     fn update_feature(
         &self,
         update: &FeatureUpdateKey,

@@ -49,7 +49,7 @@ fn refused(error: &ApiError) -> String {
     error.to_string()
 }
 
-/// `create-acls`, and an ACL in each line.
+/// Runs the script command `create-acls`, which has one ACL per line.
 pub fn create(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> {
     let acls = command[1..].iter().map(|words| acl(words)).collect();
     let line =
@@ -57,7 +57,7 @@ pub fn create(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String
     world.run(CreateAcls(acls)).map(|results| results.into_iter().map(line).collect())
 }
 
-/// `delete-acls`, and a filter in each line.
+/// Runs the script command `delete-acls`, which has one filter per line.
 pub fn delete(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> {
     let filters = command[1..].iter().map(|words| filter(words)).collect();
     let line = |result: Result<Vec<AclBinding>, ApiError>| match result {

@@ -29,7 +29,7 @@ fn check(name: &str) {
         if command[0][0] == "create" {
             let response = world.run(requests::create_request(command)).answer;
             let lines = requests::create_answer(command, &response, &mut world.ids);
-            // Kafka does not name the limit. `limits.rs` checks that we do.
+            // Kafka's error message omits the partition limit. `limits.rs` checks that ours includes it.
             lines.into_iter().map(|line| line.replace(" The limit is 10000.", "")).collect()
         } else {
             let response = world.run(requests::delete_request(command, &world.ids)).answer;

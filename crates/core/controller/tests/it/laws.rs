@@ -36,7 +36,7 @@ pub fn invariants(controller: &Controller) {
     }
 }
 
-/// The record as it comes back from the log.
+/// Encodes and decodes a record, as a round trip through the metadata log does.
 fn through_bytes(record: &MetadataRecord, version: MetadataVersion) -> MetadataRecord {
     let mut writer = Writer::new();
     record.encode_value(&mut writer, version.record_version(record)).expect("can be encoded");

@@ -33,7 +33,7 @@ fn topic(name: &str, num_partitions: i32) -> CreatableTopic {
     }
 }
 
-/// The error message of the first topic.
+/// Creates topics and returns the error message of the first one.
 fn create(world: &mut World, topics: Vec<CreatableTopic>, validate_only: bool) -> Option<String> {
     let request = CreateTopicsRequest { topics, validate_only, ..CreateTopicsRequest::default() };
     world.run(request).answer.topics.remove(0).error_message

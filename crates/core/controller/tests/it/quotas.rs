@@ -45,7 +45,7 @@ fn creation(name: &str, num_partitions: i32) -> CreateTopicsRequest {
     CreateTopicsRequest { topics: vec![topic], ..CreateTopicsRequest::default() }
 }
 
-/// Returns the error code and the throttle time.
+/// Creates a topic as `user`. Returns the error code and the throttle time.
 fn create(world: &mut World, user: &str, knows_refusal: bool, name: &str, partitions: i32) -> (i16, i32) {
     let answer = world.run(by(user, knows_refusal, creation(name, partitions))).answer;
     (answer.topics[0].error_code, answer.throttle_time_ms)

@@ -29,7 +29,7 @@ pub fn number<T: std::str::FromStr>(text: &str) -> T {
     text.parse().unwrap_or_else(|_| panic!("{text:?} is no number"))
 }
 
-/// One request from all lines of a command.
+/// Builds a CreateTopics request from the lines of a script command.
 pub fn create_request(command: &[Vec<String>]) -> CreateTopicsRequest {
     CreateTopicsRequest {
         topics: command[1..].iter().map(|words| creatable(words)).collect(),
@@ -98,7 +98,7 @@ pub fn create_answer(command: &[Vec<String>], response: &CreateTopicsResponse, i
 
 const UNKNOWN_HIGH: u128 = 77 << 64;
 
-/// The request and its version.
+/// Builds a DeleteTopics request from a script command.
 pub fn delete_request(command: &[Vec<String>], ids: &Ids) -> DeleteTopics {
     let version: i16 = value(&command[0], "version").map_or(6, number);
     let mut request = DeleteTopicsRequest::default();
@@ -120,12 +120,12 @@ pub fn delete_request(command: &[Vec<String>], ids: &Ids) -> DeleteTopics {
     DeleteTopics { request, version }
 }
 
-/// The response as sorted lines.
+/// Formats a DeleteTopics response as sorted lines.
 pub fn delete_answer(command: &[Vec<String>], response: &DeleteTopicsResponse, ids: &Ids) -> Vec<String> {
     let version: i16 = value(&command[0], "version").map_or(6, number);
     let line = |result: &headwater_protocol::messages::delete_topics_response::DeletableTopicResult| {
         let name = result.name.as_deref().map_or("null".to_owned(), short_name);
-        // Older versions have neither id nor message.
+        // Older DeleteTopics responses have no topic id or error message.
         let id = if version >= 6 { result.topic_id } else { Uuid::ZERO };
         let message = if version >= 5 { result.error_message.clone() } else { None };
         format!("{name} {}: {}", id_name(id, ids), error(result.error_code, &message))

@@ -1,4 +1,4 @@
-//! The scripts of `testdata`.
+//! Runs the controller test scripts in `testdata`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -241,7 +241,7 @@ fn decided(world: &mut World, command: &[Vec<String>]) -> Decision<Vec<String>> 
     }
 }
 
-/// `[level=N] [FEATURE.version=N]… [KEY=VALUE]…`
+/// Parses bootstrap metadata from `[level=N] [FEATURE.version=N]… [KEY=VALUE]…`.
 fn bootstrap(words: &[String]) -> Bootstrap {
     let (mut level, mut features, mut configs) = (MetadataVersion::DEFAULT, BTreeMap::new(), BTreeMap::new());
     for (key, value) in words[1..].iter().filter_map(|word| word.split_once('=')) {
@@ -256,7 +256,7 @@ fn bootstrap(words: &[String]) -> Bootstrap {
     Bootstrap::new(level, &features, &configs)
 }
 
-/// `add USER MECHANISM [iterations=N]` and `delete USER MECHANISM`.
+/// Builds a SCRAM request from the script lines `add USER MECHANISM [iterations=N]` and `delete USER MECHANISM`.
 fn scram_request(command: &[Vec<String>]) -> AlterUserScramCredentialsRequest {
     let mut request = AlterUserScramCredentialsRequest::default();
     for words in &command[1..] {
@@ -278,7 +278,7 @@ fn scram_request(command: &[Vec<String>]) -> AlterUserScramCredentialsRequest {
     request
 }
 
-/// The epoch of a command, or else the one that the broker has.
+/// The broker epoch given in a script command, or else the broker's registered epoch.
 pub fn epoch(world: &World, words: &[String], broker_id: i32) -> i64 {
     let known = || world.controller.broker_epochs().get(&headwater_base::NodeId(broker_id)).copied();
     value(words, "epoch").map_or_else(|| known().unwrap_or(-1), number)
@@ -311,7 +311,7 @@ fn alter_mode(words: &[String]) -> AlterMode {
     AlterMode { validate_only: flag(words, "validate"), direct: flag(words, "direct") }
 }
 
-/// Lines: directory or `lost`, topic, partitions.
+/// Builds an AssignReplicasToDirs request. Each script line has a directory or `lost`, a topic and partitions.
 fn assignments(world: &World, command: &[Vec<String>]) -> AssignReplicasToDirsRequest {
     let broker_id = number(&command[0][1]);
     let epoch = world.controller.broker_epochs().get(&headwater_base::NodeId(broker_id)).copied();

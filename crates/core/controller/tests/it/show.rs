@@ -1,4 +1,4 @@
-//! Records and state as short lines.
+//! Formats metadata records and controller state as short lines for test scripts.
 
 use std::collections::BTreeMap;
 
@@ -39,7 +39,6 @@ impl Names {
         self.0.get(&id).map_or("?", String::as_str)
     }
 
-    /// One record.
     pub fn show(&self, record: &MetadataRecord) -> String {
         use MetadataRecord as R;
         match record {

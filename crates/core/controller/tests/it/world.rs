@@ -102,7 +102,7 @@ impl World {
     }
 }
 
-/// Directory n of the scripts.
+/// The id of the log directory that test scripts call by this number.
 pub fn directory(number: i32) -> Uuid {
     Uuid(1_000 + u128::from(number.unsigned_abs()))
 }

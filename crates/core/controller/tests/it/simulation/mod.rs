@@ -12,7 +12,7 @@ use headwater_base::PlantedBug;
 use invariants::Violation;
 use play::Play;
 
-/// A planted bug must be found within so many seeds.
+/// The simulation must detect each deliberately injected bug within this many seeds.
 const SEEDS_FOR_A_BUG: u64 = 200;
 
 fn first_violation(seeds: u64, planted: PlantedBug) -> Option<(u64, Violation)> {

@@ -34,7 +34,7 @@ const TOPICS: [&str; 3] = [
     "available partitions=1 factor=2 unclean.leader.election.enable=true",
 ];
 
-/// The process of a broker, or the next one while none runs.
+/// The state of a simulated broker's current process, or of its next one while the broker is down.
 #[derive(Default)]
 struct Process {
     incarnation: u32,
