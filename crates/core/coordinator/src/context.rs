@@ -42,7 +42,7 @@ pub struct ChangedTopics {
 }
 
 impl ChangedTopics {
-    /// Adds later changes.
+    /// Merges in the topic changes of a later metadata update.
     pub fn extend(&mut self, later: ChangedTopics) {
         self.names.extend(later.names);
         self.created |= later.created;

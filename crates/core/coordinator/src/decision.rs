@@ -35,7 +35,7 @@ pub struct Ticket<A> {
 }
 
 impl<A: Send + 'static> Ticket<A> {
-    /// The driver must use each ticket number only once.
+    /// Creates a handle for a pending request. The caller must use each number only once.
     #[must_use]
     pub fn new(number: u64) -> Self {
         Self { number, answer: PhantomData }
@@ -68,10 +68,10 @@ impl<A> fmt::Debug for Ticket<A> {
     }
 }
 
-/// A response, and the ticket number of its request.
+/// A response, and the number that identifies its pending request.
 #[derive(Debug)]
 pub struct Reply {
-    /// The ticket's number.
+    /// The number of the [`Ticket`] that identifies the pending request.
     pub ticket: u64,
     answer: Box<dyn Any + Send>,
 }
@@ -91,7 +91,7 @@ pub struct TransactionalWrite {
     pub producer_epoch: ProducerEpoch,
 }
 
-/// The outcome of an operation: records, responses, soft changes, events and effects.
+/// The outcome of an operation: records, responses, in-memory changes, events and effects.
 pub struct Decision<M: Machine> {
     /// Records to append: as one batch, except for the `independent` ones.
     pub records: Vec<M::Record>,
@@ -125,7 +125,7 @@ impl<M: Machine> Default for Decision<M> {
 }
 
 impl<M: Machine> Decision<M> {
-    /// A decision with only a response.
+    /// An outcome that sends a response and writes no records.
     #[must_use]
     pub fn answer<A: Send + 'static>(ticket: Ticket<A>, answer: A) -> Self {
         Self { replies: vec![ticket.reply(answer)], ..Self::default() }

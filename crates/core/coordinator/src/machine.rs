@@ -37,13 +37,13 @@ pub trait Machine: Default + Send + 'static {
     /// Applies the end of a producer's transaction.
     fn apply_transaction_end(&mut self, _producer: ProducerId, _committed: bool) {}
 
-    /// Applies one of a decision's soft changes, after its records.
+    /// Applies one of a decision's in-memory changes, after the decision's records.
     fn apply_soft(&mut self, soft: Self::Soft);
 
     /// Called after the log is loaded, when this node becomes the coordinator. Sets the deadlines of work in progress.
     fn loaded(&mut self, _context: &Context<'_, Self::Config>) {}
 
-    /// The metadata in the context has changed.
+    /// Called when a cluster metadata update has changed topics.
     fn topics_changed(&mut self, _context: &Context<'_, Self::Config>, _changed: &ChangedTopics) {}
 
     /// When [`Machine::expire`] is due, in monotonic milliseconds.

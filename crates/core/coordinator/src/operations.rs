@@ -1,4 +1,4 @@
-//! The table of a machine's operations.
+//! The macro that maps a coordinator's operations to their handlers.
 
 /// Implements [`Operation`](crate::Operation) for a machine's operations. Each row has the operation type, the response type, the key
 /// and the handler.
