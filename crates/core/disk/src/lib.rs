@@ -40,7 +40,7 @@ pub struct DirEntry {
 /// How large a file system is, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Space {
-    /// Total capacity.
+    /// The total capacity of the file system.
     pub total: u64,
     /// Space available to this process.
     pub free: u64,
@@ -89,7 +89,7 @@ pub trait Disk: Send + Sync {
 
 /// An open file. All methods take positions, so one handle may serve many threads.
 pub trait DiskFile: Send + Sync {
-    /// Length in bytes.
+    /// The file's length in bytes.
     fn len(&self) -> io::Result<u64>;
     /// Whether the file has no bytes.
     fn is_empty(&self) -> io::Result<bool> {

@@ -26,10 +26,10 @@ impl SplitMix64 {
     }
 }
 
-/// Which operations a [`Fault`] hits.
+/// The disk operations that an injected [`Fault`] makes fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultKind {
-    /// `read_at`.
+    /// Calls of `read_at` fail.
     Read,
     /// `write_at` and `write_vectored_at`. A prefix of the bytes may be written.
     Write,
@@ -44,7 +44,7 @@ pub enum FaultKind {
 pub struct Fault {
     /// The kind of operation that fails.
     pub kind: FaultKind,
-    /// Only operations on paths that contain this; empty for all.
+    /// Only operations on paths that contain this string fail. An empty string matches all paths.
     pub path: String,
     /// Number of matching operations that succeed before the first failure.
     pub after: u64,
@@ -71,7 +71,7 @@ pub struct DiskStats {
     pub file_syncs: u64,
     /// Calls of `sync_dir`.
     pub dir_syncs: u64,
-    /// All calls that change something, syncs included.
+    /// The number of calls that modify the disk, including syncs.
     pub changes: u64,
 }
 
@@ -92,7 +92,7 @@ pub(super) struct State {
     ignores_case: bool,
 }
 
-/// Clones share one disk; [`MemDisk::fork`] copies it.
+/// An in-memory disk. Clones share its contents; [`MemDisk::fork`] copies them.
 #[derive(Clone)]
 pub struct MemDisk {
     state: Arc<Mutex<State>>,
@@ -124,7 +124,7 @@ impl MemDisk {
         Self { state: Arc::new(Mutex::new(state)) }
     }
 
-    /// Finds existing names in any case from now on, as the default file system of macOS does.
+    /// Makes file name lookups case-insensitive, like the default file system of macOS.
     pub fn ignore_case(&self) {
         self.lock().ignores_case = true;
     }
