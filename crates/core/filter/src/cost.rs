@@ -8,14 +8,14 @@ use cel::{IdedExpr, Value};
 
 use crate::expression::entries;
 
-/// About a million steps, or as many bytes.
+/// The cost limit of an expression per record: about a million evaluation steps, or 64 MiB copied or compared.
 const MAX_COST: u64 = 64 << 20;
 /// The cost of evaluating one node, and the size of a value apart from its content.
 const STEP: u64 = 64;
 /// A regular expression's cost per byte of text.
 const MATCH: u64 = 16;
 
-/// Bounds that hold for a value and for every value inside it.
+/// Upper bounds on the size of a value and of every value nested in it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shape {
     bytes: u64,
@@ -29,7 +29,7 @@ pub(crate) struct Shape {
 
 impl Shape {
     pub(crate) const SCALAR: Self = Self { bytes: STEP, items: 0, element: 0, text: STEP };
-    /// An expression that is too costly for such a record is refused at once.
+    /// The size of a typical record. An expression that is too costly for it is rejected when it is compiled.
     pub(crate) const TYPICAL: Self = Self { bytes: 2_000, items: 20, element: 200, text: 100 };
 
     fn text(length: usize) -> Self {
@@ -78,7 +78,7 @@ impl Shape {
     }
 }
 
-/// `record` bounds each of the record's variables.
+/// Whether the expression's estimated cost is within the limit. `record` bounds the size of each record variable.
 pub(crate) fn is_within_limit(expression: &IdedExpr, record: Shape) -> bool {
     let mut estimate = Estimate { record, locals: Vec::new(), cost: 0 };
     estimate.visit(expression);
@@ -142,7 +142,7 @@ impl<'a> Estimate<'a> {
         shape
     }
 
-    /// The accumulator counts as a scalar in each step: `map` and `filter` append to it in place.
+    /// Estimates the cost of a CEL macro. Its accumulator counts as a scalar in each step, because `map` and `filter` append in place.
     fn comprehension(&mut self, macro_call: &'a ComprehensionExpr) -> Shape {
         let range = self.visit(&macro_call.iter_range);
         let before = std::mem::take(&mut self.cost);

@@ -29,7 +29,7 @@ const FUNCTIONS: [&str; 11] = [
 ];
 const TYPE_NAMES: [&str; 10] =
     ["bool", "int", "uint", "double", "string", "bytes", "list", "map", "null_type", "type"];
-/// Parsing and evaluation are recursive.
+/// The maximum nesting depth of an expression, because parsing and evaluation are recursive.
 const MAX_DEPTH: u16 = 32;
 const MAX_BRACKETS: usize = 8;
 const MAX_OPERATORS: usize = 100;
@@ -86,7 +86,7 @@ impl Expression {
     }
 }
 
-/// The parser's own limit on recursion does not count chains of operators, and its frames are large.
+/// Limits brackets and operators before parsing. The parser's recursion limit ignores operator chains, and its stack frames are large.
 fn check_size(text: &str) -> Result<(), String> {
     let (mut open, mut operators) = (0_usize, 0);
     for c in outside_quotes(text).chars() {
@@ -262,7 +262,7 @@ fn syntax_error(text: &str, errors: &ParseErrors) -> FilterError {
             span: 0..length,
         };
     }
-    // The parser goes on to list every token of the grammar.
+    // Drop the end of the parser's message, which lists every token of the grammar.
     let message = error.msg.split(" expecting ").next().unwrap_or_default();
     let message = if message.contains("<EOF>") { "The expression is incomplete." } else { message };
     FilterError { message: message.to_owned(), span }

@@ -35,14 +35,14 @@ use words::Words;
 /// The longest filter, in bytes.
 pub const MAX_LENGTH: usize = 2_000;
 
-/// A key or a value.
+/// A record's key or value, as input to a filter.
 #[derive(Clone, Copy, Debug, Default)]
 pub enum Data<'a> {
     #[default]
     Null,
     /// The record's own bytes. An expression sees a JSON object or array as such, other UTF-8 as a string, and the rest as bytes.
     Raw(&'a [u8]),
-    /// What the caller decoded them to.
+    /// The key or value, decoded to JSON by the caller.
     Json(&'a str),
 }
 
@@ -56,12 +56,12 @@ impl<'a> Data<'a> {
     }
 }
 
-/// What a filter sees of a record.
+/// The parts of a record that a filter can read.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Record<'a> {
     pub key: Data<'a>,
     pub value: Data<'a>,
-    /// Names and values. An expression sees the last header of each name.
+    /// The header names and values. An expression sees the last header of each name.
     pub headers: &'a [(&'a [u8], Option<&'a [u8]>)],
     pub partition: i32,
     pub offset: i64,
@@ -70,11 +70,11 @@ pub struct Record<'a> {
     pub size: usize,
 }
 
-/// Why a text is not a filter.
+/// An error in the text of a filter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FilterError {
     pub message: String,
-    /// The part that is wrong, in characters.
+    /// The character range of the error in the filter's text.
     pub span: Range<usize>,
 }
 
@@ -92,7 +92,7 @@ pub struct TooCostly;
 
 /// A parsed filter.
 pub enum Filter {
-    /// The empty text; it matches every record.
+    /// The empty filter, which matches every record.
     All,
     Words(Words),
     Key(String),
@@ -138,7 +138,7 @@ impl Filter {
         }
     }
 
-    /// Whether the result depends on the value.
+    /// Whether the filter reads the record's value.
     pub fn reads_value(&self) -> bool {
         match self {
             Self::All | Self::Key(_) => false,

@@ -4,7 +4,7 @@ use regex::bytes::{Regex, RegexBuilder};
 
 use crate::{FilterError, Record};
 
-/// Each word is one pass over a record.
+/// The maximum number of search words, because each takes one pass over a record.
 const MAX_WORDS: usize = 16;
 
 pub struct Words(Vec<Word>);
@@ -12,7 +12,7 @@ pub struct Words(Vec<Word>);
 struct Word {
     text: String,
     pattern: Regex,
-    /// Whether a JSON encoder may have escaped one of its characters, as Python's does with all but ASCII.
+    /// Whether a JSON encoder may have escaped a character of this word, as Python's does for non-ASCII characters.
     may_be_escaped: bool,
 }
 
