@@ -56,7 +56,7 @@ pub(crate) fn of_group(image: &Image, group: &str, key: &str, broker: &Bounded) 
     broker.of_group(own.and_then(|own| own.trim().parse().ok()))
 }
 
-/// `group.consumer.*`.
+/// The `group.consumer.*` settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerConfig {
     /// `group.consumer.session.timeout.ms`, with the bounds for group overrides.
@@ -78,7 +78,7 @@ pub struct ConsumerConfig {
 /// The default of a group setting, and the bounds for overrides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Bounded {
-    /// For groups without a value of their own.
+    /// The value for groups without an override.
     pub default: i32,
     /// Lower overrides are raised to this value.
     pub min: i32,
@@ -98,9 +98,9 @@ impl Bounded {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MigrationPolicy {
     Disabled,
-    /// From consumer to classic.
+    /// Only consumer groups may convert, to the classic protocol.
     Downgrade,
-    /// From classic to consumer.
+    /// Only classic groups may convert, to the consumer protocol.
     Upgrade,
     Bidirectional,
 }

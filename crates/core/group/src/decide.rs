@@ -55,7 +55,7 @@ pub struct Caller {
     pub principal: Principal,
 }
 
-/// JoinGroup.
+/// A JoinGroup request, with its sender and version.
 #[derive(Clone, Debug)]
 pub struct JoinGroup {
     pub request: JoinGroupRequest,
@@ -71,7 +71,7 @@ pub struct ConsumerGroupHeartbeat {
     pub caller: Caller,
 }
 
-/// TxnOffsetCommit.
+/// A TxnOffsetCommit request and its version.
 #[derive(Clone, Debug)]
 pub struct CommitTransactionalOffsets {
     /// The request, with topic ids resolved to names.
@@ -80,7 +80,7 @@ pub struct CommitTransactionalOffsets {
     pub version: i16,
 }
 
-/// OffsetCommit.
+/// An OffsetCommit request and its version.
 #[derive(Clone, Debug)]
 pub struct CommitOffsets {
     /// The request, with topic ids resolved to names.
@@ -94,7 +94,7 @@ pub struct CommitOffsets {
 pub struct FetchOffsets {
     /// The request, with topic ids resolved to names.
     pub request: OffsetFetchRequestGroup,
-    /// Only offsets that no open transaction can change.
+    /// Whether the fetch requires stable offsets, which no open transaction can change.
     pub stable: bool,
 }
 
@@ -124,7 +124,7 @@ pub struct DeleteGroup {
 /// Writes a record that changes nothing. The response waits for its commit, which proves that the coordinator was not deposed.
 #[derive(Clone, Debug)]
 pub struct ConfirmLeadership {
-    /// Selects the coordinator.
+    /// The group id, which selects the coordinator.
     pub group: String,
 }
 

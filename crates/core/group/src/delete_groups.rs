@@ -23,7 +23,7 @@ impl Shard {
         let error = match self.groups.get(id.as_str()) {
             None => ErrorCode::GroupIdNotFound,
             Some(group) if !group.is_empty() => ErrorCode::NonEmptyGroup,
-            // Its share state has to be deleted first, or it would stay for ever.
+            // A share group's state at the share coordinator must be deleted first, or it would never be removed.
             Some(Group::Share(group)) if group.has_state() => ErrorCode::CoordinatorNotAvailable,
             Some(_) => ErrorCode::None,
         };

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-/// The kinds of events.
+/// The kinds of group events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum EventKind {
     /// A rebalance begins.
@@ -36,7 +36,7 @@ impl EventKind {
         EventKind::Replaced,
     ];
 
-    /// The label in logs and metrics.
+    /// The event kind's label in logs and metrics.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -71,7 +71,7 @@ impl Limit {
     pub const ALL: [Limit; 5] =
         [Limit::Session, Limit::Rebalance, Limit::Sync, Limit::FirstJoin, Limit::Size];
 
-    /// The label in logs and metrics.
+    /// The label of this eviction cause in logs and metrics.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -91,7 +91,7 @@ pub struct Eviction {
     pub member: Arc<str>,
     /// `client.id`; empty if unknown.
     pub client: String,
-    /// The exceeded limit.
+    /// The timeout or group size limit that caused the eviction.
     pub limit: Limit,
     /// The limit in milliseconds, or in members for [`Limit::Size`].
     pub limit_value: i64,
@@ -154,7 +154,7 @@ pub struct GroupEvent {
     pub generation: i32,
     /// The details, if the event is an eviction.
     pub eviction: Option<Box<Eviction>>,
-    /// A human-readable reason.
+    /// A human-readable reason for the group event.
     pub reason: String,
 }
 
@@ -164,7 +164,6 @@ impl GroupEvent {
         Self { kind, group: Arc::clone(group), generation, eviction: None, reason: reason.into() }
     }
 
-    /// An eviction event.
     pub(crate) fn evicted(group: &Arc<str>, generation: i32, eviction: Eviction) -> Self {
         let reason = eviction.to_string();
         let eviction = Some(Box::new(eviction));

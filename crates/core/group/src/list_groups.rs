@@ -7,7 +7,7 @@ use crate::classic::CONSUMER;
 use crate::state::{Group, Shard};
 
 impl Group {
-    /// Kafka's name of the type.
+    /// Kafka's name for the group type.
     fn type_name(&self) -> &'static str {
         match self {
             Group::Share(_) => "share",

@@ -40,7 +40,7 @@ impl Machine for Shard {
     fn apply_soft(&mut self, soft: Soft) {
         match soft {
             Soft::Group(mut group) => {
-                // Keep `stored`, which only applying a record may change.
+                // Keep the group's copy of its latest log record, which only applying a record may change.
                 let stored = self.classic(&group.id).and_then(|known| known.stored.clone());
                 Arc::make_mut(&mut group).stored = stored;
                 self.groups.insert(Arc::clone(&group.id), Group::Classic(group));

@@ -24,7 +24,7 @@ use headwater_protocol::{EncodeError, FrameError};
 use crate::share::ShareRecord;
 use crate::streams::StreamsRecord;
 
-/// Versions of the values that 4.3.1 writes.
+/// The versions of group metadata and offset commit values that Kafka 4.3.1 writes.
 const GROUP_METADATA_VERSION: i16 = 3;
 const OFFSET_COMMIT_VERSION: i16 = 4;
 /// The version of all consumer group records.
@@ -66,7 +66,8 @@ pub enum GroupRecord {
 }
 
 impl GroupRecord {
-    /// The tombstone of an offset in the topic without a name. Apache Kafka replays it without effect too, and compaction removes it.
+    /// A no-op record: an offset tombstone for the empty topic name. Apache Kafka replays it without effect too, and compaction removes
+    /// it.
     pub(crate) fn no_op(group: String) -> Self {
         Self::Offset(OffsetCommitKey { group, topic: String::new(), partition: 0 }, None)
     }
@@ -93,7 +94,7 @@ impl GroupRecord {
         OVERHEAD + names
     }
 
-    /// The bytes of key and value.
+    /// Encodes the record's key and value.
     ///
     /// # Errors
     /// When a string is longer than the format can carry.

@@ -69,7 +69,7 @@ impl Group {
 /// The time and epoch for which a consumer group's topic metadata is valid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refresh {
-    /// Monotonic time in milliseconds.
+    /// The monotonic time in milliseconds at which the topic metadata expires.
     pub(crate) deadline_ms: i64,
     /// The group epoch at the refresh. If the group's epoch is lower, the refresh's records were lost.
     pub(crate) epoch: i32,
@@ -99,7 +99,7 @@ impl Shard {
         }
     }
 
-    /// Removes a group with its timers and soft state.
+    /// Removes a group with its timers and in-memory state.
     pub(crate) fn forget(&mut self, id: &str) {
         if let Some((id, _)) = self.groups.remove_entry(id) {
             self.timers.forget(&id);

@@ -65,7 +65,7 @@ impl TimerKey {
 /// A running timer, in monotonic milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deadline {
-    /// The expiry time.
+    /// The time at which the timer expires.
     pub at_ms: i64,
     /// The start time: the member's last contact, or the beginning of the wait.
     pub since_ms: i64,
@@ -134,7 +134,6 @@ impl Timers {
         self.set(TimerKey::Sync(Arc::clone(group)), None);
     }
 
-    /// A deadline, if it is set.
     pub(crate) fn get(&self, key: &TimerKey) -> Option<&Deadline> {
         self.by_key.get(key)
     }

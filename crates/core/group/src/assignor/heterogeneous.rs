@@ -83,7 +83,7 @@ impl Builder {
         let facts = |topic: &Uuid| (self.owners.by_topic[topic].len(), self.subscribers[topic].len());
         topics.sort_by(|left, right| {
             let ((left_count, left_members), (right_count, right_members)) = (facts(left), facts(right));
-            // Compare the ratios by cross-multiplication.
+            // Compare partitions per subscriber by cross-multiplication.
             let share = (right_count * left_members).cmp(&(left_count * right_members));
             share.then(left_members.cmp(&right_members)).then_with(|| java_order(*left, *right))
         });

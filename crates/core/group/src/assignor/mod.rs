@@ -74,9 +74,9 @@ pub type GroupAssignment = Vec<Arc<TopicPartitions>>;
 
 type Assign = fn(&GroupSpec<'_>, &dyn PartitionCounts) -> Result<GroupAssignment, UnknownTopic>;
 
-/// One assignor.
+/// A server-side partition assignor.
 pub struct Assignor {
-    /// The name used in requests and in the configuration.
+    /// The assignor's name in requests and in the configuration.
     pub name: &'static str,
     assign: Assign,
 }

@@ -23,7 +23,7 @@ pub(crate) fn version(bytes: &[u8]) -> Option<i16> {
 /// The subscribed topics, or `None` if the subscription is malformed.
 pub(crate) fn topics(metadata: &[u8]) -> Option<Vec<String>> {
     version(metadata)?;
-    // All versions begin with the topics.
+    // Decode as version 0, because all subscription versions begin with the topics.
     let subscription = ConsumerProtocolSubscription::decode(&mut Reader::new(&metadata[2..]), 0).ok()?;
     Some(subscription.topics)
 }

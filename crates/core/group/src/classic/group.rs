@@ -18,7 +18,7 @@ pub(crate) const CONSUMER: &str = "consumer";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClassicState {
-    /// No members.
+    /// The group has no members.
     Empty,
     /// Waits for members to join.
     PreparingRebalance,
@@ -58,9 +58,9 @@ pub struct ClassicGroup {
     pub state: ClassicState,
     /// The wall-clock time of the last state change; `None` if the loaded record had none.
     pub state_since_ms: Option<i64>,
-    /// Counts rebalances.
+    /// The generation id, which increases with each rebalance.
     pub generation: i32,
-    /// For example `consumer` or `connect`.
+    /// The protocol type, for example `consumer` or `connect`.
     pub protocol_type: Option<Arc<str>>,
     /// The protocol of this generation.
     pub protocol: Option<Arc<str>>,
@@ -80,7 +80,7 @@ pub struct ClassicGroup {
     supporters: OrdMap<Arc<str>, usize>,
     /// The topics that any member subscribes to; `None` if unknown.
     pub(crate) subscribed: Option<Arc<BTreeSet<String>>>,
-    /// The first rebalance of an empty group.
+    /// The state of the initial rebalance delay, during the first rebalance of an empty group.
     pub(crate) initial: Option<InitialWait>,
     /// The group's latest record in the log.
     pub(crate) stored: Option<Arc<GroupMetadataValue>>,
@@ -132,7 +132,7 @@ impl ClassicGroup {
         group
     }
 
-    /// The record of the group as it is now, each member with this assignment.
+    /// The group's current metadata record, with each member's assignment taken from `assignment`.
     pub(crate) fn record(&self, assignment: impl Fn(&Member) -> Vec<u8>) -> GroupRecord {
         let protocol = self.protocol.as_deref();
         let members = self.members.values().map(|member| MemberMetadata {

@@ -39,7 +39,7 @@ pub(super) struct Joining<'a> {
 }
 
 impl Joining<'_> {
-    /// The client's reason, for the log.
+    /// The client's reason for joining, for the log.
     pub(super) fn reason(&self) -> &str {
         self.request.reason.as_deref().filter(|reason| !reason.is_empty()).unwrap_or("not provided")
     }

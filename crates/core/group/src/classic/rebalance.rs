@@ -57,7 +57,7 @@ impl Work<'_> {
         self.join_timer(Some(delay_ms));
     }
 
-    /// The join timer is due.
+    /// Handles the expiry of the join timer: completes the join phase or extends the initial rebalance delay.
     pub(crate) fn join_time_is_up(&mut self) {
         let Some(initial) = self.group.initial else { return self.complete_join() };
         if !initial.member_added || initial.remaining_ms == 0 {

@@ -1,4 +1,4 @@
-//! A decision in progress for one classic group: a working copy of the group, and the output so far.
+//! The state of one operation on a classic group: a working copy of the group, and the records and responses so far.
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ impl<'a> Work<'a> {
         Self { context, timers, group, out: Decision::default() }
     }
 
-    /// Finishes the decision, adding the updated group as a soft change.
+    /// Finishes the decision, adding the updated group as an in-memory change.
     pub(crate) fn done(mut self) -> Decision {
         self.out.soft.push(Soft::Group(Arc::new(self.group)));
         self.out
@@ -147,7 +147,7 @@ impl<'a> Work<'a> {
         }
     }
 
-    /// A member's assignment.
+    /// The SyncGroup response that carries a member's assignment.
     pub(crate) fn assigned(&self, assignment: Vec<u8>) -> SyncGroupResponse {
         SyncGroupResponse {
             protocol_type: self.group.protocol_type.as_deref().map(str::to_owned),

@@ -62,7 +62,7 @@ fn member(context: &Context<'_>, group: &ConsumerGroup, member: &ConsumerMember)
     }
 }
 
-/// Deleted topics are omitted.
+/// Converts an assignment for a ConsumerGroupDescribe response, omitting deleted topics.
 fn described(context: &Context<'_>, partitions: &BTreeMap<Uuid, Vec<i32>>) -> Assignment {
     let topics = partitions.iter().filter_map(|(topic_id, partitions)| {
         Some(TopicPartitions {

@@ -71,7 +71,7 @@ impl Work<'_> {
         self.out.soft = done.soft;
     }
 
-    /// `ClassicGroup.fromConsumerGroup`.
+    /// Converts a consumer group to a classic group (`ClassicGroup.fromConsumerGroup`).
     fn classic_group(&self, group: &ConsumerGroup, downgrade: &Downgrade<'_>) -> ClassicGroup {
         let mut classic = ClassicGroup::new(Arc::clone(&group.id), self.context.wall_ms);
         classic.state = ClassicState::Stable;

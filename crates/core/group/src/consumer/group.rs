@@ -17,7 +17,7 @@ const FIRST_EPOCH: i32 = 1;
 /// The state of a consumer group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConsumerState {
-    /// No members.
+    /// The group has no members.
     Empty,
     /// The assignment epoch is lower than the group epoch.
     Assigning,
@@ -43,11 +43,11 @@ impl ConsumerState {
 /// The topics that a regular expression matched at one metadata offset.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResolvedRegex {
-    /// The topics, in order.
+    /// The matching topic names, sorted.
     pub topics: BTreeSet<String>,
-    /// The metadata offset at the time of resolution.
+    /// The metadata offset at which the regular expression was resolved.
     pub version: i64,
-    /// The wall-clock time of resolution.
+    /// The wall-clock time at which the regular expression was resolved.
     pub timestamp_ms: i64,
 }
 

@@ -24,7 +24,7 @@ use super::work::{Refusal, Work, refuse};
 use crate::event::{EventKind, replaced};
 
 impl ConsumerGroup {
-    /// A member by its id.
+    /// Looks up a member by id, or fails with UNKNOWN_MEMBER_ID.
     pub(super) fn known(&self, member: &str) -> Result<&Arc<ConsumerMember>, Refusal> {
         self.members.get(member).ok_or_else(|| Refusal {
             error: ErrorCode::UnknownMemberId,
@@ -114,7 +114,7 @@ impl Work<'_> {
     }
 }
 
-/// `throwIfConsumerGroupMemberEpochIsInvalid`.
+/// Validates the member epoch of a heartbeat (`throwIfConsumerGroupMemberEpochIsInvalid`).
 fn check_epoch(member: &ConsumerMember, epoch: i32, owned: Option<&[Owned]>) -> Result<(), Refusal> {
     let known = member.epoch;
     let relation = if epoch > known {

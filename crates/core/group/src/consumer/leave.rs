@@ -91,7 +91,7 @@ impl Work<'_> {
         let epoch = group.epoch + 1;
         self.out.records.push(records::epoch(&group.id, epoch, hash));
         if group.members.len() == members.len() {
-            // The next member then gets its assignment without waiting for the assignment interval.
+            // Reset the assignment timestamp, so that the next member does not wait for the assignment interval.
             self.out.records.push(records::target_epoch(&group.id, epoch, 0));
             self.event(EventKind::Empty, epoch, "the last member is gone");
         } else {

@@ -120,7 +120,7 @@ impl ConsumerMember {
         Self { epoch, previous_epoch: self.epoch, ..self.clone() }
     }
 
-    /// The regular expression, if it has one.
+    /// The member's subscribed regular expression, if any.
     #[must_use]
     pub fn regex(&self) -> Option<&str> {
         self.regex.as_deref().filter(|regex| !regex.is_empty())

@@ -98,7 +98,7 @@ mod tests {
         delta.apply(Provenance::default()).0
     }
 
-    /// Numbers from `hash4j` 0.22, fed as `Utils.computeTopicHash` of 4.3.1 does.
+    /// The expected hashes come from `hash4j` 0.22, with the input that Kafka 4.3.1's `Utils.computeTopicHash` builds.
     #[test]
     fn hashes_topics_as_the_reference() {
         let image = image();

@@ -29,7 +29,7 @@ use crate::assignor::TopicPartitions;
 pub(super) struct Reconciliation<'a> {
     /// The group, to look up partition owners.
     pub(super) group: &'a ConsumerGroup,
-    /// The target's epoch.
+    /// The epoch of the target assignment.
     pub(super) epoch: i32,
     /// The member's target assignment.
     pub(super) target: Arc<TopicPartitions>,
@@ -46,7 +46,7 @@ pub(super) struct Reconciliation<'a> {
 pub(super) struct Fenced;
 
 impl Reconciliation<'_> {
-    /// The member's next step; `None` if it stays as it is.
+    /// The member after one reconciliation step; `None` if it is unchanged.
     pub(super) fn step(&self, member: &ConsumerMember) -> Result<Option<ConsumerMember>, Fenced> {
         Ok(match member.state {
             MemberState::Stable if member.epoch != self.epoch => Some(self.difference(member, member.epoch)),

@@ -50,14 +50,14 @@ pub(super) fn target(group: &str, member: &str, partitions: &TopicPartitions) ->
     GroupRecord::ConsumerTarget(target_key(group, member), Some(value))
 }
 
-/// The assignment epoch.
+/// The record that stores the group's assignment epoch.
 pub(super) fn target_epoch(group: &str, assignment_epoch: i32, assignment_timestamp: i64) -> GroupRecord {
     let key = ConsumerGroupTargetAssignmentMetadataKey { group_id: group.to_owned() };
     let value = ConsumerGroupTargetAssignmentMetadataValue { assignment_epoch, assignment_timestamp };
     GroupRecord::ConsumerTargetEpoch(key, Some(value))
 }
 
-/// The group's epoch.
+/// The record that stores the group epoch.
 pub(super) fn epoch(group: &str, epoch: i32, metadata_hash: i64) -> GroupRecord {
     let key = ConsumerGroupMetadataKey { group_id: group.to_owned() };
     GroupRecord::ConsumerGroup(key, Some(ConsumerGroupMetadataValue { epoch, metadata_hash }))

@@ -24,7 +24,7 @@ use crate::state::{Group, Shard};
 /// The minimum interval between resolutions of a group's expressions.
 const MIN_INTERVAL_MS: i64 = 10_000;
 
-/// A job without a result after this time is considered lost: it never ran, or its result could not be written.
+/// A regex resolution job without a result after this time is considered lost: it never ran, or its result could not be written.
 const JOB_LOST_AFTER_MS: i64 = 60_000;
 
 /// How a request changed a member's regular expression.

@@ -17,7 +17,7 @@ use crate::event::{Event, Eviction, GroupEvent, Limit};
 use crate::state::Shard;
 use crate::timers::TimerKey;
 
-/// Handles an expired deadline.
+/// Handles an expired timer of a consumer group, evicting the member that timed out.
 pub(crate) fn time_is_up(
     context: &Context<'_>,
     shard: &Shard,

@@ -68,7 +68,7 @@ impl Shard {
     }
 }
 
-/// `validateOnlineUpgrade`.
+/// Checks that a classic group with members can become a consumer group (`validateOnlineUpgrade`).
 fn check(context: &Context<'_>, classic: &ClassicGroup) -> Result<(), Refusal> {
     let config = &context.config.consumer;
     let why = if !config.migration.upgrades() {
@@ -88,7 +88,7 @@ fn cannot<T>(classic: &ClassicGroup, why: &str) -> Result<T, Refusal> {
     refuse(ErrorCode::GroupIdNotFound, message)
 }
 
-/// `ConsumerGroup.fromClassicGroup`.
+/// Converts a classic group to a consumer group (`ConsumerGroup.fromClassicGroup`).
 fn converted(context: &Context<'_>, classic: &ClassicGroup) -> Result<ConsumerGroup, Refusal> {
     const MALFORMED: &str = "the embedded consumer protocol is malformed";
     let generation = classic.generation;

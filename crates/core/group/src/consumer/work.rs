@@ -1,4 +1,4 @@
-//! A decision in progress for one consumer group.
+//! Builds the records, timer changes and events of one operation on a consumer group.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -51,7 +51,7 @@ pub(super) struct Work<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) shard: &'a Shard,
     pub(super) group: Arc<ConsumerGroup>,
-    /// The group epoch after the decision.
+    /// The group epoch after this operation.
     epoch: i32,
     pub(super) out: Decision,
 }

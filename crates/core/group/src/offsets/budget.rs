@@ -2,7 +2,7 @@
 
 use crate::record::GroupRecord;
 
-/// A quarter of the default of `max.message.bytes`.
+/// The size limit of a batch of tombstones: a quarter of the default `max.message.bytes`.
 const MAX_BYTES: usize = 256 * 1024;
 
 /// A size-limited batch of tombstones.

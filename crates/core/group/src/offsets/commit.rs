@@ -146,7 +146,7 @@ fn check_consumer(
     if all { Ok(()) } else { Err(stale) }
 }
 
-/// `ClassicGroup.validateOffsetCommit`.
+/// Validates the member and generation of a commit to a classic group (`ClassicGroup.validateOffsetCommit`).
 fn check_member(group: &ClassicGroup, request: &OffsetCommitRequest) -> Result<(), ErrorCode> {
     let (generation, instance) =
         (request.generation_id_or_member_epoch, request.group_instance_id.as_deref());
@@ -203,7 +203,7 @@ fn answer_for(partition: &OffsetCommitRequestPartition, error: ErrorCode) -> Off
     OffsetCommitResponsePartition { partition_index: partition.partition_index, error_code: error.code() }
 }
 
-/// The same error for each partition: the response has no other place for it.
+/// An OffsetCommit response with the same error for each partition, because it has no top-level error.
 fn refused(request: &OffsetCommitRequest, error: ErrorCode) -> OffsetCommitResponse {
     let topics = request.topics.iter().map(|topic| OffsetCommitResponseTopic {
         name: topic.name.clone(),

@@ -151,7 +151,7 @@ fn answer_for(
     TxnOffsetCommitResponsePartition { partition_index: partition.partition_index, error_code: error.code() }
 }
 
-/// The same error for each partition: the response has no other place for it.
+/// A TxnOffsetCommit response with the same error for each partition, because it has no top-level error.
 fn refused(request: &TxnOffsetCommitRequest, error: ErrorCode) -> TxnOffsetCommitResponse {
     let topics = request.topics.iter().map(|topic| TxnOffsetCommitResponseTopic {
         name: topic.name.clone(),

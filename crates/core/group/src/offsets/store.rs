@@ -20,11 +20,11 @@ pub struct CommittedOffset {
     pub leader_epoch: i32,
     /// The metadata string from the client.
     pub metadata: Box<str>,
-    /// When it was committed, by the wall clock.
+    /// The wall-clock time of the offset commit.
     pub commit_timestamp_ms: i64,
     /// The expiry time, if the client set a retention time; otherwise −1.
     pub expire_timestamp_ms: i64,
-    /// The topic; zero if that was not known.
+    /// The topic id; zero if it was unknown at the commit.
     pub topic_id: Uuid,
 }
 
@@ -131,7 +131,7 @@ impl Offsets {
         self.by_group.get(group)?.get(topic)?.get(&partition)
     }
 
-    /// Topics and partitions of a group.
+    /// The committed offsets of a group, by topic and partition.
     pub(crate) fn of(
         &self,
         group: &str,

@@ -71,7 +71,7 @@ pub(super) fn class(cursor: &mut Cursor, out: &mut String) -> Result<(), SyntaxE
     }
 }
 
-/// Reads `[:alpha:]`; false if it is something else.
+/// Parses a POSIX character class such as `[:alpha:]`. Returns false if none follows.
 fn posix_class(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
     if !cursor.take("[:") {
         return Ok(false);
@@ -171,7 +171,7 @@ pub(super) fn escape(cursor: &mut Cursor) -> Result<char, SyntaxError> {
     char::from_u32(code).ok_or(SyntaxError::Escape)
 }
 
-/// Reads `41` or `{1F600}`.
+/// Parses the digits of a `\x` escape, such as `41` or `{1F600}`.
 fn hexadecimal(cursor: &mut Cursor) -> Result<u32, SyntaxError> {
     let digit =
         |cursor: &mut Cursor| cursor.next().and_then(|char| char.to_digit(16)).ok_or(SyntaxError::Escape);

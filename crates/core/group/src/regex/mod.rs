@@ -13,7 +13,7 @@ use std::fmt;
 
 use regex::{Regex, RegexBuilder};
 
-/// The maximum nesting depth of groups.
+/// The maximum nesting depth of parentheses in a regular expression.
 pub const MAX_NESTING: u32 = 200;
 /// The maximum compiled size: several hundred thousand literal characters, or 1,000 repetitions of a long name.
 pub const MAX_PROGRAM_BYTES: usize = 2 << 20;

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use super::class::{class, escape, perl_class, unicode_class};
 use super::{MAX_NESTING, SyntaxError};
 
-/// The largest number in `{}`.
+/// The maximum count in a repetition such as `{n,m}`.
 const MAX_REPEAT: u32 = 1_000;
 
 /// The expression and the parser's position in it.
@@ -54,11 +54,11 @@ impl Cursor {
 /// The kind of the previous token.
 #[derive(Clone, Copy, PartialEq)]
 enum PreviousToken {
-    /// Nothing that could be repeated.
+    /// No token that a repetition operator could apply to.
     Nothing,
-    /// An item that can be repeated.
+    /// A token that a repetition operator can apply to.
     Item,
-    /// A repetition.
+    /// A repetition operator, such as `*`.
     Repeat,
 }
 
@@ -148,7 +148,7 @@ fn repeat(
     Ok(PreviousToken::Repeat)
 }
 
-/// Reads `2}`, `2,}` or `2,3}`. Otherwise returns `None`, and the brace is a literal.
+/// Parses repetition counts after `{`: `2}`, `2,}` or `2,3}`. Otherwise returns `None`, and the brace is a literal.
 fn counts(cursor: &mut Cursor) -> Result<Option<String>, SyntaxError> {
     let start = cursor.at;
     let parsed = (|| {
@@ -244,7 +244,7 @@ fn flags(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
     }
 }
 
-/// Reads what follows a backslash. False if it was nothing that could be repeated.
+/// Translates the escape after a backslash. Returns whether a repetition operator can apply to it.
 fn backslash(cursor: &mut Cursor, out: &mut String) -> Result<bool, SyntaxError> {
     match cursor.peek() {
         Some('Q') => {

@@ -18,9 +18,9 @@ type Partition = (Uuid, i32);
 
 /// The assignor's input for one member.
 pub(super) struct Candidate<'a> {
-    /// Its subscribed topics that have assignable partitions.
+    /// The member's subscribed topics that have assignable partitions.
     pub(super) topics: BTreeSet<Uuid>,
-    /// Its previous target assignment.
+    /// The member's previous target assignment.
     pub(super) previous: Option<&'a TopicPartitions>,
 }
 
@@ -79,7 +79,7 @@ fn distribute(partitions: &[Partition], previous: Vec<Vec<Partition>>) -> Vec<BT
     }
     for (partition, left) in free {
         for _ in 0..left {
-            // A slot stays empty if the members with room all have this partition already.
+            // The partition gets fewer members if all members below their quota have it already.
             let next = unfilled.iter().position(|(member, _)| !assigned[*member].contains(&partition));
             let Some((member, quota)) = next.and_then(|at| unfilled.remove(at)) else { break };
             assigned[member].insert(partition);

@@ -38,7 +38,7 @@ impl Shard {
     }
 }
 
-/// Deleted topics are left out.
+/// Describes a share group member, omitting deleted topics from its assignment.
 fn describe(
     context: &Context<'_>,
     id: &str,

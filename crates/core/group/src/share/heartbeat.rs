@@ -114,7 +114,7 @@ impl Shard {
     }
 }
 
-/// The member that sends a request, or a new one.
+/// Looks up the heartbeat's member and validates its epoch, or creates the member if it is joining.
 fn admit(
     context: &Context<'_>,
     group: &ShareGroup,
@@ -156,7 +156,7 @@ fn names<'a>(subscriptions: impl Iterator<Item = &'a BTreeSet<String>>) -> BTree
     subscriptions.flatten().map(String::as_str).collect()
 }
 
-/// A decision in progress for one heartbeat.
+/// The state while one ShareGroupHeartbeat is handled.
 struct Heartbeat<'a> {
     context: &'a Context<'a>,
     group: &'a ShareGroup,

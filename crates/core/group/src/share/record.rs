@@ -28,7 +28,7 @@ use crate::assignor::TopicPartitions;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 
-/// The version of all values.
+/// The version of all share group record values.
 const VERSION: i16 = 0;
 
 /// A record of a share group. A value of `None` is a tombstone.
@@ -52,7 +52,7 @@ pub enum ShareRecord {
 macro_rules! codec {
     ($($variant:ident = $wire:ident,)*) => {
         impl ShareRecord {
-            /// The key, and the value with its version.
+            /// The record's key, and its value with the version to encode it in.
             pub(crate) fn parts(&self) -> (RecordKey, Option<(RecordValue, i16)>) {
                 match self {
                     $(Self::$variant(key, value) => {
@@ -218,7 +218,7 @@ impl ShareGroup {
     }
 }
 
-/// Apache Kafka writes partitions in the order of a hash set.
+/// Sorts and deduplicates partitions, because Apache Kafka writes them in hash set order.
 fn normalized<'a>(topics: impl Iterator<Item = (Uuid, &'a Vec<i32>)>) -> TopicPartitions {
     let sorted = topics.filter(|(_, partitions)| !partitions.is_empty()).map(|(topic, partitions)| {
         let mut partitions = partitions.clone();

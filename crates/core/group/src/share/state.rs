@@ -30,7 +30,7 @@ pub struct Initialization {
 pub struct StateInitialized {
     /// `group.id`.
     pub group: String,
-    /// Partitions that have state now.
+    /// The partitions whose share state is now initialized.
     pub succeeded: TopicPartitions,
     /// Partitions that a later heartbeat has to initialize again.
     pub failed: TopicPartitions,
@@ -50,11 +50,11 @@ pub struct BeginStateReset {
 pub struct BeginStateDeletion {
     /// `group.id`.
     pub group: String,
-    /// The topics; `None` for all.
+    /// The topics whose share state is to be deleted; `None` for all.
     pub topics: Option<Vec<Uuid>>,
 }
 
-/// The state of all partitions of these topics is deleted.
+/// Reports that the share state of all partitions of these topics has been deleted.
 #[derive(Clone, Debug)]
 pub struct StateDeleted {
     /// `group.id`.
@@ -62,7 +62,7 @@ pub struct StateDeleted {
     pub topics: Vec<Uuid>,
 }
 
-/// Asks for the partitions that have state.
+/// Lists the partitions of a share group whose state is initialized.
 #[derive(Clone, Debug)]
 pub struct InitializedPartitions {
     /// `group.id`.
@@ -163,7 +163,7 @@ impl ShareGroup {
         if self.members.is_empty() { Ok(()) } else { Err((error, error.message().to_owned())) }
     }
 
-    /// The decision to store `topics`, if they differ from the group's.
+    /// Writes `topics` as the group's state partition metadata, if that changes it.
     fn with_topics(&self, topics: &StateTopics) -> Decision {
         let records = (*topics != self.topics).then(|| self.topics_record(topics));
         Decision { records: records.into_iter().collect(), ..Decision::default() }
@@ -190,7 +190,8 @@ impl Shard {
         Ok((decision, Initialization { state_epoch: group.epoch, partitions }))
     }
 
-    /// Partitions that are no longer initializing were deleted in the meantime, and stay deleted.
+    /// Records the result of initializing share state. Partitions that are no longer initializing were deleted meanwhile, and stay
+    /// deleted.
     pub(super) fn state_initialized(&self, outcome: &StateInitialized) -> Decided<()> {
         let group = self.share_group(&outcome.group)?;
         let mut topics = group.topics.clone();

@@ -100,7 +100,7 @@ impl World {
         self.ask(outcome).expect("the group exists");
     }
 
-    /// Member `a` has both partitions in epoch 3.
+    /// A stable share group in which member `a` has both partitions in epoch 3.
     fn stable() -> Self {
         let mut world = Self::new();
         let initialization = world.heartbeat("a", 0).expect("it joins").initialization.expect("no state yet");

@@ -23,9 +23,9 @@ use super::task::{Role, TaskId, TaskOffsets, Tasks};
 pub struct MemberSpec<'a> {
     /// The process id. The threads of one instance are members with the same id, and share their state on disk.
     pub process: &'a str,
-    /// Its previous target assignment.
+    /// The member's previous target assignment.
     pub previous: &'a Tasks,
-    /// The offsets of the state that its process has on disk.
+    /// The changelog offsets of the task state that the member's process has on disk.
     pub offsets: &'a TaskOffsets,
 }
 
@@ -33,9 +33,9 @@ pub struct MemberSpec<'a> {
 #[derive(Clone, Debug)]
 pub struct SubtopologySpec {
     pub id: Arc<str>,
-    /// The number of its tasks.
+    /// The number of tasks in the subtopology.
     pub tasks: i32,
-    /// Whether it has changelog topics; only then it gets standbys.
+    /// Whether the subtopology has changelog topics. Only then does it get standby tasks.
     pub is_stateful: bool,
 }
 
@@ -130,13 +130,13 @@ struct PlacedMember {
 
 #[derive(Default)]
 struct Process {
-    /// Its members with their numbers of tasks, the least loaded first.
+    /// The process's members with their task counts, the least loaded first.
     members: BTreeSet<(usize, usize)>,
     tasks: BTreeSet<TaskId>,
 }
 
 impl Process {
-    /// The tasks of its least loaded member, then the tasks per member in fixed point.
+    /// The process's load: the task count of its least loaded member, then its tasks per member in fixed point.
     fn load(&self) -> Load {
         let least = self.members.first().map_or(0, |(tasks, _)| *tasks);
         (least, ((self.tasks.len() as u64) << 32) / self.members.len() as u64)
@@ -147,7 +147,7 @@ impl Process {
     }
 }
 
-/// The assignment so far.
+/// The task assignment while it is being computed.
 struct Placement {
     members: Vec<PlacedMember>,
     processes: Vec<Process>,

@@ -10,7 +10,7 @@ use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
 use super::member::{JOIN_EPOCH, STATIC_LEAVE_EPOCH};
 use crate::consumer::is_blank;
 
-/// Deriving partition counts takes quadratic time in the worst case.
+/// The maximum number of subtopologies, because deriving partition counts takes quadratic time in the worst case.
 const MAX_SUBTOPOLOGIES: usize = 2_000;
 /// The coordinator keeps each member's task offsets in memory.
 const MAX_TASK_OFFSETS: usize = 100_000;

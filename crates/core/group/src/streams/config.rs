@@ -9,27 +9,27 @@ use crate::config::{Bounded, of_group};
 /// `group.streams.*`: the node's values, and the bounds of what a group may set as `streams.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamsConfig {
-    /// `session.timeout.ms`.
+    /// `group.streams.session.timeout.ms`.
     pub session_timeout_ms: Bounded,
-    /// `heartbeat.interval.ms`.
+    /// `group.streams.heartbeat.interval.ms`.
     pub heartbeat_interval_ms: Bounded,
-    /// `assignment.interval.ms`.
+    /// `group.streams.assignment.interval.ms`.
     pub assignment_interval_ms: Bounded,
-    /// `initial.rebalance.delay.ms`.
+    /// `group.streams.initial.rebalance.delay.ms`.
     pub initial_rebalance_delay_ms: Bounded,
-    /// `num.standby.replicas`.
+    /// `group.streams.num.standby.replicas`.
     pub standby_replicas: Bounded,
-    /// `task.offset.interval.ms`.
+    /// `group.streams.task.offset.interval.ms`.
     pub task_offset_interval_ms: Bounded,
     /// `acceptable.recovery.lag`.
     pub acceptable_recovery_lag: i64,
     /// `rack.aware.assignment.tags`.
     pub rack_aware_tags: Vec<String>,
-    /// `max.size`.
+    /// `group.streams.max.size`: the maximum number of members.
     pub max_size: usize,
 }
 
-/// The values in force for one group.
+/// The effective settings of one streams group.
 #[derive(Clone, Debug)]
 pub(crate) struct GroupSettings {
     pub(crate) session_timeout_ms: i32,

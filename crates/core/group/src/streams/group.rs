@@ -28,7 +28,7 @@ pub(super) struct GroupMetadata {
     /// A hash over the topics of the topology.
     pub(super) metadata_hash: i64,
     pub(super) validated_topology_epoch: i32,
-    /// `None` in records of Kafka 4.1.
+    /// The `num.standby.replicas` of the last assignment; `None` in records written by Kafka 4.1.
     pub(super) standby_replicas: Option<i32>,
     /// The state of Kafka's topology description plugin, which is kept for Kafka's coordinators.
     pub(super) stored_description_epoch: i32,
@@ -68,7 +68,7 @@ impl GroupMetadata {
 pub(crate) struct StreamsGroup {
     pub(crate) id: Arc<str>,
     pub(super) metadata: GroupMetadata,
-    /// `None` only between the records of one decision.
+    /// The group's topology; `None` only while the records of one operation are partly applied.
     pub(super) topology: Option<Arc<Topology>>,
     pub(super) assignment_epoch: i32,
     /// When the target assignment was computed, by the wall clock; 0 if unknown.

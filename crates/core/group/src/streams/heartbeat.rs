@@ -313,7 +313,7 @@ impl Update<'_> {
             return known.map(|known| known.current);
         }
         let known = known.unwrap_or_default();
-        // A directory can still hold tasks of an earlier topology.
+        // Ignore unknown subtopologies: a state directory can still hold tasks of an earlier topology.
         let of_topology = |it: &TaskOffset| {
             let (id, _) = topology.subtopologies.get_key_value(it.subtopology_id.as_str())?;
             Some((TaskId { subtopology: Arc::clone(id), partition: it.partition }, it.offset))

@@ -70,7 +70,8 @@ impl Update<'_> {
         Some(member)
     }
 
-    /// If topics have changed since the last heartbeat, the next heartbeat computes the assignment instead.
+    /// Computes the assignment after the initial rebalance delay. If topics changed since the last heartbeat, the next heartbeat does
+    /// it.
     fn end_initial_delay(&mut self) {
         let group = self.group;
         if let Some(topology) = &group.topology
@@ -106,7 +107,7 @@ impl Update<'_> {
 
     /// Deletes the records, timers and task offsets of a member.
     pub(super) fn delete_member(&mut self, member: &Member) {
-        // Apache Kafka's replay requires this order.
+        // Apache Kafka's replay requires the member's tombstones in this order.
         self.write(StreamsRecord::Current(member.id.to_string(), None));
         self.write(StreamsRecord::Target(member.id.to_string(), None));
         self.write(StreamsRecord::Member(member.id.to_string(), None));

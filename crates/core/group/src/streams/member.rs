@@ -19,13 +19,13 @@ pub(super) const STATIC_LEAVE_EPOCH: i32 = -2;
 /// How far a member has reconciled its assignment. The numbers are those of the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum MemberState {
-    /// It has its target assignment.
+    /// The member has its target assignment.
     Stable = 1,
-    /// It must revoke tasks before it gets the next epoch.
+    /// The member must revoke tasks before it gets the next epoch.
     UnrevokedTasks = 2,
-    /// It waits for tasks that other members have not revoked yet.
+    /// The member waits for tasks that other members have not revoked yet.
     UnreleasedTasks = 3,
-    /// A later version wrote the record.
+    /// An unknown member state, written by a newer version.
     Unknown = 127,
 }
 

@@ -47,7 +47,7 @@ impl StreamsGroup {
         if request.member_epoch == epoch { Ok(()) } else { Err(ErrorCode::StaleMemberEpoch) }
     }
 
-    /// `None` for an admin client, which may commit while the group is empty.
+    /// Looks up the member that commits offsets. `None` for an admin client, which may commit while the group is empty.
     fn committer(&self, id: &str, epoch: i32) -> Result<Option<&Arc<Member>>, ErrorCode> {
         if epoch < 0 && self.members.is_empty() {
             return Ok(None);

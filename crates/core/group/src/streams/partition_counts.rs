@@ -168,7 +168,7 @@ impl<'a> Counts<'a> {
         } else if fixed.is_empty() {
             largest
         } else {
-            // As in Kafka, all fixed counts of the topology decide, not only those in this group.
+            // As in Kafka, compare all fixed partition counts of the topology, not only those in this copartition group.
             same_count(fixed.keys().filter_map(|topic| self.count(topic)), &internal)?
         };
         for (topic, own) in internal {

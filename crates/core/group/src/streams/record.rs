@@ -18,7 +18,7 @@ use headwater_protocol::group::{RecordKey, RecordValue};
 use super::group::StreamsGroup;
 use crate::record::GroupRecord;
 
-/// The version of all values.
+/// The version of all streams group record values.
 const VERSION: i16 = 0;
 
 /// A record of a streams group, without the group's id. A string is a member id; a value of `None` is a tombstone.
@@ -26,7 +26,7 @@ const VERSION: i16 = 0;
 pub enum StreamsRecord {
     /// The group epoch.
     Metadata(Option<StreamsGroupMetadataValue>),
-    /// The topology.
+    /// The topology of the streams group.
     Topology(Option<StreamsGroupTopologyValue>),
     /// A member's metadata.
     Member(String, Option<StreamsGroupMemberMetadataValue>),
@@ -39,7 +39,7 @@ pub enum StreamsRecord {
 }
 
 impl StreamsRecord {
-    /// The key, and the value with its version.
+    /// The record's key, and its value with the version to encode it in.
     pub(crate) fn to_parts(&self, group: &str) -> (RecordKey, Option<(RecordValue, i16)>) {
         fn parts(
             key: impl Into<RecordKey>,
@@ -64,7 +64,7 @@ impl StreamsRecord {
         }
     }
 
-    /// `None` if the key is not one of a streams group.
+    /// Decodes a record; `None` if its key does not belong to a streams group.
     pub(crate) fn decode(key: RecordKey, value: Option<&[u8]>) -> Result<Option<GroupRecord>, FrameError> {
         let kind = key.key();
         macro_rules! value {

@@ -11,7 +11,7 @@ use crate::state::{Group, Shard};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SoftState {
-    /// Dropped when a topic of the topology changes.
+    /// The cached result of checking the topology against the topics. It is dropped when one of them changes.
     pub(super) configured: Option<Arc<ConfiguredTopology>>,
     /// The member that asked the whole application to shut down. Reset when the group becomes empty.
     pub(super) shutdown_requested_by: Option<Arc<str>>,

@@ -30,7 +30,7 @@ impl StreamsGroup {
         match (owner, request.member_epoch) {
             (None, JOIN_EPOCH) => Ok(None),
             (None, _) => refuse(ErrorCode::UnknownMemberId, format!("Instance id {instance} is unknown.")),
-            // This includes a member that was fenced and joins again.
+            // The sender already owns the instance id, as does a fenced member that rejoins.
             (Some(owner), _) if *owner.id == *id => Ok(None),
             (Some(owner), JOIN_EPOCH) if owner.assignment.epoch == STATIC_LEAVE_EPOCH => Ok(Some(owner)),
             (Some(owner), JOIN_EPOCH) => refuse(

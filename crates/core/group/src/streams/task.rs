@@ -8,18 +8,18 @@ use std::sync::Arc;
 pub struct TaskId {
     /// The subtopology's id.
     pub subtopology: Arc<str>,
-    /// The partition of its source topics.
+    /// The partition of the subtopology's source topics.
     pub partition: i32,
 }
 
 /// The role in which a member runs a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
-    /// It processes the task's records.
+    /// The member processes the task's records.
     Active,
-    /// It keeps a copy of the task's state.
+    /// The member keeps a copy of the task's state.
     Standby,
-    /// It restores the state before it becomes active. Records can carry this role; no assignor gives it.
+    /// The member restores the task's state before running it as active. Records can carry this role, but no assignor uses it.
     Warmup,
 }
 

@@ -1,4 +1,4 @@
-//! One decision about one streams group, while it is being built.
+//! Builds the records, timer changes and events of one operation on a streams group.
 
 use std::sync::Arc;
 
@@ -12,14 +12,14 @@ use crate::record::GroupRecord;
 use crate::state::Shard;
 use crate::timers::{Deadline, TimerKey};
 
-/// `group` and `soft` are the state before the decision; all changes are in `decision`.
+/// An operation in progress on a streams group. `group` and `soft` are the state before it; all changes are in `decision`.
 pub(super) struct Update<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) shard: &'a Shard,
     pub(super) group: &'a StreamsGroup,
     pub(super) soft: Option<&'a SoftState>,
     pub(super) settings: GroupSettings,
-    /// The group's metadata after the decision.
+    /// The group's metadata after this operation.
     pub(super) metadata: GroupMetadata,
     pub(super) decision: Decision,
 }

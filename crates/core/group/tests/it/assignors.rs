@@ -262,7 +262,7 @@ fn a_large_group_is_assigned_quickly() {
             let second = begin.elapsed();
             group.check(&targets);
             eprintln!("{assignor:?} {same}: {first:?}, then {second:?}");
-            // The limit is loose because the machine may be busy.
+            // The time limit is loose because the machine may be busy.
             assert!(first.as_secs() < 30 && second.as_secs() < 30, "tens of ms when optimized");
         }
     }

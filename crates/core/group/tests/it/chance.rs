@@ -20,7 +20,7 @@ use crate::world::{Outcome, World};
 struct Client {
     member: String,
     generation: i32,
-    /// The members, if it leads.
+    /// The group's member ids, if this client is the leader.
     leads: Vec<String>,
     instance: Option<String>,
     waits: bool,

@@ -17,8 +17,8 @@ use crate::world::{Outcome, World};
 
 const GROUPS: usize = 100_000;
 const MEMBERS: usize = 10_000;
-/// Far more than any decision needs (45 to 850 ms when not optimized, 4 s for a generation of ten thousand), because a
-/// busy machine gives the test a part of its time only.
+/// The time limit of one coordinator operation. It allows for a busy machine: unoptimized, an operation takes 45 to 850 ms, and a
+/// generation of ten thousand members 4 s.
 const LONG: Duration = Duration::from_secs(30);
 
 /// A test coordinator, and the duration of its slowest operation.

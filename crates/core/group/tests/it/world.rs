@@ -45,7 +45,7 @@ pub struct World {
 /// The wall-clock time at the start of a test.
 const WALL_BASE_MS: i64 = 1_000_000;
 
-/// The output of one decision.
+/// The responses, events and records of one coordinator operation.
 #[derive(Default)]
 pub struct Outcome {
     pub answers: Vec<(String, Answer)>,
@@ -136,7 +136,7 @@ impl World {
         }
     }
 
-    /// The metadata has changed.
+    /// Notifies the coordinator that topics have changed.
     pub fn topics_changed(&mut self, changed: &ChangedTopics) {
         self.random += 1;
         let mut shard = std::mem::take(&mut self.shard);

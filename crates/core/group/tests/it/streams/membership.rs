@@ -260,7 +260,7 @@ fn a_restarted_instance_gets_the_tasks_on_its_disk() {
     assert_eq!(app.active("b"), [0, 2, 4]);
     assert_eq!(app.describe().members[1].task_offsets.len(), 3);
 
-    // Killed: the old member keeps its tasks until its session expires.
+    // Kill instance b. Its old member keeps its tasks until its session expires.
     app.send(Request { task_offsets: offsets(&[1, 3, 5]), ..app.request("a") });
     app.clients.remove("b");
     app.send(Request { task_offsets: offsets(&[0, 2, 4]), ..app.request("b2") });

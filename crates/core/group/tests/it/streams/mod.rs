@@ -68,7 +68,7 @@ fn error(result: &HeartbeatResult) -> ErrorCode {
 }
 
 impl App {
-    /// An application without delays, and without topics.
+    /// A streams application without rebalance delays, whose topics do not exist yet.
     fn new(subtopologies: Vec<Subtopology>) -> Self {
         let mut world = World::new();
         world.config.streams.initial_rebalance_delay_ms.default = 0;
