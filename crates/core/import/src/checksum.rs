@@ -46,7 +46,7 @@ pub fn checksum(json: &str, bytes: &[u8]) -> String {
     BASE64_STANDARD.encode(&hash.finalize()[..9])
 }
 
-/// Whether the JSON shows these bytes. `None` for binary content without a checksum.
+/// Whether an exported JSON value matches the raw bytes exported with it. `None` for binary content without a checksum.
 pub(crate) fn agrees(json: &RawValue, bytes: &[u8], stored: Option<&str>) -> Option<bool> {
     if let Some(stored) = stored {
         return Some(stored == checksum(json.get(), bytes));

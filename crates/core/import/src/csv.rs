@@ -1,4 +1,4 @@
-//! From lines to rows of cells. A quoted cell may span lines.
+//! Splits CSV lines into rows of cells. A quoted cell may span lines.
 
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES, RowParser, RowState, declared_delimiter, detect_delimiter};
 
@@ -28,7 +28,7 @@ pub(crate) fn is_table(text: &str) -> bool {
 }
 
 impl Rows {
-    /// `first_line` decides the delimiter, and must then be pushed like any other.
+    /// Creates a CSV reader with the delimiter detected in `first_line`. That line must still be pushed like any other.
     pub fn new(first_line: &str) -> Self {
         let declared = declared_delimiter(first_line);
         let delimiter = declared.unwrap_or_else(|| detect_delimiter(first_line));

@@ -1,4 +1,4 @@
-//! Why input is refused, or may not mean what its author intended.
+//! The errors and warnings of an import.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ pub struct Error {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ErrorKind {
-    /// With the name of the expected encoding.
+    /// The input cannot be decoded as text. Holds the name of the expected encoding.
     InvalidText(&'static str),
     Binary,
     TooLong,
@@ -99,7 +99,7 @@ impl fmt::Display for ErrorKind {
     }
 }
 
-/// Each is reported once, with the first line that it applies to. Its text continues the words "line N".
+/// A warning about the input, reported once with the first line that it applies to. Its text follows the words "line N".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Warning {
@@ -146,7 +146,7 @@ impl Warnings {
     }
 }
 
-/// The message without its position, which counts from the start of one value and not of the input.
+/// A JSON error's message without its position, which is relative to one value and not to the whole input.
 pub(crate) fn json_problem(error: &serde_json::Error) -> String {
     let message = error.to_string();
     format!("{:.300}", message.rsplit_once(" at line ").map_or(&*message, |(problem, _)| problem))

@@ -61,16 +61,16 @@ pub fn is_export(text: &str) -> bool {
         && first.is_some_and(|line| line.is_ok_and(|it| it.value.is_some() || it.value_base64.is_some()))
 }
 
-/// A download can begin with the newest record, so its records wait here until the input ends.
+/// Reads exported records. A console download can begin with the newest record, so its records are buffered until the input ends.
 #[derive(Default)]
 pub(crate) struct Export {
-    /// With their offsets.
+    /// The buffered records with their original offsets.
     held: Vec<(i64, Record)>,
     held_bytes: usize,
 }
 
 impl Export {
-    /// `None` if the record is held back or left out.
+    /// Parses one exported record. `None` if it is buffered for sorting or skipped.
     pub fn record(
         &mut self,
         number: u64,
@@ -130,7 +130,7 @@ impl Export {
     }
 }
 
-/// The members of a line for one key or value.
+/// The fields of an exported record that describe one key or value.
 struct Content<'a> {
     name: &'static str,
     json: Option<&'a RawValue>,
@@ -138,7 +138,7 @@ struct Content<'a> {
     checksum: Option<String>,
 }
 
-/// Reads the contents of one line.
+/// Restores the bytes of the key, value and headers of one exported record.
 struct Reader<'a> {
     is_of_consume: bool,
     number: u64,
@@ -174,7 +174,7 @@ impl Reader<'_> {
         self.unedited(content)
     }
 
-    /// The bytes, unless the JSON beside them says something else.
+    /// The exported raw bytes. Fails if the JSON exported with them does not match.
     fn unedited(&mut self, content: &Content<'_>) -> Result<Option<Vec<u8>>, ErrorKind> {
         let bytes = bytes_of(content.json, content.base64.as_deref())?;
         if let (Some(json), Some(base64), Some(bytes)) = (content.json, &content.base64, &bytes) {
@@ -205,7 +205,7 @@ fn bytes_of(json: Option<&RawValue>, base64: Option<&str>) -> Result<Option<Vec<
     }
 }
 
-/// The stored bytes, unless the JSON beside them was edited. It fails if the id means another schema here than in the export.
+/// The exported bytes, re-encoded if their JSON was edited. Fails if the schema id refers to another schema here than in the export.
 fn with_edits(schema: &RegisteredSchema, stored: &[u8], json: &str) -> Result<Vec<u8>, RecordError> {
     let (codec, record) = schema.codec.open(&Frame::read(None, stored)?)?;
     let print = |record: &[u8]| {

@@ -1,4 +1,4 @@
-//! Detects the format, and passes each line through its steps.
+//! Detects the input format and converts the input to records, line by line.
 
 use std::collections::VecDeque;
 
@@ -17,7 +17,7 @@ enum Item {
     Sorted(Box<Record>),
 }
 
-/// Converts one input. It must not be used after an error.
+/// Converts one file or stream to records. It must not be used after an error.
 pub struct Importer {
     options: Options,
     /// The whole input is one JSON array.
@@ -32,7 +32,7 @@ pub struct Importer {
 }
 
 impl Importer {
-    /// For a stream. Without a format in the options, the first line decides between JSON and CSV.
+    /// Creates an importer for a stream. Without a format in the options, the first line decides between JSON and CSV.
     pub fn new(mut options: Options) -> Self {
         if let (Some(KeySource::Separator(_)), None | Some(Format::Json)) = (&options.key, options.format) {
             options.format = Some(Format::Lines);
@@ -50,13 +50,13 @@ impl Importer {
         }
     }
 
-    /// For a whole file, in which all formats are detected.
+    /// Creates an importer for a whole file, which allows every format to be detected.
     pub fn of_file(options: Options, file: &[u8]) -> Self {
         let mut importer = Self::new(options);
         importer.lines.push(file, true);
         let text = importer.lines.rest().trim_start();
         importer.is_array = serde_json::from_str::<Vec<IgnoredAny>>(text).is_ok();
-        // A log line can begin with a bracket too.
+        // A leading bracket does not prove that the file is JSON, because a log line can begin with one too.
         let mut first_values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>().take(2);
         let begins_with_object = text.strip_prefix('[').unwrap_or(text).trim_start().starts_with('{');
         let is_json = begins_with_object || text.starts_with('[') && first_values.all(|value| value.is_ok());
@@ -81,7 +81,7 @@ impl Importer {
         self.lines.push(&[], true);
     }
 
-    /// `None` until a line has been read.
+    /// The input format; `None` until it has been detected.
     pub fn format(&self) -> Option<Format> {
         self.options.format
     }
@@ -91,7 +91,7 @@ impl Importer {
         self.warnings.take()
     }
 
-    /// `None` if the bytes so far have no further record.
+    /// The next record; `None` if the input so far has no further one.
     pub fn next_record(&mut self) -> Result<Option<Record>, Error> {
         loop {
             if let Some((line, item)) = self.items.pop_front() {
@@ -113,7 +113,7 @@ impl Importer {
 
     fn finish(&mut self) -> Result<(), Error> {
         self.rows.as_ref().map_or(Ok(()), csv::Rows::finish)?;
-        // Lines that are still collected have an open bracket, so they give an error and no value.
+        // Buffered JSON lines at the end of the input have an unclosed bracket, so they give an error and no value.
         self.values.finish()?;
         self.items.extend(self.export.finish().map(|record| (record.line, Item::Sorted(Box::new(record)))));
         Ok(())

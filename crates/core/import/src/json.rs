@@ -1,4 +1,4 @@
-//! From lines to JSON values. A value may span lines, and a line may have several.
+//! Splits input lines into JSON values. A value may span lines, and a line may have several.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use serde_json::value::RawValue;
 use crate::error::json_problem;
 use crate::{Error, ErrorKind, MAX_ITEM_BYTES};
 
-/// Texts, each with the line on which it starts.
+/// JSON values as text, each with the number of the line on which it starts.
 type Numbered = Vec<(u64, String)>;
 
 /// Collects lines until their brackets are closed.
@@ -19,7 +19,7 @@ pub(crate) struct Values {
 }
 
 impl Values {
-    /// The values that are complete after this line.
+    /// Adds an input line, and returns the JSON values that it completes.
     pub fn push(&mut self, number: u64, line: &str) -> Result<Numbered, Error> {
         // In JSON Lines, a line that lacks a closing brace is reported at the next one, and not only at the end of the input.
         let is_broken =
@@ -64,7 +64,7 @@ impl Values {
     }
 }
 
-/// `values` are slices of `text`, in order.
+/// Pairs each JSON value with its line number. `values` are slices of `text`, in order.
 fn numbered(mut line: u64, text: &str, values: &[&RawValue]) -> Numbered {
     let mut counted = 0;
     let with_line = |value: &&RawValue| {
@@ -75,7 +75,7 @@ fn numbered(mut line: u64, text: &str, values: &[&RawValue]) -> Numbered {
     values.iter().map(with_line).collect()
 }
 
-/// `None` if the text is not one array.
+/// The elements of a JSON array with their line numbers; `None` if the text is not one array.
 pub(crate) fn elements(line: u64, text: &str) -> Option<Numbered> {
     Some(numbered(line, text, &serde_json::from_str::<Vec<&RawValue>>(text).ok()?))
 }

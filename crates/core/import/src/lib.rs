@@ -33,7 +33,7 @@ const MAX_ITEM_BYTES: usize = 64 << 20;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record {
-    /// The line of the input on which it starts.
+    /// The input line on which the record starts.
     pub line: u64,
     pub key: Option<Vec<u8>>,
     pub value: Option<Vec<u8>>,

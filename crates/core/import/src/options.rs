@@ -1,4 +1,4 @@
-//! What the user chooses for an import.
+//! The options of an import.
 
 use headwater_schema::{DecimalSeparator, RecordCodec, RecordError, SchemaId};
 
@@ -10,7 +10,7 @@ pub enum Format {
     Export,
     /// JSON values one after the other, or an array of them.
     Json,
-    /// With a header row. Without a schema, each row becomes a JSON object of strings.
+    /// CSV with a header row. Without a schema, each row becomes a JSON object of strings.
     Csv,
     /// Each line that is not blank is a value.
     Lines,
@@ -20,20 +20,20 @@ pub enum Format {
 pub enum KeySource {
     /// A column, or a member of a JSON object.
     Field(String),
-    /// The text before this separator. The input is then read line by line.
+    /// The key is the text before this separator. The input is then read line by line.
     Separator(String),
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// Detected if absent.
+    /// The input format; detected if `None`.
     pub format: Option<Format>,
     pub key: Option<KeySource>,
     pub key_schema: Option<RegisteredSchema>,
     pub value_schema: Option<RegisteredSchema>,
     /// Columns that are not a part of the value.
     pub skipped_columns: Vec<String>,
-    /// If absent, the delimiter of the cells decides.
+    /// The decimal separator of numbers in CSV. If `None`, it is inferred from the cell delimiter.
     pub decimal_separator: Option<DecimalSeparator>,
 }
 
@@ -42,7 +42,7 @@ impl Options {
         if let Some(KeySource::Field(name)) = &self.key { Some(name) } else { None }
     }
 
-    /// With a schema, a text that is not JSON of that schema is taken as a string.
+    /// Encodes a record key. With a key schema, text that is not valid JSON for that schema is encoded as a string.
     pub(crate) fn encode_key(&self, text: &str) -> Result<Vec<u8>, ErrorKind> {
         let Some(schema) = &self.key_schema else { return Ok(text.into()) };
         let as_string = |error| {

@@ -55,7 +55,7 @@ impl RowParser {
         let mut rest = input.as_bytes();
         let mut text = [0; 512];
         let mut ends = [0; 32];
-        // With room for one end, the reader stops after each cell.
+        // If the buffer holds only one cell boundary, the CSV reader stops after each cell, so that spaces can be skipped.
         let room = if self.skips_spaces { 1 } else { ends.len() };
         while !rest.is_empty() {
             let (outcome, read, written, ended) = self.reader.read_record(rest, &mut text, &mut ends[..room]);
@@ -81,7 +81,7 @@ impl RowParser {
         !self.text.is_empty()
     }
 
-    /// The cells that have ended.
+    /// The complete cells of the current row.
     pub fn cells(&self) -> impl Iterator<Item = &str> {
         let starts = [0].into_iter().chain(self.ends.iter().copied());
         starts.zip(&self.ends).map(|(start, end)| {

@@ -1,4 +1,4 @@
-//! From the rows of a CSV file to records, by its header row.
+//! Converts CSV rows to records, using the column names of the header row.
 
 use std::collections::BTreeSet;
 
@@ -11,13 +11,13 @@ use crate::{ErrorKind, Options, Record, Warning};
 const DOWNLOAD_HEADER: [&str; 6] = ["partition", "offset", "timestamp", "key", "value", "headers"];
 
 pub(crate) struct Table {
-    /// Empty for the columns in `skipped`.
+    /// The column names; empty for the columns in `skipped`.
     names: Vec<String>,
     skipped: Vec<usize>,
     key_column: Option<usize>,
-    /// With a schema: the prefix of each value, and the encoder.
+    /// The schema id prefix of each value and the row encoder, if there is a value schema.
     encoder: Option<(Vec<u8>, RowEncoder)>,
-    /// Whether a number with two readings is read with a decimal point, after a warning.
+    /// Whether an ambiguous number such as `2.500` is read with a decimal point, after a warning.
     may_assume_point: bool,
 }
 
@@ -50,7 +50,7 @@ impl Table {
         let mut table = Self { names, skipped, key_column, encoder: None, may_assume_point };
         let Some(schema) = &options.value_schema else { return table.check_unique().map(|()| table) };
         let mut rows = schema.codec.rows(&table.names);
-        // The key's column need not be a field.
+        // The key's column need not be a field of the value schema, so retry without it.
         if let (Err(_), Some(column)) = (&rows, key_column) {
             table.names[column].clear();
             table.skipped.push(column);

@@ -1,4 +1,4 @@
-//! Files as people save them, through the whole importer.
+//! End-to-end tests of the importer with realistic files.
 
 use headwater_schema::{Schema, SchemaId, SchemaType};
 use headwater_testkit::{Random, seeds};
@@ -22,7 +22,7 @@ fn typed() -> Options {
     }
 }
 
-/// Records, with `#` for a schema id, and then the error or the warnings.
+/// Formats the imported records, with `#` for a schema id, followed by the error or the warnings.
 fn drain(importer: &mut Importer) -> Vec<String> {
     let text = |bytes: Option<Vec<u8>>| {
         String::from_utf8_lossy(bytes.as_deref().unwrap_or(b"-")).replace("\0\0\0\0\x01", "#")
@@ -193,7 +193,7 @@ fn an_edit_beside_base64_is_applied_or_refused() {
         read(Options { format: Some(Format::Export), value_schema, ..Options::default() }, line).join("|")
     };
     let base64 = r#""valueBase64":"AAAAAAF7Im4iOjEuMH0=""#;
-    // The checksum is a stored format.
+    // Export files contain this checksum, so its algorithm must not change.
     assert_eq!(checksum(r#"{"n":1.0}"#, BYTES), "WDtJyyYZUArC");
     let members = format!(r#"{base64},"valueChecksum":"WDtJyyYZUArC""#);
     assert_eq!(import(r#"{ "\u006e": 1 }"#, &members, None), r#"- #{"n":1.0}"#);

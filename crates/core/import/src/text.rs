@@ -18,9 +18,9 @@ pub(crate) struct Lines {
     text: String,
     /// Where the next line starts in `text`.
     start: usize,
-    /// So many bytes from `start` on have no terminator.
+    /// The number of bytes after `start` that are known to contain no line terminator.
     searched: usize,
-    /// Known after the first line.
+    /// Whether lines end with a lone CR; known after the first line.
     ends_with_cr: Option<bool>,
     count: u64,
 }
