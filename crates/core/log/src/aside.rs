@@ -15,7 +15,7 @@ use crate::error::LogError;
 pub use crate::names::AsideKind;
 use crate::names::{parse_set_aside_name, set_aside_name};
 
-/// Retention time of a set-aside file in milliseconds: one week.
+/// How long files with data that recovery or truncation removed are kept: one week, in milliseconds.
 pub const KEPT_MS: i64 = 7 * 24 * 3_600_000;
 
 /// Size of the copy buffer in bytes.

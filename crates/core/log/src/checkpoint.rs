@@ -12,15 +12,15 @@ const VERSION: &str = "0";
 /// Why a checkpoint cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CheckpointError {
-    /// The version is not 0.
+    /// The checkpoint file's format version is not 0, the only supported one.
     Version(String),
     /// A malformed line, with its 1-based number.
     Line(usize),
     /// The number of entries differs from the count line.
     Count {
-        /// The value of the count line.
+        /// The number of entries that the checkpoint file declares.
         expected: usize,
-        /// The actual number of entries.
+        /// The number of entries that the checkpoint file contains.
         found: usize,
     },
     /// The file is not valid UTF-8.
@@ -149,7 +149,7 @@ pub fn parse_partition_metadata(bytes: &[u8]) -> Option<Uuid> {
 /// Writes `partition.metadata`.
 #[must_use]
 pub fn format_partition_metadata(topic_id: Uuid) -> Vec<u8> {
-    // As Kafka writes it: no newline at the end.
+    // Kafka writes `partition.metadata` without a final newline.
     format!("version: {VERSION}\ntopic_id: {topic_id}").into_bytes()
 }
 

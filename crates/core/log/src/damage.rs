@@ -15,12 +15,12 @@ pub struct Damage {
     pub bytes: Range<u64>,
     /// The offsets between the valid batch before and the valid batch after. Empty if the bytes cannot have held a record.
     pub offsets: Range<Offset>,
-    /// The check that failed first.
+    /// The first verification check that the damaged bytes failed.
     pub cause: String,
 }
 
 impl Damage {
-    /// Whether the file ends before these offsets.
+    /// Whether the batches are missing, because the segment file ends before their offsets.
     #[must_use]
     pub fn is_missing(&self) -> bool {
         self.bytes.is_empty()

@@ -9,7 +9,7 @@ use crate::checkpoint::EpochEntry;
 /// The epochs of a log, oldest first: epochs and start offsets both grow.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaderEpochs {
-    /// Shared with reads, which verify batches without the log.
+    /// The epoch entries. They are shared with reads, which verify batches without the log's lock.
     entries: Arc<Vec<EpochEntry>>,
 }
 
@@ -23,13 +23,13 @@ impl LeaderEpochs {
         entries.windows(2).all(grows).then(|| LeaderEpochs { entries: Arc::new(entries) })
     }
 
-    /// All entries, oldest first.
+    /// All leader epochs with their start offsets, oldest first.
     #[must_use]
     pub fn entries(&self) -> &[EpochEntry] {
         &self.entries
     }
 
-    /// The newest entry.
+    /// The latest leader epoch and its start offset.
     #[must_use]
     pub fn latest(&self) -> Option<EpochEntry> {
         self.entries.last().copied()
@@ -116,7 +116,7 @@ impl LeaderEpochs {
         after.checked_sub(1).map(|index| self.entries[index].epoch)
     }
 
-    /// Removes all entries.
+    /// Removes all leader epochs.
     pub fn clear(&mut self) {
         Arc::make_mut(&mut self.entries).clear();
     }

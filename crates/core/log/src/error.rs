@@ -14,20 +14,20 @@ pub enum LogError {
     Io {
         /// The file or directory, relative to the log directory.
         path: String,
-        /// The error.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// Previously complete data is corrupt and valid batches follow, so truncation would lose acknowledged records.
     Corrupt {
         /// The file, relative to the log directory.
         file: String,
-        /// Byte position of the damage.
+        /// The byte position of the corruption in the file.
         position: u64,
-        /// The offset expected at that position.
+        /// The offset that the batch at the corrupt position should have.
         offset: Offset,
-        /// Describes the expected data.
+        /// A description of what the file should contain at the corrupt position.
         expected: String,
-        /// Describes the actual data.
+        /// A description of what the file contains at the corrupt position.
         found: String,
     },
     /// The offset is in a range that is known to be damaged. The rest of the log is readable.
@@ -38,7 +38,7 @@ pub enum LogError {
         folder: String,
         /// The topic ID in the cluster metadata.
         expected: Uuid,
-        /// Id in `partition.metadata`.
+        /// The topic ID in `partition.metadata`.
         found: Uuid,
     },
     /// The file's segment was replaced or removed during the operation. The caller must retry against the current log.

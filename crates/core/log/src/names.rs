@@ -2,7 +2,7 @@
 
 use headwater_base::{Offset, PartitionIndex, TopicPartition};
 
-/// The kind of data in a set-aside file.
+/// The kind of data in a file that preserves bytes removed from a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AsideKind {
     /// Bytes that were not known to be committed, such as what a recovery cut off.
@@ -23,7 +23,7 @@ impl AsideKind {
 /// The kinds of files that carry a segment's base offset (or, for snapshots, the offset of the state) in their name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
-    /// The batches.
+    /// The `.log` file, which holds the record batches.
     Log,
     /// Offset index.
     Index,
@@ -36,11 +36,11 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    /// All kinds.
+    /// All kinds of segment files.
     pub const ALL: [FileKind; 5] =
         [FileKind::Log, FileKind::Index, FileKind::TimeIndex, FileKind::TransactionIndex, FileKind::Snapshot];
 
-    /// The suffix, dot included.
+    /// The file name extension, including the dot.
     #[must_use]
     pub fn suffix(self) -> &'static str {
         match self {
@@ -56,18 +56,18 @@ impl FileKind {
 /// A file's lifecycle stage, which determines an extra suffix of its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
-    /// In use.
+    /// The file is in use and has no extra suffix.
     Final,
     /// Written by compaction, not yet complete.
     Cleaned,
     /// Written completely by compaction, about to replace the source segments.
     Swap,
-    /// About to be removed.
+    /// The file is about to be deleted.
     Deleted,
 }
 
 impl Stage {
-    /// All stages.
+    /// All lifecycle stages of a segment file.
     pub const ALL: [Stage; 4] = [Stage::Final, Stage::Cleaned, Stage::Swap, Stage::Deleted];
 }
 
@@ -152,13 +152,13 @@ pub fn parse_set_aside_name(name: &str) -> Option<(AsideKind, Offset, i64)> {
 /// The kind of a subdirectory of a log directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Folder {
-    /// `topic-0`.
+    /// A partition directory: `topic-0`.
     Partition(TopicPartition),
-    /// `topic-0.<uuid>-delete`.
+    /// A partition that is being deleted: `topic-0.<uuid>-delete`.
     Deleting(TopicPartition),
-    /// `topic-0.<uuid>-future`.
+    /// A future replica: `topic-0.<uuid>-future`.
     Future(TopicPartition),
-    /// `topic-0.<uuid>-stray`.
+    /// A stray partition: `topic-0.<uuid>-stray`.
     Stray(TopicPartition),
     /// A name that matches none of Kafka's patterns.
     Other,

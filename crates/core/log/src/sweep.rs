@@ -34,7 +34,7 @@ impl DirectoryContents {
         self.names.contains(name)
     }
 
-    /// The names of all files.
+    /// The names of all files in the partition directory.
     pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
         self.names.iter()
     }

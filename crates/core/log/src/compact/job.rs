@@ -56,7 +56,7 @@ pub struct Statistics {
     pub map_utilization: f64,
     /// Bytes read in the copy phase.
     pub bytes_read: u64,
-    /// Bytes written.
+    /// Bytes written to the compacted segments.
     pub bytes_written: u64,
     /// Records read in the copy phase.
     pub records_read: u64,
@@ -71,7 +71,7 @@ pub struct Statistics {
 pub struct Outcome {
     /// The start offset of the next compaction, to be stored in `cleaner-offset-checkpoint`.
     pub first_dirty: Offset,
-    /// The final counters.
+    /// The byte and record counts of the finished compaction.
     pub statistics: Statistics,
 }
 
@@ -163,7 +163,7 @@ impl Compaction {
         })
     }
 
-    /// The current progress counters.
+    /// The byte and record counts of the compaction so far.
     #[must_use]
     pub fn statistics(&self) -> Statistics {
         self.statistics

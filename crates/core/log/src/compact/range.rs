@@ -16,7 +16,7 @@ pub struct Cleanable {
     pub first_uncleanable: Offset,
     /// Set if the cleaner checkpoint is out of range and must be reset to `first_dirty`.
     pub reset: Option<Reset>,
-    /// Bytes before `first_dirty`.
+    /// The size in bytes of the already compacted part of the log, before `first_dirty`.
     pub clean_bytes: u64,
     /// Cleanable bytes from `first_dirty` on.
     pub cleanable_bytes: u64,

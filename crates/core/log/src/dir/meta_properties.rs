@@ -67,7 +67,7 @@ impl MetaProperties {
         })
     }
 
-    /// The text of the file.
+    /// Formats the contents of `meta.properties`.
     #[must_use]
     pub fn text(&self) -> String {
         let (directory_id, node_id) = (self.directory_id.map(|id| id.to_string()), self.node_id.to_string());

@@ -37,7 +37,7 @@ pub enum Checkpoint {
 }
 
 impl Checkpoint {
-    /// The file's name.
+    /// The checkpoint's file name.
     #[must_use]
     pub fn file_name(self) -> &'static str {
         match self {

@@ -142,7 +142,7 @@ impl<E: Entry> IndexFile<E> {
         Ok(self.block.as_ref().map_or(&[], |(_, entries)| entries))
     }
 
-    /// The entry in a slot.
+    /// Reads the index entry with this number.
     pub(crate) fn read(&mut self, slot: u32, mode: ReadMode) -> io::Result<E> {
         match slot.checked_sub(self.stored) {
             Some(slot) => Ok(self.tail[slot as usize]),
@@ -191,7 +191,7 @@ impl<E: Entry> IndexFile<E> {
         self.tail.len() >= TAIL_LIMIT
     }
 
-    /// Whether the file is out of date.
+    /// Whether the index file differs from the index in memory.
     pub(crate) fn wants_write(&self) -> bool {
         self.stale || !self.tail.is_empty()
     }

@@ -5,7 +5,7 @@ use headwater_records::crc32c;
 
 use crate::producer::AbortedTransaction;
 
-/// Bytes of an entry.
+/// The size in bytes of a transaction index entry.
 pub(crate) const ENTRY_SIZE: usize = 34;
 const VERSION: i16 = 0;
 

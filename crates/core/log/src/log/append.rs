@@ -23,7 +23,7 @@ use crate::segment::{Preallocation, Segment};
 pub struct AppendContext {
     /// The leader's epoch, written into the batches.
     pub leader_epoch: LeaderEpoch,
-    /// Where the batches come from.
+    /// The source of the batches, such as a client or replication.
     pub origin: Origin,
     /// `transaction.version` of the markers in the batches; −1 if there are none.
     pub transaction_version: i16,
@@ -89,7 +89,7 @@ pub enum AppendError {
     UnexpectedOffset {
         /// First offset of the batches.
         first: Offset,
-        /// End of the log.
+        /// The log end offset, at which the batches should start.
         expected: Offset,
     },
     /// A storage error.
@@ -228,8 +228,8 @@ impl Log {
         self.write(bytes, &headers, update, context.now_ms).map(Append::Appended)
     }
 
-    /// Appends batches to an exact copy as the leader. They keep their offsets, get the leader epoch in place, and must have passed
-    /// `validate_copied`. The append is one write, even if it is larger than `segment.bytes`.
+    /// Appends batches copied from another partition, as the leader. They keep their offsets, get the leader epoch in place, and must
+    /// have passed `validate_copied`. The append is one write, even if it is larger than `segment.bytes`.
     ///
     /// # Errors
     /// See [`AppendError`]; the log is unchanged.

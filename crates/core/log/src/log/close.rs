@@ -54,7 +54,7 @@ impl Log {
             self.mark_durable(&plan);
             (self.unsettled, self.length_is_new) = (false, false);
         } else if let Some(listing) = self.listing() {
-            // A read may have rebuilt a transaction index.
+            // Update the segment manifest, because a read may have rebuilt a transaction index.
             listing.store()?;
         }
         self.close_idle()

@@ -13,14 +13,14 @@ use crate::segment::Segment;
 use crate::segment::scan::HeaderScan;
 use crate::segment::verify::{Bounds, Verifier};
 
-/// Bytes per read.
+/// The number of bytes per read while a segment is verified.
 const CHUNK_BYTES: usize = 1 << 20;
 
 /// The verification of one segment. It runs in steps, without the log's lock.
 pub struct Inspection {
     segment: Arc<Segment>,
     bounds: Bounds,
-    /// The disk, if the page cache is bypassed.
+    /// The disk on which to open the segment, if the verification bypasses the page cache.
     uncached: Option<Arc<dyn Disk>>,
     /// The segment file and its verifier, opened by the first step.
     reader: Option<(Arc<dyn DiskFile>, Verifier)>,

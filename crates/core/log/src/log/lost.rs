@@ -16,7 +16,7 @@ impl Log {
     pub fn skip_lost_end(mut self, end: Offset, now_ms: i64) -> Result<Log, LogError> {
         self.close()?;
         let last = self.active().map_or(self.log_end_offset, |active| active.base());
-        // This one write commits the change. Opening the log creates the files.
+        // This single manifest write records the lost offsets atomically. Reopening the log then creates the segment files.
         self.manifest.update(|entries| {
             entries.extend([(last, Entry::new(Size::Incomplete)), (end, Entry::new(Size::Active))]);
         })?;

@@ -1,4 +1,4 @@
-//! Segments that differ from the manifest.
+//! Handles segment files that differ from the manifest, the log's stored list of its segments.
 //!
 //! A deleted file is created again, empty, and a file of another size is truncated after its last valid batch. The offsets up to the
 //! next segment are then [missing](crate::Damage::is_missing), and a repair appends their batches. At every step the directory has only
@@ -22,7 +22,7 @@ use crate::segment::Segment;
 /// The result of comparing a directory with its manifest.
 pub(super) struct Inventory {
     listed: Entries,
-    /// The closed segments that differ, by base offset, with the offset after their last valid batch.
+    /// The closed segments that differ from the manifest, by base offset, with the offset after their last valid batch.
     changed: BTreeMap<Offset, Offset>,
 }
 
@@ -142,7 +142,8 @@ impl Log {
         if stored.is_some_and(|stored| stored.includes(&state, segment.base())) {
             return Ok(());
         }
-        // Without snapshots and with the segment still listed as incomplete, a start after a crash repeats all of this.
+        // Delete the later producer snapshots first. The segment is still listed as incomplete, so a restart after a crash repeats this
+        // replay.
         self.remove_snapshots(|offset| offset > segment.base())?;
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
         for later in index + 1..self.segments.len() {
@@ -177,7 +178,7 @@ impl Log {
             self.epochs.insert(header.leader_epoch, header.base_offset.max(start));
             Ok(())
         })?;
-        // Recovery trusts the file below the recovery point, so this cannot wait for a checkpoint.
+        // Write the leader epoch file now, not at the next checkpoint, because recovery trusts it below the recovery point.
         let path = self.path(LEADER_EPOCH_CHECKPOINT);
         replace_whole(self.disk.as_ref(), &path, &format_epochs(self.epochs.entries()))
             .map_err(LogError::io(&path))

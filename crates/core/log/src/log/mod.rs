@@ -66,7 +66,7 @@ pub struct Log {
     length_is_new: bool,
     /// A segment replacement is in progress, so no segment may be removed.
     claimed: bool,
-    /// The offset stored in [`crate::names::COMPACTED`].
+    /// The offset up to which the log was compacted, as stored in [`crate::names::COMPACTED`].
     compacted_to: Offset,
     /// The directory could not be created yet.
     folder_is_missing: bool,
@@ -90,7 +90,7 @@ impl Log {
         self.topic_id
     }
 
-    /// The settings.
+    /// The log's settings.
     #[must_use]
     pub fn config(&self) -> &LogConfig {
         &self.config

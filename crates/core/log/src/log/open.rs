@@ -36,16 +36,16 @@ pub struct OpenContext {
     /// gap between segments after a power loss marks the start of unsynced data, and the log is truncated there. Otherwise the gap is
     /// attributed to compaction, and nothing is dropped.
     pub gapless: bool,
-    /// From `recovery-point-offset-checkpoint`; 0 when it has no entry.
+    /// The recovery point from `recovery-point-offset-checkpoint`; 0 if it has no entry.
     pub recovery_point: Offset,
-    /// From `log-start-offset-checkpoint`; 0 when it has no entry.
+    /// The log start offset from `log-start-offset-checkpoint`; 0 if it has no entry.
     pub log_start_offset: Offset,
     /// Wall clock in milliseconds.
     pub now_ms: i64,
 }
 
 impl OpenContext {
-    /// The context after a clean shutdown, without checkpoint entries.
+    /// The inputs for opening a log after a clean shutdown, without checkpoint entries.
     #[must_use]
     pub fn clean(now_ms: i64) -> OpenContext {
         OpenContext {
@@ -59,7 +59,7 @@ impl OpenContext {
         }
     }
 
-    /// The context after an unclean shutdown.
+    /// The inputs for opening a log after an unclean shutdown.
     #[must_use]
     pub fn unclean(recovery_point: Offset, power_lost: bool, now_ms: i64) -> OpenContext {
         OpenContext { clean_shutdown: false, power_lost, recovery_point, ..OpenContext::clean(now_ms) }
@@ -77,7 +77,7 @@ pub struct RecoveryReport {
     pub dropped_segments: Vec<Offset>,
     /// Files that preserve the data removed by this recovery and earlier ones.
     pub set_aside: Vec<SetAside>,
-    /// Files that were rebuilt.
+    /// The files that were rebuilt while the log was opened.
     pub rebuilt: Vec<String>,
     /// Files that were removed or renamed because an operation had been interrupted.
     pub swept: Vec<String>,
@@ -382,7 +382,8 @@ impl Log {
                 first -= 1;
             }
             if epochs_trusted {
-                // The file is as old as the last checkpoint, so its later entries may belong to records that were truncated since.
+                // The leader epoch file dates from the last checkpoint, so its later entries may belong to records that were truncated
+                // since.
                 self.epochs.truncate_from_end(recovery_point.max(self.compacted_to));
             } else {
                 self.collect_epochs(first)?;

@@ -20,7 +20,7 @@ use crate::segment::Segment;
 #[must_use = "the files stay until somebody removes them"]
 #[derive(Clone, Default)]
 pub struct Removal {
-    /// `None` if no segment was removed.
+    /// The log's segment manifest; `None` if no segment was removed.
     manifest: Option<Arc<Manifest>>,
     dir: String,
     /// Path of the producer snapshot that preserves the producer state of the removed segments.

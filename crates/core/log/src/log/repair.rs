@@ -41,11 +41,11 @@ pub struct Repair {
 /// The result of a repair.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Repaired {
-    /// The range is valid again.
+    /// The whole damaged range was repaired.
     Completely,
-    /// The start of the range is valid again; the rest has to be fetched.
+    /// The start of the damaged range was repaired; the rest must still be fetched.
     Partly,
-    /// Nothing changed, for this reason.
+    /// The damaged range was not repaired, for the given reason.
     Not(String),
 }
 
@@ -161,7 +161,7 @@ impl Repair {
 
     fn append(&self, patch: &Patch<'_>, with_log: WithLog<'_>) -> Result<Repaired, LogError> {
         let Repair { segment, manifest, damage: Damage { bytes, offsets, .. }, .. } = self;
-        // A partly repaired file could have the listed size by chance.
+        // Mark the segment as incomplete first, because a partly repaired file could have the size in the manifest by chance.
         manifest.update(|entries| entries.extend([(segment.base(), Entry::new(Size::Incomplete))]))?;
         segment.replace_tail(bytes.start, patch.bytes)?;
         if let Some(offset) = patch.continues_at {

@@ -23,9 +23,9 @@ use crate::segment::sync::into_permanent;
 /// How much a sync covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SyncKind {
-    /// Only the records.
+    /// Syncs only the records.
     Data,
-    /// Records, indexes, producer snapshots and leader epochs.
+    /// Syncs records, indexes, producer snapshots and leader epochs.
     Checkpoint,
 }
 
@@ -41,7 +41,7 @@ pub struct SyncPlan {
     listing: Option<Listing>,
     end_offset: Offset,
     bytes: u64,
-    /// Counts of the changes that the plan covers.
+    /// The log's counters of directory changes, epoch changes, truncations and sealed segments when the sync was planned.
     names: u64,
     epochs: u64,
     truncations: u64,
@@ -74,7 +74,7 @@ impl SyncPlan {
         }
     }
 
-    /// Whether there is nothing to do.
+    /// Whether the plan has nothing to sync or write.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.segments.is_empty() && self.files.is_empty() && self.dirs.is_empty() && self.replace.is_empty()
@@ -116,7 +116,7 @@ pub(super) struct SyncState {
     names_synced: u64,
     epochs: u64,
     epochs_synced: u64,
-    /// Whether the directory itself is new.
+    /// Whether the partition directory is new, so that its parent needs a sync too.
     folder_is_new: bool,
     /// Number of truncations. A plan made before a truncation must not mark later appends as durable.
     truncations: u64,

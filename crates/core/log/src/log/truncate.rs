@@ -76,7 +76,8 @@ impl Log {
             return self.restart_at(offset, aside, now_ms);
         }
         let last = self.segment_for(offset);
-        // Do this before changing anything: the lookup may find damage, and the copy may run out of space.
+        // Find the truncation point and save the removed batches before changing the log: the lookup may find damage, and the copy may
+        // run out of space.
         let keep = match (self.segments[last].cut_point(offset)?, aside) {
             // A whole segment is renamed instead of copied.
             (Some((0, _)), Some(_)) if last == 0 => {

@@ -27,7 +27,7 @@ pub(crate) struct Entry {
 /// The size of a `.log` file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Size {
-    /// The file exists and may grow.
+    /// The segment is active, so its file must exist but may grow.
     Active,
     /// The file has exactly this many bytes.
     Closed(u64),
@@ -36,7 +36,7 @@ pub(crate) enum Size {
 }
 
 impl Entry {
-    /// An entry that says nothing about the indexes.
+    /// A manifest entry with a segment size but no information about the indexes.
     pub(crate) fn new(size: Size) -> Entry {
         Entry { size, max_timestamp: -1, transaction_index: Checksum::of(&[]) }
     }
@@ -55,7 +55,7 @@ pub(super) fn encode(entries: &Entries) -> String {
     format!("{text}crc {}\n", crc32c(text.as_bytes()))
 }
 
-/// `None` if the bytes are damaged or have another version.
+/// Parses a manifest; `None` if it is damaged or has another version.
 pub(super) fn decode(bytes: &[u8]) -> Option<Entries> {
     let (text, crc) = std::str::from_utf8(bytes).ok()?.strip_suffix('\n')?.rsplit_once("crc ")?;
     if crc.parse() != Ok(crc32c(text.as_bytes())) {

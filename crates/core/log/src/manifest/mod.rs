@@ -32,16 +32,16 @@ pub(crate) struct Manifest {
     is_enabled: bool,
     /// Counts changes of the log's segments.
     version: AtomicU64,
-    /// The version of the last listing that was stored.
+    /// The version of the segment list that was last written to the manifest.
     listed_version: AtomicU64,
-    /// Locked while the file is written.
+    /// The contents of the manifest file. Locked while the file is written.
     stored: Mutex<Stored>,
 }
 
 #[derive(Default)]
 struct Stored {
     entries: Entries,
-    /// Listings of earlier versions are ignored.
+    /// The version of the stored segment list. Delayed writes of earlier versions are ignored.
     version: u64,
 }
 
@@ -68,7 +68,7 @@ impl Manifest {
         format!("{}/{MANIFEST}", self.dir)
     }
 
-    /// Reads the file. A missing file lists nothing. A damaged file is deleted, and the result is `None`.
+    /// Reads the manifest. A missing file lists no segments. A damaged file is deleted, and the result is `None`.
     pub(crate) fn load(&self) -> Result<Option<Entries>, LogError> {
         let path = self.path();
         let entries = match read_whole(self.disk.as_ref(), &path, MAX_BYTES) {
@@ -100,7 +100,7 @@ impl Manifest {
         self.is_enabled.then(|| Listing { manifest: Arc::clone(self), segments, version })
     }
 
-    /// Changes the entries durably.
+    /// Changes the manifest's entries durably.
     pub(crate) fn update(&self, change: impl FnOnce(&mut Entries)) -> Result<(), LogError> {
         if !self.is_enabled {
             return Ok(());
@@ -177,7 +177,7 @@ impl Listing {
             return Ok(());
         }
         stored.version = *version;
-        // The checkpoints of the log directory cover a single segment, so most small partitions need no file.
+        // The log directory's checkpoints are enough for a log with a single segment, so most small partitions need no manifest.
         let is_trivial =
             stored.entries.is_empty() && entries.values().all(|it| *it == Entry::new(Size::Active));
         if !is_trivial && entries != stored.entries {

@@ -34,7 +34,7 @@ pub enum Origin {
 /// Why a batch failed validation against the producer state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProducerError {
-    /// INVALID_PRODUCER_EPOCH.
+    /// INVALID_PRODUCER_EPOCH: the batch has a stale producer epoch.
     InvalidProducerEpoch {
         /// The producer of the batch.
         producer_id: ProducerId,
@@ -42,12 +42,12 @@ pub enum ProducerError {
         offset: Offset,
         /// The producer epoch in the batch.
         epoch: ProducerEpoch,
-        /// The newest epoch that was seen.
+        /// The highest epoch seen for this producer.
         current: ProducerEpoch,
         /// Transaction version of a marker, −1 for data.
         transaction_version: i16,
     },
-    /// OUT_OF_ORDER_SEQUENCE_NUMBER.
+    /// OUT_OF_ORDER_SEQUENCE_NUMBER: the batch does not continue the producer's sequence.
     OutOfOrderSequence {
         /// The producer of the batch.
         producer_id: ProducerId,
@@ -60,14 +60,14 @@ pub enum ProducerError {
         /// Epoch of the batch and the newest epoch, when the batch begins a new one.
         new_epoch: Option<(ProducerEpoch, ProducerEpoch)>,
     },
-    /// INVALID_TXN_STATE.
+    /// INVALID_TXN_STATE: the producer sent a non-transactional batch during a transaction.
     InvalidTransactionState {
         /// The producer of the batch.
         producer_id: ProducerId,
         /// The offset that the batch would have had.
         offset: Offset,
     },
-    /// TRANSACTION_COORDINATOR_FENCED.
+    /// TRANSACTION_COORDINATOR_FENCED: the marker has a stale coordinator epoch.
     CoordinatorFenced {
         /// The producer of the transaction.
         producer_id: ProducerId,

@@ -53,7 +53,7 @@ impl BatchMetadata {
 /// State of one producer in one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ProducerEntry {
-    /// The newest epoch seen; −1 when none was.
+    /// The highest producer epoch seen; −1 if none.
     pub epoch: ProducerEpoch,
     /// Epoch of the transaction coordinator that wrote the last marker; −1 when there was none.
     pub coordinator_epoch: i32,
@@ -63,7 +63,7 @@ pub struct ProducerEntry {
     pub transaction_first_offset: Option<Offset>,
     pub(super) batches: [BatchMetadata; BATCHES_TO_RETAIN],
     pub(super) count: u8,
-    /// False if loaded from a snapshot, which holds only the last batch; the log may have earlier ones.
+    /// Whether the producer's recent batches are all known. False after loading a snapshot, which holds only the last batch.
     pub(super) complete: bool,
 }
 

@@ -30,7 +30,7 @@ pub struct ProducerState {
 /// The changes to the producer state that are applied if an append succeeds.
 #[derive(Debug, Default)]
 pub(crate) struct Update {
-    /// The new states. One append has batches of few producers, most often of one.
+    /// The new state of each producer in the append. An append has few producers, usually one.
     pending: Vec<Pending>,
     started: Vec<(Offset, ProducerId)>,
     completed: Vec<CompletedTransaction>,

@@ -16,7 +16,7 @@ const ENTRY_SIZE: usize = 46;
 pub enum SnapshotError {
     /// The file's length does not match its entries.
     Length(usize),
-    /// The version is not 1.
+    /// The producer snapshot's format version is not 1, the only supported one.
     Version(i16),
     /// The checksum does not match.
     Crc {

@@ -94,7 +94,8 @@ impl Segment {
         if share >= least {
             file.reserve(wanted)?;
         }
-        // Advance even if nothing was reserved, so that the free space is checked again only after this many bytes.
+        // Advance the reserved position even if nothing was reserved, so that free space is not checked again until the segment reaches
+        // it.
         state.reserved = wanted;
         Ok(())
     }

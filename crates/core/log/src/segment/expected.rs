@@ -14,7 +14,7 @@ use crate::manifest::{Entry, Size};
 use crate::names::FileKind;
 use crate::producer::AbortedTransaction;
 
-/// An index that contradicts these values is rebuilt from the batches.
+/// A segment's values from the manifest. An index that contradicts them is rebuilt from the batches.
 #[derive(Default)]
 pub(super) struct Expected {
     pub(super) max_timestamp: Option<i64>,

@@ -29,11 +29,11 @@ const CHUNK_BYTES: u64 = 256 << 10;
 /// How much of a range is verified before it is served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verification {
-    /// Nothing: the reader verifies the batches.
+    /// The log verifies nothing, because the reader verifies the batches.
     None,
-    /// More for older bytes, and nothing for recent appends.
+    /// Verifies older batches more thoroughly, and recent appends not at all.
     ByAge,
-    /// Headers and CRCs.
+    /// Verifies the header and CRC of every batch.
     Full,
 }
 
@@ -41,12 +41,12 @@ pub enum Verification {
 pub(crate) struct Integrity {
     /// The first known damage that the read would reach.
     pub(crate) damage: Option<Damage>,
-    /// See [`State::fresh_from`].
+    /// The position of the first byte appended since the segment file was opened; see [`State::fresh_from`].
     pub(crate) fresh_from: Option<u64>,
 }
 
 impl Segment {
-    /// The state of the bytes that a read from `from` covers.
+    /// The known damage and the recently appended range that apply to a read from offset `from`.
     pub(crate) fn integrity(&self, from: Offset) -> Integrity {
         let state = self.lock();
         let damage = state.damage.iter().find(|damage| damage.offsets.end > from).cloned();

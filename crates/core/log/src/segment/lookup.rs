@@ -188,7 +188,7 @@ impl Segment {
         self.walk_bytes(start, u64::MAX, see)
     }
 
-    /// As [`Segment::walk`], between positions at which batches begin.
+    /// Calls `see` for each batch between two byte positions, which must be batch boundaries; see [`Segment::walk`].
     pub(crate) fn walk_bytes(&self, start: u64, end: u64, see: BatchVisitor<'_>) -> Result<(), LogError> {
         let (file, size) = {
             let mut state = self.lock();

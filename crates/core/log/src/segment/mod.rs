@@ -41,7 +41,7 @@ pub(crate) use scan::Located;
 pub struct TimestampOffset {
     /// The timestamp in milliseconds.
     pub timestamp: i64,
-    /// The offset.
+    /// The offset that has this timestamp.
     pub offset: Offset,
 }
 

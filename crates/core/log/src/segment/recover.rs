@@ -46,7 +46,7 @@ pub struct Cut {
     pub found: String,
     /// Whether valid batches were dropped too, because they followed a write lost in a power failure.
     pub beyond_hole: bool,
-    /// The disk had no space to set aside the removed bytes, which contained no valid batch.
+    /// The disk had no space for a copy of the truncated bytes, which contained no valid batch.
     pub no_room: bool,
 }
 

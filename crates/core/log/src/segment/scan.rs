@@ -90,7 +90,7 @@ pub(crate) struct HeaderScan {
     skips: Vec<Range<u64>>,
     /// After a batch of this size or more, only the next header is read.
     sparse_from: usize,
-    /// Bytes per read after smaller batches.
+    /// The number of bytes per read after a batch that is smaller than `sparse_from`.
     chunk: usize,
 }
 
@@ -134,7 +134,7 @@ impl HeaderScan {
         self
     }
 
-    /// Continues at `position`.
+    /// Moves the scan to the byte `position`.
     pub(crate) fn seek(&mut self, position: u64) {
         self.position = position;
     }
@@ -222,7 +222,7 @@ impl BatchScan {
         self.headers.position
     }
 
-    /// The offset that must come next.
+    /// The lowest base offset that the next batch may have.
     pub(crate) fn expected(&self) -> Offset {
         self.expected
     }

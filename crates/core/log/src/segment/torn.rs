@@ -12,7 +12,7 @@ use crate::disk::DiskFile;
 
 /// The disk's atomic write unit, in bytes.
 const SECTOR: u64 = 512;
-/// Bytes per read.
+/// The number of bytes per read while a segment's tail is examined.
 pub(super) const CHUNK: usize = 1 << 20;
 /// Size of the base offset field that starts a batch. Its leading bytes are zero in any batch, but not all eight.
 const OFFSET_BYTES: u64 = 8;
@@ -24,7 +24,7 @@ pub(super) fn is_zero(file: &Arc<dyn DiskFile>, start: u64, end: u64) -> io::Res
     let zeros = chunk.clone();
     while position < end {
         let read = file.read_at(&mut chunk, position)?;
-        // Compared as a whole: a loop over bytes takes ten times as long.
+        // Compare whole slices, because a loop over bytes takes ten times as long.
         if read == 0 || chunk[..read] != zeros[..read] {
             return Ok(false);
         }

@@ -27,7 +27,7 @@ const LARGE_BATCH_BYTES: usize = 4 << 20;
 /// A segment's size, end offset and leader epochs, which the log knows without reading it.
 #[derive(Clone)]
 pub(crate) struct Bounds {
-    /// Bytes of the segment.
+    /// The segment's size in bytes.
     pub(crate) size: u64,
     /// Base offset of the next segment, or the log end offset.
     pub(crate) end_offset: Offset,
@@ -55,7 +55,7 @@ pub(crate) struct Verifier {
 }
 
 impl Verifier {
-    /// `scan` starts at a batch and covers the rest of the segment, whose base offset is `base`.
+    /// Creates a batch verifier. `scan` must start at a batch and cover the rest of the segment, whose base offset is `base`.
     pub(crate) fn new(scan: HeaderScan, base: Offset, bounds: Bounds, known: Vec<Damage>) -> Verifier {
         let after_other_epoch = scan.position() > 0;
         Verifier { scan: scan.skipping(&known), bounds, known, expected: base, after_other_epoch }

@@ -73,7 +73,7 @@ pub fn seen(log: &Log) -> Vec<(i64, String, Option<String>)> {
     seen
 }
 
-/// As `read_all`, where offsets may be missing, also at the end.
+/// Reads all batches of a log that may have offset gaps, including at its end.
 pub fn read_all_sparse(log: &Log) -> Vec<u8> {
     let mut all = Vec::new();
     let mut from = log.log_start_offset();
@@ -91,7 +91,7 @@ pub fn read_all_sparse(log: &Log) -> Vec<u8> {
     all
 }
 
-/// The value of each key.
+/// The latest value of each key in the log.
 pub fn table(log: &Log) -> BTreeMap<String, String> {
     let mut table = BTreeMap::new();
     for (_, key, value) in seen(log) {

@@ -15,7 +15,7 @@ struct Written {
     bytes: Vec<u8>,
     producer: Option<(i64, i16, i32, i32)>,
     transactional: bool,
-    /// For markers: whether they commit.
+    /// Whether the batch is a commit or an abort marker; `None` for a data batch.
     marker: Option<bool>,
     epoch: i32,
 }

@@ -25,7 +25,7 @@ struct Stage {
     recovery_point: Offset,
 }
 
-/// The value of `name=value`.
+/// The value of a script command's `name=value` argument.
 fn value<'a>(words: &[&'a str], name: &str) -> Option<&'a str> {
     words.iter().find_map(|word| word.strip_prefix(name)?.strip_prefix('='))
 }
