@@ -23,9 +23,9 @@ const MAX_ITERATIONS: i32 = 1_000_000;
 /// A client's SASL credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Credentials {
-    /// For PLAIN or SCRAM.
+    /// A user name and password, for PLAIN or SCRAM.
     Password(PasswordLogin),
-    /// For OAUTHBEARER.
+    /// A bearer token, for OAUTHBEARER.
     Bearer {
         token: Secret,
         /// The SASL extensions sent with the token.
@@ -163,7 +163,7 @@ fn prove(
     Ok((signature, format!("{without_proof},p={}", base64::encode(&proof)).into_bytes()))
 }
 
-/// `r=NONCE,s=SALT,i=ITERATIONS[,extensions]`
+/// Parses SCRAM's server-first message: `r=NONCE,s=SALT,i=ITERATIONS[,extensions]`.
 fn server_first(text: &str) -> Option<(&str, Vec<u8>, i32)> {
     let mut fields = text.split(',');
     let nonce = fields.next()?.strip_prefix("r=")?;
@@ -172,7 +172,7 @@ fn server_first(text: &str) -> Option<(&str, Vec<u8>, i32)> {
     Some((nonce, salt, iterations))
 }
 
-/// `v=SIGNATURE` or `e=ERROR`
+/// Verifies SCRAM's server-final message: `v=SIGNATURE` or `e=ERROR`.
 fn check_signature(expected: &[u8], message: &[u8]) -> Result<(), ServerAuthError> {
     let text = String::from_utf8_lossy(message);
     let signature =
@@ -211,7 +211,7 @@ mod tests {
         assert!(!format!("{credentials:?}").contains("pencil"));
     }
 
-    /// RFC 7677, section 3.
+    /// The example SCRAM exchange from RFC 7677, section 3.
     const NONCE: &str = "rOprNGfwEbeRWgbNEkqO";
     const FIRST: &str =
         "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096";

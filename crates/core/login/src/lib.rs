@@ -15,5 +15,5 @@ pub mod jwt;
 pub mod scram;
 
 pub use exchange::{Credentials, Exchange, ServerAuthError};
-/// The released name of [`ServerAuthError`].
+/// The name that earlier releases used for [`ServerAuthError`].
 pub type Distrust = ServerAuthError;
