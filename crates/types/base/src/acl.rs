@@ -18,7 +18,7 @@ pub const CLUSTER_NAME: &str = "kafka-cluster";
 pub struct Principal {
     /// The principal type: `User`, or a type from a custom authenticator.
     pub kind: Cow<'static, str>,
-    /// The name.
+    /// The principal's name, such as `alice` in `User:alice`.
     pub name: Cow<'static, str>,
 }
 
@@ -62,7 +62,7 @@ pub enum Resource<'a> {
     Topic(&'a str),
     /// A group, by id.
     Group(&'a str),
-    /// The cluster.
+    /// The cluster resource.
     Cluster,
     /// A transactional id.
     TransactionalId(&'a str),

@@ -82,12 +82,12 @@ impl NodeId {
 }
 
 impl ProducerId {
-    /// The value of a batch that belongs to no producer (−1).
+    /// The producer id of a batch from a non-idempotent producer (−1).
     pub const NONE: ProducerId = ProducerId(-1);
 }
 
 impl ProducerEpoch {
-    /// The value of a batch that belongs to no producer (−1).
+    /// The producer epoch of a batch from a non-idempotent producer (−1).
     pub const NONE: ProducerEpoch = ProducerEpoch(-1);
 }
 
@@ -96,7 +96,7 @@ impl ProducerEpoch {
 pub struct TopicPartition {
     /// The topic's name.
     pub topic: String,
-    /// Index inside the topic.
+    /// The partition's index in its topic.
     pub partition: PartitionIndex,
 }
 
@@ -111,6 +111,6 @@ impl fmt::Display for TopicPartition {
 pub struct TopicIdPartition {
     /// The topic's id.
     pub topic_id: Uuid,
-    /// Index inside the topic.
+    /// The partition's index in its topic.
     pub partition: PartitionIndex,
 }

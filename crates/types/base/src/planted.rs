@@ -1,6 +1,6 @@
 //! Bugs that the simulation injects into the product, to verify that its invariants detect them.
 
-/// Whether this build contains the bugs. Installs and packages do not.
+/// Whether this build contains the bugs that the simulation can inject. Installs and packages do not.
 pub const ENABLED: bool = cfg!(feature = "planted-bugs");
 
 /// `planted!(selected, Bug, [condition,] action)` runs the action if that [`PlantedBug`] is selected and the condition is true.
@@ -22,7 +22,7 @@ macro_rules! planted {
 /// configuration. On the real backend it is always [`PlantedBug::Nothing`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PlantedBug {
-    /// No bug.
+    /// No bug is injected.
     #[default]
     Nothing,
     /// A voter forgets its vote when it starts again.
@@ -151,7 +151,7 @@ pub enum PlantedBug {
     DeposedAcknowledges,
     /// A broker keeps the log of a replica that was reassigned to another broker.
     ReassignedStays,
-    /// In memory mode the sync that `flush.messages` asks for ends the wait for the other replicas.
+    /// With `headwater.acks.all=memory`, a sync due to `flush.messages` acknowledges a write without waiting for the other replicas.
     FlushForCommit,
     /// A leader that stops does not wait for its followers.
     StopsUndrained,

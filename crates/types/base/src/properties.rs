@@ -43,7 +43,7 @@ impl fmt::Display for Unreadable {
 
 impl std::error::Error for Unreadable {}
 
-/// All entries of a file.
+/// Decodes and parses a properties file.
 ///
 /// # Errors
 /// See [`Unreadable`].
@@ -51,7 +51,7 @@ pub fn read(bytes: &[u8]) -> Result<BTreeMap<String, String>, Unreadable> {
     parse(&text::decode(bytes).map_err(Unreadable::NotText)?).map_err(Unreadable::Escape)
 }
 
-/// All entries; of a key that appears twice the last one counts.
+/// Parses properties text. If a key appears twice, its last value wins.
 ///
 /// # Errors
 /// When a `\u` is not followed by four hexadecimal digits.

@@ -33,7 +33,7 @@ impl fmt::Display for NotText {
 
 impl std::error::Error for NotText {}
 
-/// The text of a file.
+/// Decodes a file's bytes as text, detecting the encoding.
 ///
 /// # Errors
 /// See [`NotText`].

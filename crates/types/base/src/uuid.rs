@@ -24,7 +24,7 @@ impl Uuid {
         self.0.to_be_bytes()
     }
 
-    /// From the sixteen bytes in network order.
+    /// Creates a UUID from sixteen bytes in network order.
     #[must_use]
     pub const fn from_bytes(bytes: [u8; 16]) -> Self {
         Self(u128::from_be_bytes(bytes))

@@ -25,37 +25,37 @@ pub struct AccessControlEntry {
     pub principal: String,
     /// The client's address, or [`WILDCARD`].
     pub host: String,
-    /// The operation.
+    /// The operation that the ACL allows or denies.
     pub operation: AclOperation,
-    /// Allow or deny.
+    /// Whether the ACL allows or denies the operation.
     pub permission_type: AclPermissionType,
 }
 
 /// An ACL.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AclBinding {
-    /// The resources.
+    /// The resources that the ACL applies to.
     pub pattern: ResourcePattern,
-    /// The rule.
+    /// The ACL's principal, host, operation and permission type.
     pub entry: AccessControlEntry,
 }
 
 /// An ACL filter. `None` and `Any` match everything.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AclBindingFilter {
-    /// Type of the resources.
+    /// Matches ACLs with this resource type.
     pub resource_type: AclResourceType,
-    /// Name of the resources.
+    /// Matches ACLs with this resource name.
     pub name: Option<String>,
     /// How the name is compared; `Match` selects every ACL that applies to the named resource.
     pub pattern_type: PatternType,
-    /// The principal.
+    /// Matches ACLs with this principal.
     pub principal: Option<String>,
-    /// The host.
+    /// Matches ACLs with this host.
     pub host: Option<String>,
-    /// The operation.
+    /// Matches ACLs with this operation.
     pub operation: AclOperation,
-    /// The permission.
+    /// Matches ACLs with this permission type.
     pub permission_type: AclPermissionType,
 }
 

@@ -23,13 +23,13 @@ macro_rules! codes {
                 }
             }
 
-            /// The number on the wire.
+            /// The variant's code in the Kafka protocol.
             #[must_use]
             pub const fn code(self) -> i8 {
                 self as i8
             }
 
-            /// Kafka's name, as ACLs are written.
+            /// Kafka's name for the variant, such as `IDEMPOTENT_WRITE`.
             #[must_use]
             pub const fn name(self) -> &'static str {
                 match self {

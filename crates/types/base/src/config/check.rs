@@ -52,7 +52,7 @@ fn entries(value: &Value) -> &[String] {
 }
 
 fn range(name: &str, value: &Value, least: f64, most: f64) -> Result<(), ConfigError> {
-    // Kafka also compares as doubles.
+    // Check the range with doubles, as Kafka does.
     #[allow(clippy::cast_precision_loss)]
     let number = match value {
         Value::Integer(number) => *number as f64,

@@ -30,9 +30,9 @@ pub fn definition(name: &str) -> Option<&'static Definition> {
 /// Why a subscription is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// With the code `INVALID_REQUEST`.
+    /// The subscription is rejected with `INVALID_REQUEST` and this message.
     Request(String),
-    /// With the code `INVALID_CONFIG`.
+    /// The subscription is rejected with `INVALID_CONFIG` and this message.
     Config(String),
 }
 

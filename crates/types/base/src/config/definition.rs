@@ -5,11 +5,11 @@
 pub enum Kind {
     /// `true` or `false`, in any case.
     Boolean,
-    /// 16 bits, signed.
+    /// A signed 16-bit integer.
     Short,
-    /// 32 bits, signed.
+    /// A signed 32-bit integer.
     Int,
-    /// 64 bits, signed.
+    /// A signed 64-bit integer.
     Long,
     /// 64-bit floating point.
     Double,
@@ -55,17 +55,17 @@ pub enum Fallback {
 /// The rule that a parsed value must obey (`ConfigDef.Validator`).
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Check {
-    /// Every value of the type.
+    /// Accepts every value of the setting's type.
     Any,
-    /// A number not below this.
+    /// The value must be at least this number.
     AtLeast(f64),
-    /// A number between the two, both included.
+    /// The value must be in this inclusive range.
     Between(f64, f64),
     /// −1, or between 1 and 9: the levels of gzip.
     GzipLevel,
-    /// One of these texts.
+    /// The value must be one of these strings.
     OneOf(&'static [&'static str]),
-    /// One of these texts, in any case.
+    /// The value must be one of these strings, ignoring case.
     OneOfAnyCase(&'static [&'static str]),
     /// A list; duplicates are ignored.
     ListOf {
@@ -91,28 +91,28 @@ pub enum Check {
 /// A setting's importance to operators (`ConfigDef.Importance`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Importance {
-    /// Should be reviewed first.
+    /// Operators should review the setting first.
     High,
-    /// Relevant for tuning.
+    /// The setting is relevant for tuning.
     Medium,
-    /// Rarely needs changing.
+    /// The setting rarely needs changing.
     Low,
 }
 
 /// Where and when a setting can be changed (`DynamicBrokerConfig.dynamicConfigUpdateModes`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// Only in the node's properties file.
+    /// The setting can be changed only in the node's properties file.
     ReadOnly,
-    /// Dynamically, for one broker.
+    /// The setting can be changed dynamically, for one broker.
     PerBroker,
-    /// Dynamically, for one broker or cluster-wide.
+    /// The setting can be changed dynamically, for one broker or cluster-wide.
     ClusterWide,
-    /// On a topic.
+    /// The setting is configured per topic.
     Topic,
-    /// On a group.
+    /// The setting is configured per group.
     Group,
-    /// On a subscription to client metrics.
+    /// The setting is configured per client metrics subscription.
     ClientMetrics,
 }
 
@@ -121,7 +121,7 @@ pub enum Scope {
 pub enum Support {
     /// The setting has the effect that Kafka documents.
     Used,
-    /// Known, without effect; setting it draws a warning.
+    /// The setting is known but has no effect. Configuring it causes a warning.
     Ignored,
     /// An unimplemented restriction. A non-default value is an error, so that operators do not rely on protection that is missing.
     Restricts,
@@ -132,17 +132,17 @@ pub enum Support {
 pub struct Definition {
     /// The setting's name.
     pub name: &'static str,
-    /// Type of its values.
+    /// The type of the setting's values.
     pub kind: Kind,
-    /// The default value.
+    /// The setting's default value.
     pub default: Fallback,
-    /// The validator.
+    /// The validator of the setting's values.
     pub check: Check,
-    /// The importance to operators.
+    /// The setting's importance to operators.
     pub importance: Importance,
-    /// Where and when it can be set.
+    /// Where and when the setting can be changed.
     pub scope: Scope,
-    /// Kafka hides it from documentation.
+    /// Whether Kafka hides the setting from its documentation.
     pub internal: bool,
     /// Apache Kafka 4.4.0 does not have the setting. It is documented, but DescribeConfigs lists it only where it is set.
     pub extension: bool,
@@ -150,12 +150,12 @@ pub struct Definition {
     pub dynamic_only: bool,
     /// Whether the setting is implemented.
     pub support: Support,
-    /// A one-sentence description.
+    /// A one-sentence description of the setting.
     pub documentation: &'static str,
 }
 
 impl Definition {
-    /// True when its values must never be shown.
+    /// Whether the setting's values must never be shown.
     #[must_use]
     pub const fn is_sensitive(&self) -> bool {
         matches!(self.kind, Kind::Password)
@@ -245,14 +245,14 @@ impl Definition {
         self.scope = Scope::ClientMetrics;
         self
     }
-    /// Hidden from documentation.
+    /// Marks the setting as internal, which hides it from the documentation.
     #[must_use]
     pub const fn internal(mut self) -> Self {
         self.internal = true;
         self
     }
 
-    /// Sets [`Definition::extension`].
+    /// Marks the setting as one that Apache Kafka does not have; see [`Definition::extension`].
     pub const fn extension(mut self) -> Self {
         self.extension = true;
         self.internal()
@@ -276,7 +276,7 @@ impl Definition {
         self.support = Support::Restricts;
         self
     }
-    /// Sets the description.
+    /// Sets the setting's description.
     #[must_use]
     pub const fn doc(mut self, documentation: &'static str) -> Self {
         self.documentation = documentation;

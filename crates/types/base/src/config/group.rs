@@ -108,7 +108,7 @@ pub fn validate_all(configs: &BTreeMap<String, String>, node: &dyn Fn(&str) -> V
     check_dead_letter_topic(&values[DEAD_LETTER_TOPIC].to_string(), node)
 }
 
-/// A bound is null if the node has no such setting.
+/// Checks a group setting against the node's minimum and maximum. A bound is null if the node has no such setting.
 fn check_bounds(name: &str, value: i64, min: &Value, max: &Value) -> Result<(), String> {
     match (min, max) {
         (Value::Integer(min), Value::Integer(max)) if !(*min..=*max).contains(&value) => {

@@ -38,7 +38,7 @@ fn whole(text: &str) -> Option<i128> {
     if all { Some(sign * i128::from(digits.parse::<i64>().ok()?)) } else { None }
 }
 
-/// Takes one part off the front, if the text begins with it; gives the rest.
+/// Adds a leading duration component such as `5H`, if present, to `total`. Returns the remaining text.
 fn part<'a>(text: &'a str, unit: char, each: i128, total: &mut i128) -> Option<&'a str> {
     match text.split_once(unit) {
         Some((number, rest)) => {

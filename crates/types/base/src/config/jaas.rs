@@ -20,7 +20,7 @@ const HIDDEN: &str = "[hidden]";
 pub struct LoginModule {
     /// Name of the Java class.
     pub class: String,
-    /// The options.
+    /// The login module's options, by name.
     pub options: BTreeMap<String, String>,
 }
 

@@ -19,9 +19,9 @@ impl fmt::Debug for Secret {
 /// The client-side SASL configuration.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Login {
-    /// PLAIN or SCRAM.
+    /// Credentials for PLAIN or SCRAM.
     Password(PasswordLogin),
-    /// OAUTHBEARER.
+    /// The configuration for OAUTHBEARER.
     Bearer(Box<BearerLogin>),
 }
 
@@ -30,7 +30,7 @@ pub enum Login {
 pub struct PasswordLogin {
     /// The SASL mechanism.
     pub mechanism: SaslMechanism,
-    /// The user.
+    /// The SASL user name.
     pub user: String,
     /// The user's password.
     pub password: Secret,

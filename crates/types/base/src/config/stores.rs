@@ -10,14 +10,14 @@ use super::value::ConfigError;
 pub enum Store {
     /// A file in PEM.
     PemFile {
-        /// Its path.
+        /// The path of the PEM file.
         path: String,
         /// `ssl.key.password`.
         key_password: Option<String>,
     },
     /// Inline PEM text.
     PemTexts {
-        /// The certificates.
+        /// The certificates in PEM format.
         certificates: String,
         /// The private key; empty in a trust store.
         key: String,
@@ -26,7 +26,7 @@ pub enum Store {
     },
     /// A JKS or PKCS12 file. As in Java, the format is detected regardless of the configured type.
     Java {
-        /// Its path.
+        /// The path of the JKS or PKCS12 file.
         path: String,
         /// The store password. Without it, a trust store's integrity is not checked.
         password: Option<String>,

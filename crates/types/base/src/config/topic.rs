@@ -22,7 +22,7 @@ pub fn definition(name: &str) -> Option<&'static Definition> {
 pub struct Synonym {
     /// The node setting's name.
     pub name: &'static str,
-    /// The factor that converts its value to the topic setting's unit, such as hours to milliseconds.
+    /// The factor that converts the node setting to the topic setting's unit, such as hours to milliseconds.
     pub factor: i64,
 }
 

@@ -9,13 +9,13 @@ use crate::{NodeId, PartitionIndex};
 /// Codec in which a topic's batches are stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CompressionType {
-    /// As the producer sent them.
+    /// Batches keep the producer's compression.
     Producer,
-    /// Not compressed.
+    /// Batches are stored uncompressed.
     Uncompressed,
     /// gzip, with its level; −1 is the codec's default.
     Gzip(i32),
-    /// snappy.
+    /// Snappy compression.
     Snappy,
     /// lz4, with its level.
     Lz4(i32),
@@ -26,16 +26,16 @@ pub enum CompressionType {
 /// The source of a record's timestamp.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TimestampType {
-    /// The producer's clock.
+    /// Records keep the producer's timestamp.
     CreateTime,
-    /// The broker's clock.
+    /// Records get the time at which the broker appends them.
     LogAppendTime,
 }
 
 /// How the subject of a record's schema is named.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SubjectNameStrategy {
-    /// `TOPIC-key` and `TOPIC-value`.
+    /// The subjects are `TOPIC-key` and `TOPIC-value`.
     #[default]
     Topic,
     /// The full name of the record's type.
@@ -56,12 +56,12 @@ impl SubjectNameStrategy {
     }
 }
 
-/// What an acknowledgement with acks=all promises.
+/// The durability guarantee of `acks=all`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AcksAll {
-    /// On disk on every in-sync replica.
+    /// Acknowledged records are on disk on every in-sync replica.
     Disk,
-    /// In the page cache of every in-sync replica: Kafka's promise.
+    /// Acknowledged records are in the page cache of every in-sync replica, as in Kafka.
     Memory,
 }
 
@@ -102,7 +102,7 @@ pub struct TopicConfigValues {
     pub follower_throttled_replicas: ThrottledReplicas,
     pub headwater_acks_all: AcksAll,
     pub headwater_copy: bool,
-    /// `None` if records are not validated.
+    /// The subject name strategy for schema validation; `None` if records are not validated.
     pub headwater_schema_validation: Option<SubjectNameStrategy>,
     pub index_interval_bytes: i32,
     pub leader_throttled_replicas: ThrottledReplicas,

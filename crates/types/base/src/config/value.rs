@@ -6,20 +6,20 @@ use std::fmt;
 use super::check;
 use super::definition::{Check, Definition, Fallback, Kind};
 
-/// A parsed value.
+/// The parsed value of a setting.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// No value.
+    /// The setting has no value.
     Null,
-    /// A boolean.
+    /// The value of a boolean setting.
     Boolean(bool),
     /// A short, int or long.
     Integer(i64),
-    /// A double.
+    /// The value of a floating-point setting.
     Double(f64),
     /// A string, class name or password.
     Text(String),
-    /// A list.
+    /// The entries of a list setting.
     List(Vec<String>),
 }
 
@@ -63,7 +63,7 @@ impl Definition {
     pub fn default_value(&self) -> Value {
         match self.default {
             Fallback::Required | Fallback::Null => Value::Null,
-            // A row whose default cannot be parsed is found by the test over all rows.
+            // A test checks that every setting's default can be parsed.
             Fallback::Text(text) => parse_kind(self.name, text, self.kind).unwrap_or(Value::Null),
         }
     }

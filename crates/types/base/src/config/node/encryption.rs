@@ -24,7 +24,7 @@ pub struct ListenerEncryption {
     pub principal_rules: String,
     /// `ssl.allow.dn.changes`: whether a new certificate may have another name.
     pub may_change_name: bool,
-    /// `ssl.allow.san.changes`: whether it may lack alternative names of the old one.
+    /// `ssl.allow.san.changes`: whether a new certificate may lack alternative names of the old one.
     pub may_change_alternative_names: bool,
 }
 

@@ -28,7 +28,7 @@ pub struct GroupValues {
 /// A default for all groups, and the bounds of a per-group override.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BoundedValue {
-    /// For groups without a value of their own.
+    /// The value for groups without an override.
     pub default: i32,
     /// The minimum that a group may set.
     pub min: i32,
@@ -39,36 +39,36 @@ pub struct BoundedValue {
 /// The settings of groups that use the consumer protocol: `group.consumer.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerGroupValues {
-    /// `session.timeout.ms`.
+    /// `group.consumer.session.timeout.ms`.
     pub session_timeout_ms: BoundedValue,
-    /// `heartbeat.interval.ms`.
+    /// `group.consumer.heartbeat.interval.ms`.
     pub heartbeat_interval_ms: BoundedValue,
-    /// `assignment.interval.ms`.
+    /// `group.consumer.assignment.interval.ms`.
     pub assignment_interval_ms: BoundedValue,
-    /// `max.size`.
+    /// `group.consumer.max.size`.
     pub max_size: usize,
-    /// `assignors`.
+    /// `group.consumer.assignors`.
     pub assignors: Vec<String>,
-    /// `migration.policy`.
+    /// `group.consumer.migration.policy`.
     pub migration_policy: String,
-    /// `regex.refresh.interval.ms`.
+    /// `group.consumer.regex.refresh.interval.ms`.
     pub regex_refresh_interval_ms: i32,
 }
 
 /// The settings of streams groups: `group.streams.*`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StreamsGroupValues {
-    /// `session.timeout.ms`.
+    /// `group.streams.session.timeout.ms`.
     pub session_timeout_ms: BoundedValue,
-    /// `heartbeat.interval.ms`.
+    /// `group.streams.heartbeat.interval.ms`.
     pub heartbeat_interval_ms: BoundedValue,
-    /// `assignment.interval.ms`.
+    /// `group.streams.assignment.interval.ms`.
     pub assignment_interval_ms: BoundedValue,
-    /// `initial.rebalance.delay.ms`.
+    /// `group.streams.initial.rebalance.delay.ms`.
     pub initial_rebalance_delay_ms: BoundedValue,
-    /// `num.standby.replicas`.
+    /// `group.streams.num.standby.replicas`.
     pub standby_replicas: BoundedValue,
-    /// `max.size`.
+    /// `group.streams.max.size`.
     pub max_size: usize,
 }
 

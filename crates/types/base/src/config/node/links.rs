@@ -22,9 +22,9 @@ pub struct NodeLink {
 /// The security settings of a node's outgoing connections.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeLinks {
-    /// For connections to other brokers.
+    /// The security settings for connections to other brokers.
     pub brokers: NodeLink,
-    /// For connections to controllers.
+    /// The security settings for connections to controllers.
     pub controllers: NodeLink,
 }
 

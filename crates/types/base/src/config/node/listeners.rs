@@ -12,7 +12,7 @@ use crate::config::value::ConfigError;
 pub enum SecurityProtocol {
     /// No encryption or authentication.
     Plaintext,
-    /// TLS.
+    /// TLS without SASL.
     Ssl,
     /// SASL without encryption.
     SaslPlaintext,
@@ -32,7 +32,7 @@ impl SecurityProtocol {
         Self::ALL.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, protocol)| *protocol)
     }
 
-    /// Kafka's name.
+    /// Kafka's name for the security protocol.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -70,7 +70,7 @@ impl SecurityProtocol {
 /// A listener's name, address and security protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listener {
-    /// Name, in capitals.
+    /// The listener's name, in upper case.
     pub name: String,
     /// Host and port; an empty host is every interface.
     pub address: HostPort,
@@ -87,7 +87,7 @@ impl fmt::Display for Listener {
 /// All listeners of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listeners {
-    /// Everything the node binds, in the order of the configuration.
+    /// The listeners that the node binds, in configuration order.
     pub bound: Vec<Listener>,
     /// The listeners advertised to clients and brokers; an empty host means the node's host name.
     pub advertised: Vec<Listener>,

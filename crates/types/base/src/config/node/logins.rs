@@ -27,7 +27,7 @@ pub enum SaslMechanism {
 impl SaslMechanism {
     const ALL: [Self; 4] = [Self::Plain, Self::ScramSha256, Self::ScramSha512, Self::OAuthBearer];
 
-    /// The registered name.
+    /// The SASL mechanism's name, such as `SCRAM-SHA-256`.
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -38,13 +38,13 @@ impl SaslMechanism {
         }
     }
 
-    /// The mechanism of a name.
+    /// Looks up a SASL mechanism by name.
     #[must_use]
     pub fn of(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|it| it.name() == name)
     }
 
-    /// The number in records and requests about SCRAM credentials.
+    /// The mechanism's code in SCRAM credential records and requests; `None` if it is not SCRAM.
     #[must_use]
     pub fn scram_type(self) -> Option<i8> {
         match self {
@@ -54,13 +54,13 @@ impl SaslMechanism {
         }
     }
 
-    /// The SCRAM mechanism of a number.
+    /// Looks up a SCRAM mechanism by its code.
     #[must_use]
     pub fn of_scram_type(number: i8) -> Option<Self> {
         Self::ALL.into_iter().find(|it| it.scram_type() == Some(number))
     }
 
-    /// The Java class that `sasl.jaas.config` names for it.
+    /// The login module class that `sasl.jaas.config` names for this mechanism.
     #[must_use]
     pub fn login_module(self) -> &'static str {
         match self {

@@ -61,9 +61,9 @@ pub fn definition(name: &str) -> Option<&'static Definition> {
 /// `process.roles`; at least one role is set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Roles {
-    /// Serves clients.
+    /// Whether the node has the broker role.
     pub broker: bool,
-    /// Votes in the quorum.
+    /// Whether the node has the controller role.
     pub controller: bool,
 }
 
@@ -135,7 +135,7 @@ pub struct NodeConfig {
     pub metadata_log_dir: String,
     /// Limits of connections and requests.
     pub network: NetworkConfig,
-    /// The metadata log.
+    /// The settings of the metadata log.
     pub metadata_log: MetadataLogConfig,
     /// The address of the metrics endpoint; `None` if it is disabled.
     pub metrics_listener: Option<HostPort>,
@@ -468,7 +468,7 @@ impl NodeConfig {
         u64::try_from(self.values.long("log.retention.check.interval.ms")).unwrap_or(1)
     }
 
-    /// Time between the start and the first housekeeping.
+    /// The delay between startup and the first run of periodic log tasks.
     #[must_use]
     pub fn log_initial_task_delay_ms(&self) -> u64 {
         u64::try_from(self.values.long("log.initial.task.delay.ms")).unwrap_or(0)

@@ -52,7 +52,7 @@ impl NodeConfig {
         Duration::from_millis(u64::try_from(self.values.int("request.timeout.ms")).unwrap_or(0))
     }
 
-    /// See [`ReplicationQuotaValues`].
+    /// The current replication quotas.
     #[must_use]
     pub fn replication_quota(&self) -> ReplicationQuotaValues {
         let values = &self.values;
@@ -70,7 +70,7 @@ impl NodeConfig {
         self.values.long("replica.lag.time.max.ms")
     }
 
-    /// See [`ReplicaFetchValues`].
+    /// The current settings of the replica fetchers.
     #[must_use]
     pub fn replica_fetch(&self) -> ReplicaFetchValues {
         let values = &self.values;

@@ -46,7 +46,7 @@ pub(super) fn node_id(values: &Values) -> Result<NodeId, ConfigError> {
     Ok(NodeId(id))
 }
 
-/// The rules about times and sizes.
+/// Validates the node's time and size settings.
 pub(super) fn check_numbers(values: &Values) -> Result<(), ConfigError> {
     require(values.topic_long("segment.ms") >= 1, "log.roll.ms must be greater than or equal to 1")?;
     require(
@@ -78,7 +78,7 @@ pub(super) fn check_numbers(values: &Values) -> Result<(), ConfigError> {
     )
 }
 
-/// The rules about the quorum's members.
+/// Reads and validates the controller quorum settings.
 pub(super) fn quorum(values: &Values, roles: Roles, node_id: NodeId) -> Result<Quorum, ConfigError> {
     let voters = values
         .list("controller.quorum.voters")
@@ -146,7 +146,7 @@ pub(super) fn metrics_listener(values: &Values) -> Result<Option<HostPort>, Conf
     }
 }
 
-/// The rules about connections. Returns the limits for single addresses.
+/// Validates the connection settings. Returns the per-address connection limits.
 pub(super) fn connections(values: &Values) -> Result<Vec<(String, u32)>, ConfigError> {
     let memory = values.long("queued.max.request.bytes");
     require(

@@ -2,26 +2,26 @@
 
 use super::{BoundedValue, NodeConfig};
 
-/// `group.share.*` and `errors.deadletterqueue.*`.
+/// The `group.share.*` and `errors.deadletterqueue.*` settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShareGroupValues {
-    /// `session.timeout.ms`.
+    /// `group.share.session.timeout.ms`.
     pub session_timeout_ms: BoundedValue,
-    /// `heartbeat.interval.ms`.
+    /// `group.share.heartbeat.interval.ms`.
     pub heartbeat_interval_ms: BoundedValue,
-    /// `assignment.interval.ms`.
+    /// `group.share.assignment.interval.ms`.
     pub assignment_interval_ms: BoundedValue,
-    /// `record.lock.duration.ms`.
+    /// `group.share.record.lock.duration.ms`.
     pub record_lock_duration_ms: BoundedValue,
-    /// `delivery.count.limit`.
+    /// `group.share.delivery.count.limit`.
     pub delivery_count_limit: BoundedValue,
-    /// `partition.max.record.locks`.
+    /// `group.share.partition.max.record.locks`.
     pub partition_max_record_locks: BoundedValue,
-    /// `max.size`.
+    /// `group.share.max.size`.
     pub max_size: usize,
-    /// `max.share.sessions`.
+    /// `group.share.max.share.sessions`.
     pub max_sessions: usize,
-    /// `initialize.retry.interval.ms`.
+    /// `group.share.initialize.retry.interval.ms`.
     pub initialize_retry_interval_ms: i32,
     /// False where `persister.class.name` turns the share coordinator off, as Kafka's own tests do.
     pub stores_state: bool,
@@ -31,28 +31,28 @@ pub struct ShareGroupValues {
     pub dead_letter_topic_prefix: String,
 }
 
-/// `share.coordinator.*`.
+/// The `share.coordinator.*` settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ShareCoordinatorValues {
-    /// `state.topic.num.partitions`.
+    /// `share.coordinator.state.topic.num.partitions`.
     pub partitions: i32,
-    /// `state.topic.replication.factor`.
+    /// `share.coordinator.state.topic.replication.factor`.
     pub replication_factor: i16,
-    /// `state.topic.min.isr`.
+    /// `share.coordinator.state.topic.min.isr`.
     pub min_insync_replicas: i32,
-    /// `state.topic.segment.bytes`.
+    /// `share.coordinator.state.topic.segment.bytes`.
     pub segment_bytes: i32,
     /// `state.topic.compression.codec`, as the codec's number in a batch.
     pub codec: u8,
-    /// `state.topic.prune.interval.ms`.
+    /// `share.coordinator.state.topic.prune.interval.ms`.
     pub prune_interval_ms: i32,
-    /// `cold.partition.snapshot.interval.ms`.
+    /// `share.coordinator.cold.partition.snapshot.interval.ms`.
     pub cold_snapshot_interval_ms: i32,
-    /// `snapshot.update.records.per.snapshot`.
+    /// `share.coordinator.snapshot.update.records.per.snapshot`.
     pub updates_per_snapshot: i32,
-    /// `load.buffer.size` in bytes.
+    /// `share.coordinator.load.buffer.size` in bytes.
     pub load_buffer: usize,
-    /// `write.timeout.ms`.
+    /// `share.coordinator.write.timeout.ms`.
     pub write_timeout_ms: i32,
 }
 

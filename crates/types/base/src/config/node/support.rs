@@ -101,7 +101,7 @@ fn no_class(key: &str, class: &str) -> ConfigError {
 pub(super) fn is_default(row: &Definition, text: &str) -> bool {
     match row.default {
         Fallback::Text(default) => row.parse(text).is_ok_and(|value| value.to_string() == default),
-        // An empty text sets nothing.
+        // For a setting without a default, an empty value counts as unset.
         Fallback::Null | Fallback::Required => text.trim().is_empty(),
     }
 }

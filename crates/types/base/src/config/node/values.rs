@@ -50,7 +50,7 @@ impl Values {
         self.set.iter().map(|(name, value)| ((*name).to_owned(), value.to_string())).collect()
     }
 
-    /// Sets one value that was parsed elsewhere.
+    /// Stores a setting's already parsed value.
     pub(super) fn insert(&mut self, row: &'static Definition, value: Value) {
         self.set.insert(row.name, value);
     }

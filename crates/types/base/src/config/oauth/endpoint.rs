@@ -21,7 +21,7 @@ pub enum Endpoint {
 /// The HTTP client settings for an identity provider.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HttpEndpoint {
-    /// Begins with `http://` or `https://`.
+    /// The endpoint's URL, which begins with `http://` or `https://`.
     pub url: String,
     /// The trust store from the login module's options; the system's CAs if unset.
     pub trust_store: Option<Store>,

@@ -53,11 +53,11 @@ pub enum TokenSource {
 /// A claim of a token that the client makes.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Claim {
-    /// `unsecuredLoginStringClaim_NAME`.
+    /// A string claim, from the JAAS option `unsecuredLoginStringClaim_NAME`.
     Text(String),
-    /// `unsecuredLoginNumberClaim_NAME`.
+    /// A numeric claim, from the JAAS option `unsecuredLoginNumberClaim_NAME`.
     Number(f64),
-    /// `unsecuredLoginListClaim_NAME`.
+    /// A list claim, from the JAAS option `unsecuredLoginListClaim_NAME`.
     List(Vec<String>),
 }
 
@@ -68,7 +68,7 @@ pub enum Grant {
     ClientSecret {
         /// The client's id.
         id: String,
-        /// Its secret.
+        /// The OAuth client secret.
         secret: Secret,
         /// `sasl.oauthbearer.header.urlencode`.
         is_url_encoded: bool,
@@ -84,7 +84,7 @@ pub enum Grant {
     JwtBearer(String),
 }
 
-/// `sasl.login.refresh.*`.
+/// The token refresh settings, `sasl.login.refresh.*`.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Refresh {
     /// The fraction of a token's lifetime after which it is refreshed.
@@ -133,7 +133,7 @@ fn retrieved(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
         Endpoint::File(path) => return Ok(TokenSource::File(path)),
         endpoint @ Endpoint::Http(_) => endpoint,
     };
-    // Before Kafka 4.1, these could only be set as JAAS options.
+    // Before Kafka 4.1, the client id, secret and scope could only be set as JAAS options.
     let either = |key, option| settings.text(key).map(|text| text.or_else(|| settings.option(option)));
     let required = |key, option| either(key, option)?.map_or_else(|| settings.required(key), Ok);
     let grant = match settings.text(ASSERTION)? {
@@ -156,7 +156,7 @@ fn unsecured(settings: &Settings<'_>) -> Result<TokenSource, ConfigError> {
         claims.extend(number.map(|number| (name, Claim::Number(number))));
     }
     for (name, text) in settings.options("unsecuredLoginListClaim_") {
-        // The first character is the delimiter.
+        // The first character of a list claim is its delimiter.
         let items = text.chars().next().into_iter().flat_map(|mark| text.split_terminator(mark).skip(1));
         claims.insert(name, Claim::List(items.map(str::to_owned).collect()));
     }

@@ -21,7 +21,7 @@ pub enum Validation {
         /// The required claims.
         claims: SignedClaims,
     },
-    /// Unsigned tokens.
+    /// The listener accepts unsigned tokens.
     Unsecured(UnsecuredClaims),
 }
 
