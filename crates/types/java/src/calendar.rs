@@ -3,7 +3,7 @@
 //! The calendar repeats in eras of 400 years. Years are counted from March, which puts the leap day last.
 
 const DAYS_PER_ERA: i64 = 146_097;
-/// From 0000-03-01 to 1970-01-01.
+/// The number of days from 0000-03-01 to 1970-01-01.
 const DAYS_BEFORE_EPOCH: i64 = 719_468;
 
 /// The days since 1970-01-01. It does not check that the date exists.

@@ -9,18 +9,18 @@ const POSIX_CLASSES: [&str; 13] = [
     "Print", "ASCII",
 ];
 
-/// The escapes that match only ASCII.
+/// Selects which regex escapes match only ASCII characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ascii {
-    /// As with Java's flag `UNICODE_CHARACTER_CLASS`.
+    /// No escape is limited to ASCII, as with Java's flag `UNICODE_CHARACTER_CLASS`.
     Nothing,
-    /// `\d`, `\s`, `\w` and the POSIX classes, as before Java 19.
+    /// `\d`, `\s`, `\w` and the POSIX classes match only ASCII, as before Java 19.
     Classes,
-    /// Also `\b` and `\B`, as since Java 19.
+    /// The character classes, `\b` and `\B` match only ASCII, as since Java 19.
     ClassesAndBoundaries,
 }
 
-/// The pattern for the `regex` crate, which also reports the syntax errors.
+/// Translates a Java pattern for the `regex` crate. Syntax errors are left for that crate to report.
 #[must_use]
 pub fn translate(pattern: &str, ascii: Ascii) -> String {
     let mut result = String::new();
