@@ -18,11 +18,11 @@ pub enum Listener {
 pub struct ApiRow {
     /// The API key.
     pub key: ApiKey,
-    /// Kafka's name, as tools print it.
+    /// Kafka's name for the API, as tools print it.
     pub name: &'static str,
-    /// The lowest version.
+    /// The API's lowest version.
     pub min_version: i16,
-    /// The highest version.
+    /// The API's highest version.
     pub max_version: i16,
     /// True when the highest version is only served with `unstable.api.versions.enable`.
     pub latest_version_unstable: bool,
@@ -55,29 +55,29 @@ const fn row(
 pub const PRODUCE_ADVERTISED_MIN_VERSION: i16 = 0;
 
 impl ApiKey {
-    /// Every row, in the order of keys.
+    /// The definitions of all APIs, ordered by API key.
     #[must_use]
     pub const fn rows() -> &'static [ApiRow] {
         table::ROWS
     }
 
-    /// The key with this number, if it still exists.
+    /// The API with this numeric key; `None` if it is unknown or was removed.
     #[must_use]
     pub fn from_code(code: i16) -> Option<Self> {
         let at = table::ROWS.binary_search_by_key(&code, |row| row.key as i16).ok()?;
         Some(table::ROWS[at].key)
     }
 
-    /// The number on the wire.
+    /// The numeric API key.
     #[must_use]
     pub const fn code(self) -> i16 {
         self as i16
     }
 
-    /// The row of this key.
+    /// The definition of this API.
     ///
     /// # Panics
-    /// Never: every key has a row.
+    /// Never: every API key has a definition.
     #[must_use]
     pub fn row(self) -> &'static ApiRow {
         let at = table::ROWS.binary_search_by_key(&self.code(), |row| row.key as i16);

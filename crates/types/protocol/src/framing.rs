@@ -18,14 +18,14 @@ pub enum FrameError {
     Message {
         /// The kind of record.
         key: i16,
-        /// The declared version.
+        /// The version that the record declares for its message.
         version: i16,
         /// The decoding error.
         error: DecodeError,
     },
     /// The number of unexpected bytes after the message.
     Trailing(usize),
-    /// The frame itself is cut off.
+    /// The record ends within its type and version prefix.
     Frame(DecodeError),
 }
 
@@ -84,10 +84,10 @@ pub(crate) fn open_short(r: &mut Reader<'_>) -> Result<i16, FrameError> {
     r.error().map_or(Ok(number), |error| Err(FrameError::Frame(error)))
 }
 
-/// An enumeration of records in frames.
+/// Defines an enum of records that are prefixed with a frame version, a record type and a version.
 macro_rules! framed_records {
     ($name:ident $($key:literal => $variant:ident($message:ident),)*) => {
-        /// One record, by its kind.
+        /// A record, with one variant per record type.
         #[derive(Clone, Debug, PartialEq)]
         pub enum $name { $($variant($message),)* }
 
@@ -142,7 +142,7 @@ macro_rules! framed_records {
     };
 }
 
-/// The enumeration of a coordinator's keys.
+/// Defines the enum of a coordinator's record keys.
 macro_rules! record_keys {
     ($($key:literal => $variant:ident($message:ident),)*) => {
         /// The key of a record, by its kind.
@@ -188,7 +188,7 @@ macro_rules! record_keys {
     };
 }
 
-/// The enumeration of a coordinator's values.
+/// Defines the enum of a coordinator's record values.
 macro_rules! record_values {
     ($($key:literal => $variant:ident($message:ident),)*) => {
         /// The value of a record, by its kind.

@@ -7,9 +7,9 @@ use crate::{ApiKey, DecodeError, EncodeError, Reader, Writer};
 /// A request's header as it was read.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ParsedHeader {
-    /// The key exists; the version may still be one that is not served.
+    /// The API key is known, but the version may still be unsupported.
     Known {
-        /// The API.
+        /// The request's API key.
         key: ApiKey,
         /// The header, whose `request_api_version` is as the client sent it.
         header: RequestHeader,

@@ -5,13 +5,13 @@ use crate::{ApiKey, DecodeError, EncodeError, Reader, Writer};
 /// A message of the protocol. Every message also has `decode` and `encode` of its own, so that only generic code needs
 /// this trait.
 pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
-    /// Kafka's name.
+    /// Kafka's name for the message.
     const NAME: &'static str;
     /// The API key or the kind of record, -1 when it has none.
     const KEY: i16;
-    /// The lowest version.
+    /// The message's lowest version.
     const MIN_VERSION: i16;
-    /// The highest version.
+    /// The message's highest version.
     const MAX_VERSION: i16;
     /// The first version with compact lengths and tagged fields; `i16::MAX` when there is none.
     const FLEXIBLE_FROM: i16;
@@ -51,13 +51,13 @@ pub trait Message: Sized + Default + Clone + std::fmt::Debug + PartialEq {
 
 /// A request, with its API key and response type.
 pub trait Request: Message {
-    /// The API.
+    /// The request's API key.
     const API: ApiKey;
     /// The response type.
     type Response: Message;
 }
 
-/// Makes a generated message a request.
+/// Implements the `Request` trait for a generated message.
 macro_rules! request {
     ($name:ident, $api:ident, $response:ident) => {
         impl $crate::Request for $name {
@@ -68,7 +68,7 @@ macro_rules! request {
 }
 pub(crate) use request;
 
-/// Makes a generated structure a message.
+/// Implements the `Message` trait for a generated struct.
 macro_rules! message {
     ($name:ident, $text:literal, $key:literal, $first:literal..=$last:literal, $flexible:expr $(, $errors:ident)?) => {
         impl $crate::Message for $name {

@@ -10,9 +10,9 @@ use headwater_base::Uuid;
 
 use crate::{DecodeError, Records};
 
-/// What a decoded message may allocate for each byte of input, beyond [`FREE_BYTES`].
+/// The bytes of memory that a decoded message may allocate per input byte, in addition to [`FREE_BYTES`].
 const BYTES_PER_BYTE: usize = 15;
-/// What a decoded message may allocate however small its input is.
+/// The bytes of memory that any decoded message may allocate, however small its input is.
 const FREE_BYTES: usize = 1 << 20;
 /// The longest string of the protocol.
 const MAX_STRING: usize = i16::MAX as usize;
@@ -49,7 +49,7 @@ impl<'a> Reader<'a> {
         self
     }
 
-    /// The first error, if there was one.
+    /// The first decoding error, if any.
     #[must_use]
     pub fn error(&self) -> Option<DecodeError> {
         self.error
@@ -129,12 +129,12 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// One byte: zero is false, everything else true.
+    /// Reads a BOOLEAN: one byte, which is true unless it is zero.
     pub fn bool(&mut self) -> bool {
         self.i8() != 0
     }
 
-    /// A signed byte.
+    /// Reads an INT8.
     pub fn i8(&mut self) -> i8 {
         i8::from_be_bytes(self.fixed())
     }
@@ -164,7 +164,7 @@ impl<'a> Reader<'a> {
         i64::from_be_bytes(self.fixed())
     }
 
-    /// An IEEE 754 number of eight bytes.
+    /// Reads a FLOAT64.
     pub fn f64(&mut self) -> f64 {
         f64::from_be_bytes(self.fixed())
     }
@@ -243,22 +243,22 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A string that is not null.
+    /// Reads a non-nullable string.
     pub fn string(&mut self, compact: bool) -> String {
         self.string_or_null(compact, false).unwrap_or_default()
     }
 
-    /// A string or null; null is an error unless `nullable`.
+    /// Reads a string or null; null is an error unless `nullable`.
     pub fn nullable_string(&mut self, compact: bool, nullable: bool) -> Option<String> {
         self.string_or_null(compact, nullable)
     }
 
-    /// Bytes that are not null.
+    /// Reads a non-nullable byte array.
     pub fn bytes(&mut self, compact: bool) -> Vec<u8> {
         self.nullable_bytes(compact, false).unwrap_or_default()
     }
 
-    /// Bytes or null; null is an error unless `nullable`.
+    /// Reads a byte array or null; null is an error unless `nullable`.
     pub fn nullable_bytes(&mut self, compact: bool, nullable: bool) -> Option<Vec<u8>> {
         let length = self.length(compact, nullable)?;
         let bytes = self.take(length);
@@ -286,7 +286,7 @@ impl<'a> Reader<'a> {
         elements
     }
 
-    /// Record batches, copied unless they are to stay in place.
+    /// Reads a records field. The batches are copied, unless [`Reader::records_in_place`] was called.
     pub fn records(&mut self, compact: bool, nullable: bool) -> Records {
         if self.in_place {
             let Some(length) = self.length(compact, nullable) else { return Records::Null };
@@ -296,7 +296,7 @@ impl<'a> Reader<'a> {
         self.nullable_bytes(compact, nullable).map_or(Records::Null, Records::Bytes)
     }
 
-    /// An array that is not null. `smallest` is the fewest bytes that an element takes.
+    /// Reads a non-nullable array. `smallest` is the minimum encoded size of an element.
     pub(crate) fn array<T>(
         &mut self,
         compact: bool,
@@ -307,7 +307,7 @@ impl<'a> Reader<'a> {
         self.nullable_array(compact, false, smallest, version, element).unwrap_or_default()
     }
 
-    /// An array or null; null is an error unless `nullable`.
+    /// Reads an array or null; null is an error unless `nullable`.
     pub(crate) fn nullable_array<T>(
         &mut self,
         compact: bool,
@@ -379,7 +379,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A tag that is known, but not in this version.
+    /// Fails decoding because a known tagged field does not exist in this version.
     #[cold]
     pub(crate) fn refuse_tag(&mut self) {
         self.fail(DecodeError::Tag);
@@ -393,7 +393,7 @@ pub(crate) struct Tags {
 }
 
 impl Tags {
-    /// Ends the current field and begins the next one, whose tag it gives.
+    /// Advances to the next tagged field and returns its tag.
     pub(crate) fn next(&mut self, r: &mut Reader<'_>) -> Option<u32> {
         if r.at != r.end && r.end != self.outer_end {
             r.fail(DecodeError::Tag);
@@ -414,7 +414,7 @@ impl Tags {
         Some(tag)
     }
 
-    /// Skips the current field.
+    /// Skips the current tagged field.
     pub(crate) fn skip(&self, r: &mut Reader<'_>) {
         r.at = r.end;
     }

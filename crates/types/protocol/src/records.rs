@@ -8,27 +8,27 @@ pub enum Records {
     /// A null records field.
     #[default]
     Null,
-    /// Bytes in memory.
+    /// Record batches that the message holds in memory.
     Bytes(Vec<u8>),
     /// `len` bytes that the encoder omits. The writer records a [`crate::Gap`] with this token, and the sender inserts the bytes, for
     /// example from a file. Decoding never produces this variant.
     External {
-        /// How many bytes are left out.
+        /// The size of the batches that the encoder omits.
         len: u32,
-        /// Identifies the bytes to the sender.
+        /// Tells the sending code which batches to insert.
         token: u64,
     },
     /// Bytes that stay where they were read from, see [`crate::Reader::records_in_place`]. Never encoded.
     InPlace {
         /// The start position in the reader's input.
         start: usize,
-        /// The length in bytes.
+        /// The size of the batches in bytes.
         len: usize,
     },
 }
 
 impl Records {
-    /// True for the missing field; an empty one is not null.
+    /// Whether the records field is null. An empty field is not null.
     #[must_use]
     pub const fn is_null(&self) -> bool {
         matches!(self, Self::Null)
@@ -45,13 +45,13 @@ impl Records {
         }
     }
 
-    /// True when there is no byte.
+    /// Whether the records field is null or empty.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The place of bytes that were not copied, in the reader's input.
+    /// The byte range of the batches in the reader's input, if they were not copied.
     #[must_use]
     pub const fn range(&self) -> Option<Range<usize>> {
         match self {
@@ -60,7 +60,7 @@ impl Records {
         }
     }
 
-    /// The bytes, if the message owns them.
+    /// The bytes of the batches, if the message owns them.
     #[must_use]
     pub fn bytes(&self) -> Option<&[u8]> {
         match self {

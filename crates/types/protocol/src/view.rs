@@ -15,7 +15,7 @@ use crate::{DecodeError, Message, Reader};
 pub struct ProduceRequestView {
     /// `transactional.id` of the producer, if it has one.
     pub transactional_id: Option<String>,
-    /// −1 (all), 0 or 1; anything else is the client's mistake.
+    /// The request's `acks`: −1 (all), 0 or 1. Any other value is a client error.
     pub acks: i16,
     /// How long to wait for the acknowledgement, in milliseconds.
     pub timeout_ms: i32,
@@ -26,9 +26,9 @@ pub struct ProduceRequestView {
 /// One topic of the request.
 #[derive(Clone, Debug, PartialEq)]
 pub struct TopicProduceView {
-    /// Its name up to version 12, else empty.
+    /// The topic's name up to Produce version 12, otherwise empty.
     pub name: String,
-    /// Its id since version 13, else zero.
+    /// The topic's id from Produce version 13, otherwise zero.
     pub topic_id: Uuid,
     /// The data of each partition.
     pub partitions: Vec<PartitionProduceView>,
@@ -37,7 +37,7 @@ pub struct TopicProduceView {
 /// One partition of the request.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PartitionProduceView {
-    /// Index inside the topic.
+    /// The partition's index in its topic.
     pub index: i32,
     /// The range of the batches in the input; `None` if the field is null.
     pub records: Option<Range<usize>>,

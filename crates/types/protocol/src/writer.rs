@@ -15,7 +15,7 @@ const MAX_STRING: usize = i16::MAX as usize;
 pub struct Gap {
     /// The buffer index at which the bytes are inserted.
     pub at: usize,
-    /// The length in bytes.
+    /// The number of bytes to insert when the message is sent.
     pub len: u32,
     /// The token from [`Records::External`].
     pub token: u64,
@@ -49,13 +49,13 @@ impl Writer {
         Self { bytes, ..Self::default() }
     }
 
-    /// The first error, if there was one.
+    /// The first encoding error, if any.
     #[must_use]
     pub fn error(&self) -> Option<EncodeError> {
         self.error
     }
 
-    /// How many bytes are in the buffer, without those left out.
+    /// The number of bytes in the buffer, excluding external record batches.
     #[must_use]
     pub fn len(&self) -> usize {
         self.bytes.len()
@@ -67,7 +67,7 @@ impl Writer {
         self.bytes.is_empty() && self.gaps.is_empty()
     }
 
-    /// The bytes so far, without those left out.
+    /// The bytes encoded so far, excluding external record batches.
     #[must_use]
     pub fn as_slice(&self) -> &[u8] {
         &self.bytes
@@ -85,7 +85,7 @@ impl Writer {
         self.throttle_time_at
     }
 
-    /// How many bytes were left out.
+    /// The total size of the external record batches, which are not in the buffer.
     #[must_use]
     pub fn external_len(&self) -> u64 {
         self.gaps.iter().map(|gap| u64::from(gap.len)).sum()
@@ -101,7 +101,7 @@ impl Writer {
         self.bytes
     }
 
-    /// The buffer and its gaps.
+    /// Returns the encoded bytes, and the positions at which external record batches must be inserted.
     #[must_use]
     pub fn into_parts(self) -> (Vec<u8>, Vec<Gap>) {
         (self.bytes, self.gaps)
@@ -124,7 +124,7 @@ impl Writer {
         }
     }
 
-    /// Keeps the first error.
+    /// Records an encoding error, unless there is an earlier one.
     #[cold]
     pub(crate) fn fail(&mut self, error: EncodeError) {
         self.error.get_or_insert(error);
@@ -147,12 +147,12 @@ impl Writer {
         self.gaps.push(Gap { at: self.bytes.len(), len, token });
     }
 
-    /// One byte, one or zero.
+    /// Writes a BOOLEAN.
     pub fn bool(&mut self, value: bool) {
         self.bytes.push(u8::from(value));
     }
 
-    /// A signed byte.
+    /// Writes an INT8.
     pub fn i8(&mut self, value: i8) {
         self.raw(&value.to_be_bytes());
     }
@@ -188,7 +188,7 @@ impl Writer {
         self.raw(&value.to_be_bytes());
     }
 
-    /// An IEEE 754 number of eight bytes.
+    /// Writes a FLOAT64.
     pub fn f64(&mut self, value: f64) {
         self.raw(&value.to_be_bytes());
     }
@@ -198,7 +198,7 @@ impl Writer {
         self.raw(&value.to_bytes());
     }
 
-    /// A number of one to five bytes, seven bits in each, lowest first.
+    /// Writes an unsigned varint: one to five bytes with seven bits each, lowest first.
     pub fn unsigned_varint(&mut self, value: u32) {
         if value < 0x80 {
             return self.bytes.push(value as u8);
@@ -207,7 +207,7 @@ impl Writer {
         self.raw(&bytes[..len]);
     }
 
-    /// The length of bytes or elements.
+    /// Writes the length prefix of bytes or an array.
     fn length(&mut self, compact: bool, length: usize) {
         match i32::try_from(length) {
             Ok(length) if length < i32::MAX && compact => self.unsigned_varint(length.cast_unsigned() + 1),
@@ -225,7 +225,7 @@ impl Writer {
         }
     }
 
-    /// A string.
+    /// Writes a length-prefixed string.
     pub fn string(&mut self, compact: bool, text: &str) {
         match i16::try_from(text.len()) {
             Ok(length) if !compact => self.i16(length),
@@ -236,7 +236,7 @@ impl Writer {
         self.raw(text.as_bytes());
     }
 
-    /// A string or null; null is an error unless `nullable`.
+    /// Writes a string or null; null is an error unless `nullable`.
     pub fn nullable_string(&mut self, compact: bool, nullable: bool, text: Option<&str>) {
         match text {
             Some(text) => self.string(compact, text),
@@ -251,7 +251,7 @@ impl Writer {
         self.raw(bytes);
     }
 
-    /// Bytes or null; null is an error unless `nullable`.
+    /// Writes a byte array or null; null is an error unless `nullable`.
     pub fn nullable_bytes(&mut self, compact: bool, nullable: bool, bytes: Option<&[u8]>) {
         match bytes {
             Some(bytes) => self.bytes(compact, bytes),
@@ -259,7 +259,7 @@ impl Writer {
         }
     }
 
-    /// Record batches, or the gap where they belong.
+    /// Writes a records field. For external batches, records the position at which they must be inserted.
     pub fn records(&mut self, compact: bool, nullable: bool, records: &Records) {
         match records {
             Records::Null => self.null(compact, nullable),
@@ -272,7 +272,6 @@ impl Writer {
         }
     }
 
-    /// An array.
     pub(crate) fn array<T>(
         &mut self,
         compact: bool,
@@ -286,7 +285,7 @@ impl Writer {
         }
     }
 
-    /// An array or null; null is an error unless `nullable`.
+    /// Writes an array or null; null is an error unless `nullable`.
     pub(crate) fn nullable_array<T>(
         &mut self,
         compact: bool,
@@ -335,7 +334,7 @@ impl Writer {
         }
     }
 
-    /// A section without tagged fields.
+    /// Writes an empty tagged fields section.
     pub(crate) fn no_tags(&mut self) {
         self.raw(&[0]);
     }
@@ -356,7 +355,7 @@ pub(crate) struct TagsOut {
 }
 
 impl TagsOut {
-    /// Begins a field.
+    /// Begins a tagged field.
     pub(crate) fn open(&mut self, w: &mut Writer, tag: u32) {
         self.count += 1;
         w.unsigned_varint(tag);

@@ -11,22 +11,21 @@ pub struct Recoded {
     pub remaining: usize,
 }
 
-/// One message.
+/// The name, versions and codec functions of one message type.
 pub struct Entry {
     pub name: &'static str,
     pub min_version: i16,
     pub max_version: i16,
-    /// Decodes only.
+    /// Decodes a message and returns the number of trailing bytes.
     pub decode: fn(&[u8], i16) -> Result<usize, DecodeError>,
-    /// Decodes and encodes.
+    /// Decodes a message and encodes it again.
     pub recode: fn(&[u8], i16) -> Result<Recoded, DecodeError>,
-    /// The bytes of the default value.
+    /// Encodes the message's default value.
     pub default: fn(i16) -> Result<Vec<u8>, EncodeError>,
     /// True when both byte strings are the same message.
     pub same: fn(&[u8], &[u8], i16) -> bool,
 }
 
-/// The entry of a message.
 pub const fn entry<M: Message>() -> Entry {
     Entry {
         name: M::NAME,

@@ -9,7 +9,7 @@ use headwater_base::Uuid;
 use crate::notation::{Field, Message, Versions};
 use crate::random::Random;
 
-/// One random value.
+/// A random message, as wire bytes and as JSON.
 pub struct Sample {
     pub bytes: Vec<u8>,
     pub json: String,
@@ -199,7 +199,7 @@ impl<'a> Generator<'a> {
 
     fn null(&self, field: &Field, bytes: &mut Vec<u8>) {
         match field.ty.as_str() {
-            // In a tagged field the mark is a variable-length number.
+            // In a tagged field, a struct's null marker is a varint.
             ty if is_structure(ty) => bytes.push(if field.tag.is_some() { 0 } else { 0xff }),
             _ if self.compact(field) => bytes.push(0),
             "string" => bytes.extend([0xff; 2]),

@@ -4,7 +4,7 @@
 pub struct Random(u64);
 
 impl Random {
-    /// A stream for one message, version and round.
+    /// A random number generator seeded by a message name, version and test round.
     pub fn of(name: &str, version: i16, round: u64) -> Self {
         let name = name
             .bytes()
@@ -14,7 +14,7 @@ impl Random {
         random
     }
 
-    /// The next 64 bits.
+    /// The next 64 random bits.
     pub fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -23,7 +23,7 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// A number below `limit`.
+    /// A random number below `limit`.
     pub fn below(&mut self, limit: usize) -> usize {
         (self.next() % limit.max(1) as u64) as usize
     }

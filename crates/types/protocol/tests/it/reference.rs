@@ -1,4 +1,4 @@
-//! The reference's own message classes as oracle, see `conformance/oracles/codec/`.
+//! Compares the codec with Apache Kafka's message classes; see `conformance/oracles/codec/`.
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, BufWriter, Read as _, Write as _};
@@ -143,7 +143,7 @@ impl Oracle {
         self.ask(3, entry.name, version, &[&bytes]);
         if !self.is_yes() {
             let reason = self.reason();
-            // A known difference: like Kafka 4.3, we read such a count as zero.
+            // A known difference: like Kafka 4.3, we read a negative tagged field count as zero.
             let is_known = reason.contains("Invalid negative number of tagged fields");
             assert!(
                 ours.is_err() || is_known,

@@ -26,7 +26,7 @@ fn defaults_are_encoded_in_every_version() {
             let recoded = (entry.recode)(&bytes, version);
             assert_eq!(recoded, Ok(Recoded { bytes, remaining: 0 }), "{} version {version}", entry.name);
         }
-        // A default of null in a version without null: the reference refuses it too.
+        // The default is null but this version does not allow null. Apache Kafka rejects it too.
         Err(error) => assert_eq!(error, EncodeError::Null, "{} version {version}", entry.name),
     });
 }
