@@ -64,7 +64,7 @@ impl<'a> BatchView<'a> {
         }
     }
 
-    /// The decoded header.
+    /// The decoded batch header.
     #[must_use]
     pub fn header(&self) -> &BatchHeader {
         &self.header
@@ -113,7 +113,7 @@ pub fn batches(region: &[u8]) -> Batches<'_> {
     Batches { region, position: 0, failed: false }
 }
 
-/// See [`batches`].
+/// An iterator over consecutive record batches; see [`batches`].
 #[derive(Clone, Debug)]
 pub struct Batches<'a> {
     region: &'a [u8],

@@ -15,15 +15,15 @@ pub struct BatchOptions {
     pub base_offset: Offset,
     /// Epoch of the leader; −1 in what clients send.
     pub leader_epoch: LeaderEpoch,
-    /// −1 without idempotence.
+    /// The producer id; −1 without idempotence.
     pub producer_id: ProducerId,
-    /// −1 without idempotence.
+    /// The producer epoch; −1 without idempotence.
     pub producer_epoch: ProducerEpoch,
-    /// −1 without idempotence.
+    /// The sequence number of the first record; −1 without idempotence.
     pub base_sequence: i32,
-    /// Part of a transaction.
+    /// Whether the batch is part of a transaction.
     pub transactional: bool,
-    /// Holds control records.
+    /// Whether the batch holds control records.
     pub control: bool,
     /// How the records are compressed.
     pub compression: Compression,
@@ -97,7 +97,7 @@ pub struct BatchBuilder {
 }
 
 impl BatchBuilder {
-    /// An empty builder.
+    /// Creates a batch builder without records.
     #[must_use]
     pub fn new(options: BatchOptions) -> BatchBuilder {
         BatchBuilder {
@@ -153,7 +153,7 @@ impl BatchBuilder {
         self.last_offset_delta = offset_delta;
     }
 
-    /// Records so far.
+    /// The number of records appended so far.
     #[must_use]
     pub fn record_count(&self) -> i32 {
         self.count

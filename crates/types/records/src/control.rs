@@ -37,7 +37,7 @@ impl ControlType {
         ControlType::KRaftVoters,
     ];
 
-    /// The number in the key.
+    /// The type's id in a control record's key.
     #[must_use]
     pub fn id(self) -> i16 {
         self as i16
@@ -65,9 +65,9 @@ impl ControlType {
 /// The end of a transaction in one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TransactionMarker {
-    /// Committed, or aborted.
+    /// True if the transaction was committed, false if it was aborted.
     pub commit: bool,
-    /// Epoch of the coordinator that wrote it.
+    /// The epoch of the transaction coordinator that wrote the marker.
     pub coordinator_epoch: i32,
 }
 
@@ -87,7 +87,7 @@ impl TransactionMarker {
         Some(TransactionMarker { commit, coordinator_epoch: i32::from_be_bytes([e0, e1, e2, e3]) })
     }
 
-    /// Its control record's value (version 0).
+    /// Encodes the marker as a control record's value (version 0).
     #[must_use]
     pub fn value(self) -> [u8; 6] {
         let [a, b, c, d] = self.coordinator_epoch.to_be_bytes();

@@ -79,7 +79,7 @@ fn rebuild(batch: &BatchView<'_>, offsets: &Range<i64>) -> Result<Vec<u8>, Recor
 pub struct Chunk {
     /// The offsets that the batches cover.
     pub offsets: Range<i64>,
-    /// The batches.
+    /// The encoded record batches.
     pub bytes: Vec<u8>,
 }
 

@@ -12,7 +12,7 @@ use crate::batch::{BatchError, batches};
 /// The valid prefix of the fetched bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fetched<'a> {
-    /// Whole batches.
+    /// The complete, valid batches of the fetch response.
     pub bytes: &'a [u8],
     /// The log end offset after the batches are appended.
     pub next_offset: Offset,
@@ -32,9 +32,9 @@ pub enum FetchedError {
     },
     /// A batch does not continue those before it.
     Offset {
-        /// Its first offset.
+        /// The base offset of the out-of-order batch.
         first: Offset,
-        /// The offset that was expected.
+        /// The offset at which the batch was expected to start.
         expected: Offset,
     },
 }

@@ -33,7 +33,7 @@ pub enum Codec {
     /// No compression.
     #[default]
     None,
-    /// RFC 1952.
+    /// gzip (RFC 1952).
     Gzip,
     /// Snappy in the framing of xerial's Java library.
     Snappy,
@@ -47,7 +47,7 @@ impl Codec {
     /// All codecs, by number.
     pub const ALL: [Codec; 5] = [Codec::None, Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd];
 
-    /// The number in the attributes.
+    /// The codec's id in the batch attributes.
     #[must_use]
     pub fn id(self) -> u8 {
         self as u8
@@ -90,7 +90,7 @@ impl Attributes {
         Attributes(self.0 & !Self::TRANSACTIONAL)
     }
 
-    /// Bits for a batch with these properties.
+    /// Builds the attribute bits of a batch.
     #[must_use]
     pub fn new(codec: Codec, timestamps: TimestampType, transactional: bool, control: bool) -> Attributes {
         Attributes(i16::from(codec.id()))
@@ -115,7 +115,7 @@ impl Attributes {
         Codec::from_id(self.codec_id())
     }
 
-    /// The same bits with another codec.
+    /// Returns these batch attributes with another codec.
     #[must_use]
     pub fn with_codec(self, codec: Codec) -> Attributes {
         Attributes(self.0 & !0x07 | i16::from(codec.id()))
@@ -131,19 +131,19 @@ impl Attributes {
         }
     }
 
-    /// The same bits with another timestamp type.
+    /// Returns these batch attributes with another timestamp type.
     #[must_use]
     pub fn with_timestamp_type(self, timestamps: TimestampType) -> Attributes {
         self.with(Self::TIMESTAMP_TYPE, timestamps == TimestampType::LogAppendTime)
     }
 
-    /// Part of a transaction.
+    /// Whether the batch is part of a transaction.
     #[must_use]
     pub fn is_transactional(self) -> bool {
         self.0 & Self::TRANSACTIONAL != 0
     }
 
-    /// Holds a control record, which no consumer sees.
+    /// Whether the batch holds a control record, which consumers do not return.
     #[must_use]
     pub fn is_control(self) -> bool {
         self.0 & Self::CONTROL != 0
@@ -155,7 +155,7 @@ impl Attributes {
         self.0 & Self::DELETE_HORIZON != 0
     }
 
-    /// The same bits with or without a delete horizon.
+    /// Returns these batch attributes with the delete horizon flag set or cleared.
     #[must_use]
     pub fn with_delete_horizon(self, on: bool) -> Attributes {
         self.with(Self::DELETE_HORIZON, on)
@@ -168,9 +168,9 @@ impl Attributes {
 pub struct BatchHeader {
     /// Offset of the first record (of the first that the batch was written with, after compaction).
     pub base_offset: Offset,
-    /// Bytes after this field; at least 49. Use [`BatchHeader::size`].
+    /// The number of bytes in the batch after the length field; at least 49. Use [`BatchHeader::size`].
     pub batch_length: i32,
-    /// Epoch of the leader that appended it.
+    /// The epoch of the leader that appended the batch.
     pub leader_epoch: LeaderEpoch,
     /// Format version, 0 to 2.
     pub magic: i8,
@@ -184,9 +184,9 @@ pub struct BatchHeader {
     pub base_timestamp: i64,
     /// Largest timestamp in milliseconds, or the time of the append with `LogAppendTime`; −1 when there is none.
     pub max_timestamp: i64,
-    /// −1 without idempotence.
+    /// The producer id; −1 without idempotence.
     pub producer_id: ProducerId,
-    /// −1 without idempotence.
+    /// The producer epoch; −1 without idempotence.
     pub producer_epoch: ProducerEpoch,
     /// Sequence number of the first record, −1 without idempotence and in control batches.
     pub base_sequence: i32,
@@ -259,7 +259,7 @@ impl BatchHeader {
         Offset(self.last_offset().0.wrapping_add(1))
     }
 
-    /// Whether an idempotent producer sent it.
+    /// Whether an idempotent producer sent the batch.
     #[must_use]
     pub fn has_producer_id(&self) -> bool {
         self.producer_id.0 > ProducerId::NONE.0
@@ -286,13 +286,13 @@ impl BatchHeader {
         self.attributes.timestamp_type()
     }
 
-    /// Part of a transaction.
+    /// Whether the batch is part of a transaction.
     #[must_use]
     pub fn is_transactional(&self) -> bool {
         self.attributes.is_transactional()
     }
 
-    /// Holds a control record.
+    /// Whether the batch holds a control record.
     #[must_use]
     pub fn is_control(&self) -> bool {
         self.attributes.is_control()

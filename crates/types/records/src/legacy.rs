@@ -71,11 +71,11 @@ pub(crate) fn covered(batch: &[u8]) -> &[u8] {
     &batch[COVERED..]
 }
 
-/// A message as it is written.
+/// The stored fields of a message in format 0 or 1.
 pub(crate) struct Message<'a> {
     pub(crate) offset: i64,
     attributes: u8,
-    /// −1 in format 0.
+    /// The message's timestamp; −1 in format 0.
     pub(crate) timestamp: i64,
     pub(crate) key: Option<&'a [u8]>,
     pub(crate) value: Option<&'a [u8]>,

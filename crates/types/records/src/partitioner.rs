@@ -35,7 +35,7 @@ pub fn partition_for_key(key: &[u8], partition_count: i32) -> i32 {
 mod tests {
     use super::*;
 
-    /// Printed by the reference's `Utils.murmur2`.
+    /// The expected hashes come from Apache Kafka's `Utils.murmur2`.
     #[test]
     fn golden_values() {
         let golden: [(&[u8], i32); 8] = [

@@ -24,13 +24,13 @@ pub struct Header<'a> {
 pub enum RecordsError {
     /// Decompression failed.
     Decompress(DecompressError),
-    /// The header's count is negative.
+    /// The record count in the batch header is negative.
     Count(i32),
     /// A record is malformed.
     Malformed {
         /// The record's zero-based index in the batch.
         index: i32,
-        /// A description of the defect.
+        /// A description of what is wrong with the record.
         what: &'static str,
     },
     /// The bytes end before the last record does.
@@ -64,15 +64,15 @@ impl From<DecompressError> for RecordsError {
 /// One record. Borrowed from the batch, or from the scratch it was decompressed into.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Record<'a> {
-    /// Its offset.
+    /// The record's offset.
     pub offset: Offset,
     /// The timestamp in milliseconds, or −1. With `LogAppendTime` it is the batch's max timestamp.
     pub timestamp: i64,
     /// Sequence number, −1 without one.
     pub sequence: i32,
-    /// The key; `None` is null.
+    /// The record's key; `None` is null.
     pub key: Option<&'a [u8]>,
-    /// `None` is null: a tombstone in a compacted topic.
+    /// The record's value. `None` is null, which is a tombstone in a compacted topic.
     pub value: Option<&'a [u8]>,
     /// Number of headers.
     pub header_count: i32,
@@ -81,20 +81,20 @@ pub struct Record<'a> {
 }
 
 impl<'a> Record<'a> {
-    /// Its headers in order.
+    /// The record's headers, in order.
     #[must_use]
     pub fn headers(&self) -> Headers<'a> {
         Headers { bytes: self.headers, left: self.header_count }
     }
 
-    /// Bytes it takes in the batch, uncompressed, its own length included.
+    /// The record's uncompressed size in the batch, including its length prefix.
     #[must_use]
     pub fn size(&self) -> usize {
         self.size
     }
 }
 
-/// See [`Record::headers`].
+/// An iterator over a record's headers; see [`Record::headers`].
 #[derive(Clone, Debug)]
 pub struct Headers<'a> {
     bytes: &'a [u8],
@@ -237,7 +237,7 @@ pub(crate) struct RecordSummary {
 #[inline(always)]
 pub(crate) fn brief(bytes: &[u8], start: usize, index: u32) -> Option<RecordSummary> {
     let (length, body) = short(bytes, start)?;
-    // Computed from the length, not from the fields below, so that parsing the next record has no data dependency on them.
+    // Compute the record's end from its length, not its fields, so that parsing the next record has no data dependency on them.
     let end = body + (length >> 1) as usize;
     // The first byte of the body holds the attributes.
     let (timestamp, at) = short(bytes, body + 1)?;
@@ -276,7 +276,7 @@ fn short(bytes: &[u8], at: usize) -> Option<(u32, usize)> {
 #[derive(Clone, Debug)]
 pub struct Records<'a> {
     header: BatchHeader,
-    /// The unread bytes.
+    /// The bytes of the records that have not been read yet.
     pub(crate) bytes: &'a [u8],
     index: i32,
 }

@@ -25,7 +25,7 @@ pub(super) struct Stream<'a> {
     input: &'a [u8],
     state: &'a mut Decompress,
     crc: Digest,
-    /// Bytes of the member so far, modulo 2³².
+    /// The decompressed size of the current gzip member so far, modulo 2³².
     size: u32,
     in_member: bool,
     members: usize,

@@ -4,9 +4,9 @@
 use super::lz4_hash::xxh32;
 
 const MAGIC: [u8; 4] = 0x184D_2204u32.to_le_bytes();
-/// Version 1, blocks independent.
+/// The LZ4 frame flags: version 1, independent blocks.
 const FLAGS: u8 = 0x60;
-/// 64 KiB blocks.
+/// The LZ4 block descriptor for 64 KiB blocks.
 const BLOCK_DESCRIPTOR: u8 = 0x40;
 const BLOCK: usize = 64 << 10;
 /// Set in a block's length when its bytes are not compressed.
@@ -46,7 +46,7 @@ fn descriptor_length(flags: u8) -> usize {
     if flags & 0x08 != 0 { 10 } else { 2 }
 }
 
-/// See [`super::lz4_with_right_header`].
+/// Copies an LZ4 frame and corrects its header checksum; see [`super::lz4_with_right_header`].
 pub(super) fn with_right_header(frame: &[u8]) -> Vec<u8> {
     let mut frame = frame.to_vec();
     if let Some(&flags) = frame.get(MAGIC.len()) {

@@ -16,9 +16,9 @@ use crate::header::Codec;
 /// A codec and its compression level.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Compression {
-    /// The codec.
+    /// The compression codec.
     pub codec: Codec,
-    /// The codec's own scale; `None` is Kafka's default for it (gzip −1, lz4 9, zstd 3). Snappy has none.
+    /// The compression level; `None` is Kafka's default for the codec (gzip −1, lz4 9, zstd 3). Snappy has no levels.
     ///
     /// gzip takes −1 or 1–9, zstd −131072–22. lz4 takes 1–17 but compresses the same way at all of them.
     pub level: Option<i32>,
@@ -42,7 +42,7 @@ impl Compression {
         }
     }
 
-    /// `bytes`, compressed.
+    /// Compresses `bytes` into a new buffer.
     #[must_use]
     pub fn compress(self, bytes: &[u8]) -> Vec<u8> {
         let mut out = Vec::new();
@@ -60,7 +60,7 @@ pub enum DecompressError {
     Damaged(Codec, &'static str),
     /// The decompressed size exceeds the caller's limit.
     TooLarge {
-        /// Bytes allowed.
+        /// The maximum decompressed size in bytes.
         limit: usize,
     },
 }
@@ -99,11 +99,11 @@ struct States {
     zstd: Option<zstd::zstd_safe::DCtx<'static>>,
 }
 
-/// Bytes that a scratch may keep between uses; more is given back.
+/// The largest decompression buffer that is kept between batches; larger ones are freed.
 const KEEP_BYTES: usize = 4 << 20;
 
 impl Scratch {
-    /// Empty; buffers come with the first compressed batch.
+    /// Creates empty decompression state. Buffers are allocated for the first compressed batch.
     #[must_use]
     pub fn new() -> Scratch {
         Scratch::default()
@@ -122,7 +122,7 @@ impl Scratch {
     }
 }
 
-// Only one exists at a time, on the stack. Boxing would cost an allocation per batch.
+// Only one decompression stream exists at a time, on the stack. Boxing would cost an allocation per batch.
 #[allow(clippy::large_enum_variant)]
 enum Stream<'a> {
     Gzip(gzip::Stream<'a>),
@@ -132,7 +132,7 @@ enum Stream<'a> {
 }
 
 impl<'a> Stream<'a> {
-    /// `None` for [`Codec::None`], which needs no stream.
+    /// Starts decompressing `input`. `None` for [`Codec::None`], which needs no stream.
     fn new(
         codec: Codec,
         input: &'a [u8],
@@ -147,7 +147,7 @@ impl<'a> Stream<'a> {
         }))
     }
 
-    /// Writes the next bytes to the front of `out`, which is not empty. 0 is the proper end.
+    /// Decompresses the next bytes into `out`, which must not be empty. Returns their count, or 0 at the end of the stream.
     fn read(&mut self, out: &mut [u8]) -> Result<usize, &'static str> {
         match self {
             Stream::Gzip(stream) => stream.read(out),
@@ -264,7 +264,7 @@ pub(crate) fn lz4_with_right_header(frame: &[u8]) -> Vec<u8> {
     lz4::with_right_header(frame)
 }
 
-/// What `input` decompresses to, at most `limit` bytes.
+/// Decompresses `input`. Fails if the result exceeds `limit` bytes.
 pub fn decompress(codec: Codec, input: &[u8], limit: usize) -> Result<Vec<u8>, DecompressError> {
     let mut out = Vec::new();
     decompress_into(codec, input, limit, &mut Scratch::new(), &mut out)?;

@@ -104,7 +104,7 @@ mod tests {
 
     #[test]
     fn a_block_cannot_claim_more_than_its_bytes_can_give() {
-        // 4 GiB claimed by five bytes.
+        // The block's five-byte length prefix claims 4 GiB.
         let error = decompress(Codec::Snappy, &[0xff, 0xff, 0xff, 0xff, 0x0f, 0, 0], usize::MAX).unwrap_err();
         assert_eq!(error, DecompressError::Damaged(Codec::Snappy, "block claims more than it can hold"));
     }

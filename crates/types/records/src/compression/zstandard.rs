@@ -7,7 +7,7 @@ use zstd::zstd_safe::{
 /// log₂ of the largest window a frame may ask for, as zstd's own default: 128 MiB. The memory is touched only as far
 /// as bytes come out, and given back after a batch that needed more than a scratch may keep.
 const WINDOW_LOG_MAX: u32 = 27;
-/// Kafka's default level.
+/// Kafka's default zstd compression level.
 const DEFAULT_LEVEL: i32 = 3;
 
 pub(super) fn compress(level: Option<i32>, bytes: &[u8], out: &mut Vec<u8>) {
@@ -82,7 +82,7 @@ mod tests {
 
     #[test]
     fn a_frame_of_a_huge_window_is_refused() {
-        // Magic, no single segment, window exponent 31.
+        // A zstd frame header: the magic number, no single-segment flag, and window exponent 31.
         let packed = [0x28, 0xb5, 0x2f, 0xfd, 0x00, 31 << 3, 1, 0, 0];
         assert!(decompress(Codec::Zstd, &packed, 100).is_err());
     }

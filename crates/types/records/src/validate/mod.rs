@@ -56,12 +56,11 @@ pub struct Rules<'a> {
     pub timestamp_after_max_ms: i64,
     /// `compression.type` with its level; `None` is `producer`.
     pub compression: Option<Compression>,
-    /// The wall clock.
+    /// The current wall-clock time in milliseconds.
     pub now_ms: i64,
 }
 
-/// The limit for decompressed batches of a topic with this `max.message.bytes`: 64 times as much, but at least 32 MiB.
-/// The reference has none.
+/// The decompressed size limit of a batch: 64 times the topic's `max.message.bytes`, but at least 32 MiB. Apache Kafka has no limit.
 #[must_use]
 pub fn decompressed_limit(max_message_bytes: i32) -> usize {
     usize::try_from(max_message_bytes).unwrap_or(0).saturating_mul(64).max(32 << 20)
@@ -194,7 +193,6 @@ fn restamp(header: &BatchHeader, records: &[u8]) -> Vec<u8> {
     out
 }
 
-/// The batch's view again, for callers that want its records after validation.
 impl Validated {
     /// The validated batch; `request` is what was validated.
     #[must_use]

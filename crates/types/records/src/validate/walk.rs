@@ -32,11 +32,11 @@ pub(super) struct Walk<'a> {
     report: Option<Report>,
 }
 
-/// Why a pass stopped before the last record.
+/// Why record validation stopped before the last record.
 enum Stop {
     /// The bytes end inside the record that begins here.
     More(usize),
-    /// Boxed because it is large and rare.
+    /// The batch is invalid. The error is boxed because it is large and rare.
     Refused(Box<Refusal>),
 }
 
@@ -123,7 +123,7 @@ impl<'a> Walk<'a> {
         second.into_result()
     }
 
-    /// The result of the second pass.
+    /// Fails with the collected record errors if the second validation pass found any.
     fn into_result(self) -> Result<Walk<'a>, Refusal> {
         if self.faulty { Err(self.refusal()) } else { Ok(self) }
     }

@@ -20,11 +20,11 @@ const HOUR: i64 = 3_600_000;
 /// Apache Kafka's result for the same request.
 #[derive(Clone, Copy)]
 pub enum Reference {
-    /// The same error code and message.
+    /// Apache Kafka returns the same error code and message.
     Same,
     /// The same error code, with a different message that is not sent to clients.
     SameCode,
-    /// A different result, which starts with this text.
+    /// Apache Kafka returns a different result, which starts with this text.
     Differs(&'static str),
 }
 
@@ -69,7 +69,7 @@ impl Case {
         self
     }
 
-    /// Our verdict as text.
+    /// Validates the case's batch with this crate, and returns the result as text.
     pub fn judge(&self) -> Vec<String> {
         let topic_partition = TopicPartition { topic: "topic".to_owned(), partition: PartitionIndex(3) };
         let codec = Codec::ALL.into_iter().find(|codec| codec.name() == self.compression);
@@ -116,7 +116,7 @@ impl Case {
     }
 }
 
-/// The file that the Java side reads.
+/// Encodes the test cases for the Java program that runs them through Apache Kafka.
 pub fn encode(cases: &[Case]) -> Vec<u8> {
     fn text(out: &mut Vec<u8>, text: &str) {
         out.extend((text.len() as u16).to_be_bytes());

@@ -13,7 +13,7 @@ use crate::memory::peak;
 use crate::random::Random;
 
 const LIMIT: usize = 1 << 20;
-/// States of the codecs, the first window, and the window's growth up to the limit.
+/// The allocation limit of a parse: codec state, the initial decompression buffer, and its growth up to the size limit.
 const ALLOWED: usize = 3 * LIMIT;
 
 /// This thread's CPU time, so that other load on the machine does not count. Falls back to elapsed time.
@@ -96,7 +96,7 @@ fn changed_batches_do_no_harm() {
     let topic_partition = TopicPartition { topic: "t".to_owned(), partition: PartitionIndex(0) };
     let seeds = seeds();
     for round in 0..5000 {
-        // A new scratch now and then, so that its first use is measured too.
+        // Use new decompression buffers, so that their first allocation is measured too.
         let mut scratch = Scratch::new();
         let rules = rules(&topic_partition, &mut random);
         let mut bytes = seeds[round % seeds.len()].clone();

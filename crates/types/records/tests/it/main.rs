@@ -1,4 +1,4 @@
-//! Record batches against the reference, and against hostile bytes.
+//! Tests of record batches: comparisons with Apache Kafka, and malformed input.
 
 #![allow(clippy::unwrap_used, missing_docs)]
 

@@ -7,7 +7,7 @@ impl Random {
         Random(seed)
     }
 
-    /// SplitMix64.
+    /// The next random number (SplitMix64).
     pub fn next(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mut z = self.0;
@@ -16,7 +16,7 @@ impl Random {
         z ^ (z >> 31)
     }
 
-    /// From 0 to `end - 1`.
+    /// A random number from 0 to `end - 1`.
     pub fn below(&mut self, end: u64) -> u64 {
         self.next() % end
     }
@@ -29,7 +29,7 @@ impl Random {
         (0..length).map(|_| self.next() as u8).collect()
     }
 
-    /// Null, empty, small, sometimes large; noise or text.
+    /// A random record field: null, empty, small or sometimes large, with random bytes or text.
     pub fn field(&mut self) -> Option<Vec<u8>> {
         let length = match self.below(12) {
             0 => return None,
