@@ -1,4 +1,4 @@
-//! The reference's own message classes as oracle, see `conformance/oracles/codec/`.
+//! Compares the codec with Apache Kafka's message classes; see `conformance/oracles/codec/`.
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, BufWriter, Read as _, Write as _};
