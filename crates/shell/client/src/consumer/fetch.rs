@@ -311,7 +311,7 @@ fn take_response(
         for data in topic.partitions {
             let key = partition(&name, data.partition_index);
             if let Some((offset, version)) = questions.get(&key) {
-                take_partition(core, &key, data, (&source, answer.body), (*offset, *version));
+                take_partition(core, &key, topic.topic_id, data, (&source, answer.body), (*offset, *version));
             }
         }
     }
@@ -320,6 +320,7 @@ fn take_response(
 fn take_partition(
     core: &Core,
     key: &TopicPartition,
+    topic_id: Uuid,
     data: PartitionData,
     (source, body): (&Arc<Vec<u8>>, usize),
     (offset, version): (i64, u64),
@@ -351,7 +352,8 @@ fn take_partition(
         true => (Arc::new(source[range.clone()].to_vec()), 0..range.len()),
         false => (source.clone(), range),
     };
-    let fetched = Fetched::new(source, range, offset, aborted, core.config.check_crcs);
+    let mut fetched = Fetched::new(source, range, offset, aborted, core.config.check_crcs);
+    fetched.topic_id = topic_id;
     it.fetched.push_back(fetched);
 }
 

@@ -6,6 +6,7 @@ use std::ops::{Deref, Range};
 use std::rc::Rc;
 use std::sync::Arc;
 
+use headwater_base::Uuid;
 use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchError, BatchView, Codec, Record, Scratch, TimestampType};
 
@@ -43,6 +44,9 @@ pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
 
     /// The source of the records of a batch whose uncompressed records are in this buffer.
     fn into_source(self, batch: &BatchView<'_>) -> Self::Source;
+
+    /// Stores the topic id in a source that no record shares yet, if it has room for one.
+    fn set_topic_id(_source: &mut Self::Source, _topic_id: Uuid) {}
 }
 
 /// The bytes and header of one batch, shareable between threads.
@@ -50,6 +54,7 @@ pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
 pub struct StoredBatch {
     pub(crate) bytes: Arc<Vec<u8>>,
     pub(crate) info: BatchInfo,
+    pub(crate) topic_id: Uuid,
 }
 
 impl Buffer for Arc<Vec<u8>> {
@@ -66,7 +71,13 @@ impl Buffer for Arc<Vec<u8>> {
             codec: batch.codec().unwrap_or_default(),
             size_bytes: batch.bytes().len(),
         };
-        Arc::new(StoredBatch { bytes: self, info })
+        Arc::new(StoredBatch { bytes: self, info, topic_id: Uuid::ZERO })
+    }
+
+    fn set_topic_id(source: &mut Arc<StoredBatch>, topic_id: Uuid) {
+        if let Some(batch) = Arc::get_mut(source) {
+            batch.topic_id = topic_id;
+        }
     }
 }
 
@@ -121,6 +132,8 @@ pub struct BatchReader<B: Buffer> {
     aborting: BTreeSet<i64>,
     records: VecDeque<RecordSpan<B::Source>>,
     check_crcs: bool,
+    /// Zero unless the response has topic ids.
+    pub(crate) topic_id: Uuid,
 }
 
 impl<B: Buffer> BatchReader<B> {
@@ -150,6 +163,7 @@ impl<B: Buffer> BatchReader<B> {
             aborting: BTreeSet::new(),
             records: VecDeque::new(),
             check_crcs,
+            topic_id: Uuid::ZERO,
         }
     }
 
@@ -287,7 +301,8 @@ impl<B: Buffer> BatchReader<B> {
         }
         let buffer = if compressed { B::from(space) } else { self.source.clone() };
         let base = buffer.as_ptr() as usize;
-        let source = buffer.into_source(batch);
+        let mut source = buffer.into_source(batch);
+        B::set_topic_id(&mut source, self.topic_id);
         let leader_epoch = batch.leader_epoch.0;
         self.records
             .extend(found.into_iter().map(|it| it.locate(base, &source, leader_epoch, log_append_time)));

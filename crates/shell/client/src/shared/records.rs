@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_base::{PartitionIndex, TopicPartition};
+use headwater_base::{PartitionIndex, TopicPartition, Uuid};
 
 use crate::consumer::{Batch, SharedRecord};
 
@@ -13,6 +13,8 @@ use crate::consumer::{Batch, SharedRecord};
 pub struct ConsumerRecord {
     /// The topic.
     pub topic: Arc<str>,
+    /// The id of the topic when the record was fetched; zero with brokers before Kafka 3.1.
+    pub topic_id: Uuid,
     /// The partition.
     pub partition: i32,
     /// The offset.
@@ -36,6 +38,7 @@ impl ConsumerRecord {
         let record = shared.record();
         ConsumerRecord {
             topic: shared.shared_topic(),
+            topic_id: shared.topic_id(),
             partition: record.partition,
             offset: record.offset(),
             leader_epoch: record.leader_epoch(),
