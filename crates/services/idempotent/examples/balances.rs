@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_client::typed::{Immediate, format::Json};
-use headwater_idempotent::{claim_id, claim_offset, create_tables, forget_ids};
+use headwater_idempotent::{claim_id, claim_offset, create_tables, forget_ids, is_topic_replaced};
 use headwater_listener::{Failure, Listener, Message};
-use tokio::sync::Mutex;
-use tokio_postgres::{Client, NoTls};
+use tokio::sync::{Mutex, mpsc};
+use tokio_postgres::{Client, Error, NoTls};
 
 const CONSUMER: &str = "balances";
 const ID_RETENTION: Duration = Duration::from_secs(30 * 86_400);
@@ -20,7 +20,7 @@ struct Payment {
     cents: i64,
 }
 
-async fn book(database: &mut Client, message: Message<Payment>) -> Result<(), Failure> {
+async fn book(database: &mut Client, message: Message<Payment>) -> Result<(), Error> {
     let Some(payment) = message.value else { return Ok(()) };
     let transaction = database.transaction().await?;
     let is_new = match message.record.header("id") {
@@ -31,7 +31,7 @@ async fn book(database: &mut Client, message: Message<Payment>) -> Result<(), Fa
         let add = "INSERT INTO balances VALUES ($1, $2) ON CONFLICT (account) DO UPDATE SET cents = balances.cents + $2";
         transaction.execute(add, &[&payment.account, &payment.cents]).await?;
     }
-    Ok(transaction.commit().await?)
+    transaction.commit().await
 }
 
 #[tokio::main]
@@ -48,13 +48,20 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         .await?;
 
     let database = Arc::new(Mutex::new(database));
+    let (fatal, mut fatal_errors) = mpsc::channel::<Error>(1);
     let handler = move |message| {
         let database = Arc::clone(&database);
+        let fatal = fatal.clone();
         async move {
             let mut database = database.lock().await;
-            let booked = book(&mut database, message).await;
-            // Without a connection every payment would become a dead letter, so this waits for the end of the program.
-            if database.is_closed() { std::future::pending().await } else { booked }
+            match book(&mut database, message).await {
+                // After these errors every payment would become a dead letter, so the program ends.
+                Err(error) if database.is_closed() || is_topic_replaced(&error) => {
+                    drop(fatal.try_send(error));
+                    std::future::pending().await
+                }
+                booked => booked.map_err(Failure::from),
+            }
         }
     };
     let group = std::env::var("GROUP_ID").unwrap_or_else(|_| CONSUMER.to_owned());
@@ -62,5 +69,6 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     tokio::select! {
         ended = listener.start(Immediate(Json), handler).await?.until_signal() => Ok(ended?),
         Ok(Err(lost)) = connection => Err(lost.into()),
+        Some(error) = fatal_errors.recv() => Err(error.into()),
     }
 }

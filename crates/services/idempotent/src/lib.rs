@@ -17,7 +17,7 @@
 //! | --- | --- | --- |
 //! | recognizes | any copy of an event, also one that was produced twice | another delivery of the same offset |
 //! | needs | a unique id in each event | each partition's records in order |
-//! | stores | a row for each event, until [`forget_ids`] | a row for each partition |
+//! | stores | a row for each event, until [`forget_ids`] | two rows for each partition |
 //!
 //! `consumer` names what must happen once, usually the group. Each statement is one round trip and prepares nothing, so it also works
 //! through a pooler in transaction mode. `examples/balances.rs` is a whole program, which `conformance/scenarios/errors` kills.
@@ -30,7 +30,7 @@
 use std::time::Duration;
 
 use headwater_client::shared::ConsumerRecord;
-use tokio_postgres::types::Type;
+use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error, Transaction};
 
 /// The statements that create the tables, for a migration tool.
@@ -74,29 +74,66 @@ pub async fn claim_id(
     Ok(transaction.execute_typed(insert, &[(&consumer, Type::TEXT), (&id, Type::BYTEA)]).await? == 1)
 }
 
+/// Claims an offset, and then stores the topic id in a row with the topic `NAME@id`. A column for it would break existing tables.
+const CLAIM_OFFSET: &str = "\
+WITH claimed AS (
+    INSERT INTO consumed_offsets AS seen (consumer, topic, partition, last_offset) VALUES ($1, $2, $3, $4)
+    ON CONFLICT (consumer, topic, partition) DO UPDATE SET last_offset = $4 WHERE seen.last_offset < $4 RETURNING 1
+), identified AS (
+    INSERT INTO consumed_offsets AS seen (consumer, topic, partition, last_offset) SELECT $1, $2 || '@id', $3, $5 FROM claimed WHERE $5 <> 0
+    ON CONFLICT (consumer, topic, partition) DO UPDATE SET last_offset = $5 WHERE seen.last_offset <> $5
+) SELECT 1 FROM claimed";
+
+/// Returns a row if the last claim had another topic id. A `DO` block has no parameters, so it gets its message from a setting.
+const CHECK_TOPIC_ID: &str = "\
+SELECT set_config('headwater.claim_error', format(
+    'Topic %1$s was restored, mirrored or recreated since the last claim, so offset %2$s of partition %3$s may be a new record. \
+Stop the consumer. In consumed_offsets, lower last_offset of %1$L to at most the end offset in the topic setting headwater.copy.origin minus 1, \
+or to -1 without that setting, and delete the rows of %4$L.', $2, $4, $3, topic), true)
+FROM consumed_offsets WHERE consumer = $1 AND topic = $2 || '@id' AND partition = $3 AND $5 NOT IN (0, last_offset)";
+
+const TOPIC_REPLACED_SQLSTATE: &str = "KT001";
+
 /// Records a record's offset, and returns false unless it is after the last one of its partition.
 ///
-/// A record that is handled after a later one counts as seen, so do not use this with parallel keys. Delete a topic's rows of
-/// `consumed_offsets` when you delete the topic: the offsets of a new one start again at 0. After a restore from a backup, lower
-/// `last_offset` to the restored end offset minus 1, or new records are skipped.
+/// A record that is handled after a later one counts as seen, so do not use this with parallel keys.
 ///
 /// # Errors
-/// As [`claim_id`].
+/// As [`claim_id`]. It also fails if the offset was claimed under another topic id, because a recreated or restored topic uses
+/// offsets again; see [`is_topic_replaced`].
 pub async fn claim_offset(
     transaction: &Transaction<'_>,
     consumer: &str,
     record: &ConsumerRecord,
 ) -> Result<bool, Error> {
-    let upsert = "INSERT INTO consumed_offsets AS seen (consumer, topic, partition, last_offset) VALUES ($1, $2, $3, $4) \
-                  ON CONFLICT (consumer, topic, partition) DO UPDATE SET last_offset = $4 WHERE seen.last_offset < $4";
-    let (topic, partition, offset) = (&*record.topic, record.partition, record.offset);
-    let changed = transaction
-        .execute_typed(
-            upsert,
-            &[(&consumer, Type::TEXT), (&topic, Type::TEXT), (&partition, Type::INT4), (&offset, Type::INT8)],
-        )
-        .await?;
-    Ok(changed == 1)
+    let topic = &*record.topic;
+    // Half of a random id is enough to notice that it has changed.
+    let topic_id = record.topic_id.0 as i64;
+    let parameters: [(&(dyn ToSql + Sync), Type); 5] = [
+        (&consumer, Type::TEXT),
+        (&topic, Type::TEXT),
+        (&record.partition, Type::INT4),
+        (&record.offset, Type::INT8),
+        (&topic_id, Type::INT8),
+    ];
+    if transaction.execute_typed(CLAIM_OFFSET, &parameters).await? == 1 {
+        return Ok(true);
+    }
+    // A second statement also sees a concurrent claim that the first one has waited for.
+    if transaction.execute_typed(CHECK_TOPIC_ID, &parameters).await? == 1 {
+        let raise = format!(
+            "DO $$ BEGIN RAISE SQLSTATE '{TOPIC_REPLACED_SQLSTATE}' USING MESSAGE = current_setting('headwater.claim_error'); END $$"
+        );
+        transaction.execute_typed(&raise, &[]).await?;
+    }
+    Ok(false)
+}
+
+/// Whether [`claim_offset`] failed because the topic has a new id. The error's source has the remedy. Stop the consumer: the record
+/// may have been applied before, so it must not become a dead letter that is redriven.
+#[must_use]
+pub fn is_topic_replaced(error: &Error) -> bool {
+    error.code().is_some_and(|state| state.code() == TOPIC_REPLACED_SQLSTATE)
 }
 
 /// Deletes the ids that were recorded more than `age` ago, and returns their number. Choose an age above the retention of the topic
