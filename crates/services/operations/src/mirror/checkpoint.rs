@@ -108,3 +108,22 @@ impl Mirror<'_> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_stored_form_does_not_change() {
+        let stored = r#"{"epoch":4,"epoch_start":70,"previous_epoch":2,"caught_up_ms":1000,"needs_verification":true}"#;
+        let checkpoint = Checkpoint {
+            epoch: 4,
+            epoch_start: 70,
+            previous_epoch: 2,
+            caught_up_ms: 1_000,
+            needs_verification: true,
+        };
+        assert_eq!(serde_json::from_str::<Checkpoint>(stored).ok(), Some(checkpoint));
+        assert_eq!(checkpoint.at(90).metadata, stored);
+    }
+}

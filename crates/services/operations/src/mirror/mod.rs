@@ -6,6 +6,8 @@
 //! | `records.rs` | one pass over the partitions |
 //! | `checkpoint.rs` | what a restarted mirror must know about the source's log |
 //! | `groups.rs` | compares and sets group offsets |
+//! | `share_state.rs` | copies the delivery state of share groups |
+//! | `schemas.rs` | merges schemas into a target that has its own |
 //! | `verify.rs` | compares records by checksums |
 //! | `switch.rs` | the plan and the steps of a switch-over |
 //!
@@ -14,6 +16,8 @@
 mod checkpoint;
 mod groups;
 mod records;
+mod schemas;
+mod share_state;
 mod switch;
 mod topics;
 mod verify;
@@ -27,6 +31,7 @@ use headwater_client::{Admin, Runtime, TopicPartition};
 use serde::Serialize;
 
 use self::records::Mirrored;
+use self::schemas::SchemaMerge;
 pub use self::switch::SwitchPlan;
 use self::topics::MirroredTopic;
 pub use self::verify::Comparison;
@@ -78,6 +83,7 @@ struct Clusters {
     runtime: Runtime,
     source: Admin,
     target: Admin,
+    target_properties: Properties,
 }
 
 impl Clusters {
@@ -93,6 +99,8 @@ pub struct Mirror<'a> {
     options: MirrorOptions<'a>,
     topics: BTreeMap<String, MirroredTopic>,
     partitions: BTreeMap<TopicPartition, Mirrored>,
+    /// If the target has its own `_schemas`, which is then not in `topics`.
+    schemas: Option<SchemaMerge>,
     /// Since the last refresh of the topics.
     notes: BTreeSet<String>,
     /// Since the offsets were last listed.
@@ -108,12 +116,14 @@ impl<'a> Mirror<'a> {
         options: MirrorOptions<'a>,
     ) -> Result<Self> {
         let source = Admin::from_properties(runtime, source)?;
+        let target_properties = target.clone();
         let target = Admin::from_properties(runtime, target)?;
         Ok(Self {
-            clusters: Clusters { runtime: runtime.clone(), source, target },
+            clusters: Clusters { runtime: runtime.clone(), source, target, target_properties },
             options,
             topics: BTreeMap::new(),
             partitions: BTreeMap::new(),
+            schemas: None,
             notes: BTreeSet::new(),
             outages: BTreeSet::new(),
         })
@@ -165,7 +175,7 @@ impl<'a> Mirror<'a> {
 
     fn status(&self) -> MirrorStatus {
         let mut status = MirrorStatus {
-            topics: self.topics.len(),
+            topics: self.topics.len() + usize::from(self.schemas.is_some()),
             partitions: self.partitions.len(),
             promoted: !self.topics.is_empty() && self.topics.values().all(|topic| topic.is_promoted),
             failures: self.topics.values().filter_map(|topic| topic.failure.clone()).collect(),
@@ -174,6 +184,7 @@ impl<'a> Mirror<'a> {
             is_settled: self.outages.is_empty(),
             ..MirrorStatus::default()
         };
+        status.failures.extend(self.schemas.as_ref().and_then(|it| it.failure.clone()));
         status.notes.extend(self.topics.values().flat_map(|topic| &topic.refused_settings).cloned());
         for (name, mirrored) in &self.partitions {
             status.total += mirrored.source.end - mirrored.source.start;

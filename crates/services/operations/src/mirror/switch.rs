@@ -10,7 +10,7 @@ use headwater_health::words::things;
 use serde::Serialize;
 
 use super::groups::MirroredGroup;
-use super::{Clusters, Comparison, Mirror};
+use super::{Clusters, Comparison, Mirror, share_state};
 use crate::backup::cluster_state;
 use crate::backup::manifest::Manifest;
 use crate::error::{Error, Result};
@@ -42,6 +42,8 @@ pub struct SwitchPlan {
     state: Manifest,
     #[serde(skip)]
     end_offsets: BTreeMap<TopicPartition, i64>,
+    #[serde(skip)]
+    omits_share_state: bool,
 }
 
 fn refuse_if_any(heading: &str, causes: impl IntoIterator<Item = String>) -> Result<()> {
@@ -76,13 +78,18 @@ impl Mirror<'_> {
         plan.lag = status.lag;
         plan.notes = status.notes;
         for group in &groups {
-            let mut offsets = group.source.offsets.iter();
-            if group.group.is_share && offsets.any(|(name, it)| it.offset < self.partitions[name].source.end)
-            {
-                plan.notes.insert(format!(
-                    "Share group {} has a backlog, so it may repeat records that it has acknowledged. To avoid that, let it reach lag 0.",
-                    group.group.id
-                ));
+            if let Some((name, _)) = self.share_backlog(group).first() {
+                let id = &group.group.id;
+                let logs = self.clusters.logs(name, &self.topics[&name.topic]);
+                for (cluster, log) in ["source", "target"].into_iter().zip(logs) {
+                    if !share_state::is_allowed(id, log).await? {
+                        plan.omits_share_state = true;
+                        plan.notes.insert(format!(
+                            "Share group {id} has a backlog, so it may repeat records that it has acknowledged. \
+                             To avoid that, let it reach lag 0, or give the user CLUSTER_ACTION in the {cluster}."
+                        ));
+                    }
+                }
             }
             let topics = Vec::from_iter(BTreeSet::from_iter(group.ahead().map(|name| name.topic.as_str())));
             if !topics.is_empty() {
@@ -95,6 +102,25 @@ impl Mirror<'_> {
         }
         self.plan_cluster_state(&mut plan).await;
         Ok(plan)
+    }
+
+    /// A share group's start offsets that are before the end of their partitions.
+    fn share_backlog<'g>(&self, group: &'g MirroredGroup) -> Vec<(&'g TopicPartition, i64)> {
+        let starts = group.source.offsets.iter().map(|(name, it)| (name, it.offset));
+        starts
+            .filter(|(name, start)| group.group.is_share && *start < self.partitions[*name].source.end)
+            .collect()
+    }
+
+    async fn switch_group(&self, plan: &SwitchPlan, group: &MirroredGroup) -> Result<()> {
+        group.overwrite(&self.clusters.target).await?;
+        if !plan.omits_share_state {
+            for (name, start_offset) in self.share_backlog(group) {
+                let logs = self.clusters.logs(name, &self.topics[&name.topic]);
+                share_state::copy(&group.group.id, logs, start_offset).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn plan_cluster_state(&self, plan: &mut SwitchPlan) {
@@ -125,7 +151,7 @@ impl Mirror<'_> {
     fn blockers(&self, plan: &SwitchPlan, groups: &[MirroredGroup]) -> BTreeSet<String> {
         let status = self.status();
         let mut blockers = BTreeSet::from_iter(status.failures.into_iter().chain(status.outages));
-        if self.topics.is_empty() {
+        if status.topics == 0 {
             blockers.insert("No topic of the source matches.".to_owned());
         }
         for (name, mirrored) in
@@ -182,11 +208,15 @@ impl Mirror<'_> {
             format!("{name} ends at {} in the source and at {} in the target.", it.source.end, it.copy.end)
         });
         refuse_if_any(NOT_SWITCHED, self.blockers(plan, &groups).into_iter().chain(short))?;
+        if let Some(schemas) = &mut self.schemas {
+            schemas.merge(&self.clusters).await?;
+            refuse_if_any(NOT_SWITCHED, schemas.failure.clone())?;
+        }
         let mut omissions = Vec::from_iter(self.topics.values().flat_map(|it| &it.refused_settings).cloned());
         let target = self.clusters.target.clone();
         omissions.extend(cluster_state::restore_group_settings(&target, &plan.state, None).await?);
         for group in &groups {
-            let failure = group.overwrite(&target).await.err();
+            let failure = self.switch_group(plan, group).await.err();
             refuse_if_any(NOT_SWITCHED, failure.map(|error| format!("Group {}: {error}", group.group.id)))?;
         }
         self.promote().await?;

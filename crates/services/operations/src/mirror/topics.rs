@@ -7,6 +7,7 @@ use headwater_client::admin::{
 };
 use headwater_client::{Admin, ErrorCode, Uuid};
 
+use super::schemas::SchemaMerge;
 use super::{COPY_AGAIN, Clusters, Mirror};
 use crate::backup::{SCHEMAS_TOPIC, manifest, settings};
 use crate::error::{Error, Result, all};
@@ -30,6 +31,8 @@ pub(super) struct MirroredTopic {
     pub failure: Option<String>,
     pub refused_settings: Vec<String>,
     has_current_settings: bool,
+    /// The id of the target's topic with this name, if it has its own records.
+    occupied_id: Option<Uuid>,
 }
 
 impl MirroredTopic {
@@ -69,8 +72,17 @@ impl Mirror<'_> {
         let (sources, mut omitted) = describe(&self.clusters.source, self.options.has_topic).await?;
         let (mut targets, _) = describe(&self.clusters.target, self.options.has_topic).await?;
         self.topics.retain(|name, _| sources.contains_key(name));
+        // Each partition must have its topic, even if a request below fails.
+        self.partitions.retain(|name, _| sources.contains_key(&name.topic));
+        let mut schema_topic_ids = None;
         for (name, source) in sources {
             let mut topic = self.compare(&name, source, targets.remove(&name)).await?;
+            if let Some(target_id) = topic.occupied_id.filter(|_| name == SCHEMAS_TOPIC) {
+                schema_topic_ids = Some([topic.source_id, target_id]);
+                self.topics.remove(&name);
+                self.partitions.retain(|it, _| it.topic != name);
+                continue;
+            }
             let identity = |it: &MirroredTopic| (it.source_id, it.copy_id, it.is_promoted);
             let known = self
                 .topics
@@ -103,6 +115,11 @@ impl Mirror<'_> {
             omitted.sort();
             self.notes.insert(format!("These topics are not mirrored: {}.", omitted.join(", ")));
         }
+        match schema_topic_ids {
+            Some(ids) => self.schemas.get_or_insert_default().refresh(&self.clusters, ids).await?,
+            None => self.schemas = None,
+        }
+        self.notes.extend(self.schemas.as_ref().and_then(SchemaMerge::note));
         Ok(())
     }
 
@@ -150,9 +167,8 @@ impl Mirror<'_> {
             )
             .await?;
             if ends.values().any(|end| end.offset > 0) {
-                let conflict =
-                    if name == SCHEMAS_TOPIC { "schemas, whose ids may conflict" } else { "records" };
-                topic.stop(&format!("the target has its own {conflict}. Delete the topic there, or leave it out with --set topics.exclude={name}."));
+                topic.occupied_id = Some(target.id);
+                topic.stop(&format!("the target has its own records. Delete the topic there, or leave it out with --set topics.exclude={name}."));
             }
         }
         if topic.failure.is_none()

@@ -9,6 +9,7 @@ use headwater_client::TopicPartition;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use serde::Serialize;
 
+use super::schemas::SchemaMerge;
 use super::{COPY_AGAIN, Mirror};
 use crate::error::Result;
 use crate::exact::PartitionLog;
@@ -29,10 +30,10 @@ impl Mirror<'_> {
         self.list_offsets().await;
         let status = self.status();
         let mut comparison = Comparison {
-            results: Vec::new(),
+            results: Vec::from_iter(self.schemas.as_ref().and_then(SchemaMerge::note)),
             failures: status.failures.into_iter().chain(status.outages).collect(),
         };
-        if self.topics.is_empty() {
+        if status.topics == 0 {
             comparison.failures.push("No topic of the source matches.".to_owned());
         }
         for (name, mirrored) in &self.partitions {

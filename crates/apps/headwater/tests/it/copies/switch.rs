@@ -54,6 +54,44 @@ fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
 }
 
 #[test]
+fn a_share_group_with_a_backlog_repeats_nothing() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    let work = "kafka-console-share-consumer --topic jobs --group workers --timeout-ms 60000 --max-messages";
+    source.ok("kafka-configs --alter --group workers --add-config share.auto.offset.reset=earliest");
+    source.fill("jobs", 0..5);
+    source.ok(&format!("{work} 5"));
+    user.until("kafka-share-groups --bootstrap-server HOST:9092 --describe --state --group workers", "Empty");
+    source.fill("jobs", 5..8);
+    let lag = || {
+        source
+            .client(async |_, admin| admin.list_share_group_offsets("workers", None).await?.remove(0).1)?
+            .lag
+    };
+    headwater_testkit::eventually(lag, Some(3));
+    mirror(&user, 0, "--switch --execute");
+    assert_eq!(target.ok(&format!("{work} 1")).lines().next(), Some("5"));
+}
+
+#[test]
+fn schemas_are_added_to_those_of_the_target_unless_they_conflict() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    let value = |subject: &str, id: i32| format!(r#"{{"id":{id},"schema":"{subject}"}}"#);
+    let schema = |(subject, id): (&str, i32)| {
+        let key = format!(r#"{{"keytype":"SCHEMA","subject":"{subject}","version":1,"magic":1}}"#);
+        Record::new("_schemas", value(subject, id)).with_key(key)
+    };
+    source.send("none", [("both", 1), ("old", 2)].map(schema));
+    target.send("none", [("both", 1), ("new", 3)].map(schema));
+    says(&mirror(&user, 0, "--until-ready"), &["lacks 1 of the source's schemas"]);
+    mirror(&user, 0, "--switch --execute");
+    source.send("none", [schema(("late", 3))]);
+    says(&mirror(&user, 1, "--switch --execute"), &["id 3 of version 1 of late is another schema"]);
+    assert_eq!(target.values("_schemas"), [value("both", 1), value("new", 3), value("old", 2)]);
+}
+
+#[test]
 fn a_truncated_recreated_or_conflicting_topic_stops_only_itself() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);

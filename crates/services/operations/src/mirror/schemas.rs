@@ -1,0 +1,316 @@
+//! Merges the source's Schema Registry into a target whose `_schemas` has its own records, and so cannot be an exact copy.
+//!
+//! The switch-over appends the records that the target lacks. Schemas keep their ids and versions, and the target's do not change.
+
+use std::collections::BTreeMap;
+
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_client::{Producer, Record, Uuid};
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::Clusters;
+use crate::backup::SCHEMAS_TOPIC;
+use crate::error::Result;
+use crate::exact::PartitionLog;
+use crate::inventory::partition;
+
+/// The configuration of this subject has the highest id that a Headwater registry has assigned in its context.
+const MAX_ID_SUBJECT: &str = "__headwater.max.id";
+const NAMED_CONFLICTS: usize = 10;
+
+/// The key of a record. Registries order its members differently.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+struct Key {
+    keytype: String,
+    subject: Option<String>,
+    version: Option<i64>,
+}
+
+impl Key {
+    /// The context, and the subject in it. The subject is empty in a setting of the whole context.
+    fn scope(&self) -> (&str, &str) {
+        let subject = self.subject.as_deref().unwrap_or_default();
+        subject.strip_prefix(":.").and_then(|rest| rest.split_once(':')).unwrap_or(("", subject))
+    }
+
+    fn is_schema(&self) -> bool {
+        self.keytype == "SCHEMA"
+    }
+
+    fn is_setting(&self) -> bool {
+        self.keytype == "CONFIG" || self.keytype == "MODE"
+    }
+
+    fn covers(&self, schema: &Key) -> bool {
+        schema.is_schema() && [schema.scope(), (schema.scope().0, "")].contains(&self.scope())
+    }
+
+    fn describe(&self) -> String {
+        match (self.version, &self.subject) {
+            (Some(version), Some(subject)) => format!("version {version} of {subject}"),
+            (None, Some(subject)) => format!("the {} of {subject}", self.keytype.to_lowercase()),
+            (_, None) => format!("the global {}", self.keytype.to_lowercase()),
+        }
+    }
+}
+
+struct Entry {
+    /// Of the key's first record, so that a schema is written after those that it references.
+    offset: i64,
+    key_bytes: Vec<u8>,
+    value: Value,
+}
+
+impl Entry {
+    fn id(&self) -> i64 {
+        self.value["id"].as_i64().unwrap_or(-1)
+    }
+
+    fn max_id(&self) -> Option<i64> {
+        self.value["compatibilityGroup"].as_str()?.parse().ok()
+    }
+
+    fn is_deleted(&self) -> bool {
+        self.value["deleted"] == true
+    }
+
+    /// What an id stands for, without the defaults that only some registries write.
+    fn definition(&self) -> [Option<&Value>; 5] {
+        let is_default = |it: &Value| {
+            it.is_null() || it.as_str() == Some("AVRO") || it.as_array().is_some_and(Vec::is_empty)
+        };
+        ["schema", "schemaType", "references", "metadata", "ruleSet"]
+            .map(|name| self.value.get(name).filter(|it| !is_default(it)))
+    }
+
+    /// The members of a setting's value. Only some registries repeat the subject in it.
+    fn settings(&self) -> BTreeMap<&String, &Value> {
+        self.value
+            .as_object()
+            .into_iter()
+            .flatten()
+            .filter(|(name, it)| *name != "subject" && !it.is_null())
+            .collect()
+    }
+}
+
+/// The last value of each key of a schemas topic.
+#[derive(Default)]
+struct Registry {
+    topic_id: Uuid,
+    next_offset: i64,
+    entries: BTreeMap<Key, Entry>,
+    invalid_offset: Option<i64>,
+}
+
+impl Registry {
+    async fn catch_up(&mut self, log: PartitionLog<'_>) -> Result<()> {
+        let start = log.list_offset(OffsetSpec::Earliest, IsolationLevel::ReadCommitted).await?;
+        let end = log.list_offset(OffsetSpec::Latest, IsolationLevel::ReadCommitted).await?;
+        if self.topic_id != log.topic_id || !(start..=end).contains(&self.next_offset) {
+            *self = Self { topic_id: log.topic_id, next_offset: start, ..Self::default() };
+        }
+        log.for_each_record(self.next_offset..end, |record| {
+            if self.apply(record.offset.0, record.key.unwrap_or_default(), record.value).is_err() {
+                self.invalid_offset = Some(record.offset.0);
+            }
+        })
+        .await?;
+        self.next_offset = end;
+        Ok(())
+    }
+
+    fn apply(&mut self, offset: i64, key_bytes: &[u8], value: Option<&[u8]>) -> serde_json::Result<()> {
+        let mut key: Key = serde_json::from_slice(key_bytes)?;
+        key.subject.take_if(|subject| subject.is_empty());
+        let value = value.map(serde_json::from_slice).transpose()?.map(Value::Object);
+        match (key.keytype.as_str(), value) {
+            // These two are applied here, because in the target they would also delete its own versions.
+            ("DELETE_SUBJECT", Some(value)) => {
+                let schema =
+                    |version| Key { keytype: "SCHEMA".to_owned(), subject: key.subject.clone(), version };
+                for (_, entry) in self.entries.range_mut(schema(None)..=schema(value["version"].as_i64())) {
+                    entry.value["deleted"] = true.into();
+                }
+            }
+            ("CLEAR_SUBJECT", Some(_)) => {
+                self.entries.retain(|it, entry| !(key.covers(it) && entry.is_deleted()))
+            }
+            (_, value) => {
+                if !key.is_schema() && !key.is_setting() {
+                    // Other key types have members of their own.
+                    key.subject = Some(String::from_utf8_lossy(key_bytes).into_owned());
+                }
+                let offset = self.entries.remove(&key).map_or(offset, |old| old.offset);
+                self.entries
+                    .extend(value.map(|value| (key, Entry { offset, key_bytes: key_bytes.to_vec(), value })));
+            }
+        }
+        Ok(())
+    }
+}
+
+#[derive(Default)]
+pub(super) struct SchemaMerge {
+    source: Registry,
+    target: Registry,
+    /// Why the registries cannot be merged.
+    pub failure: Option<String>,
+}
+
+impl SchemaMerge {
+    /// Reads the new records of the source's and the target's topic, which have these ids.
+    pub(super) async fn refresh(
+        &mut self,
+        clusters: &Clusters,
+        [source_id, target_id]: [Uuid; 2],
+    ) -> Result<()> {
+        let Clusters { runtime, source, target, .. } = clusters;
+        let name = &partition(SCHEMAS_TOPIC, 0);
+        self.source.catch_up(PartitionLog { runtime, admin: source, name, topic_id: source_id }).await?;
+        self.target.catch_up(PartitionLog { runtime, admin: target, name, topic_id: target_id }).await?;
+        let mut conflicts = self.conflicts();
+        if conflicts.len() > NAMED_CONFLICTS {
+            let others = conflicts.split_off(NAMED_CONFLICTS).len();
+            conflicts.push(format!("and {others} more"));
+        }
+        self.failure = (!conflicts.is_empty()).then(|| {
+            format!(
+                "Topic {SCHEMAS_TOPIC} is not mirrored: the target has its own schemas, which conflict with the source's: {}. \
+                 Correct that in the target's registry, delete the topic there, or leave it out with --set topics.exclude={SCHEMAS_TOPIC}.",
+                conflicts.join("; ")
+            )
+        });
+        Ok(())
+    }
+
+    fn conflicts(&self) -> Vec<String> {
+        let Self { source, target, .. } = self;
+        let schemas = target.entries.iter().filter(|(key, _)| key.is_schema());
+        let by_id = BTreeMap::from_iter(schemas.map(|(key, entry)| ((key.scope().0, entry.id()), entry)));
+        let invalid = target
+            .invalid_offset
+            .map(|offset| format!("offset {offset} of the target is not a registry's record"));
+        let mut conflicts = Vec::from_iter(invalid);
+        for (key, entry) in source.entries.iter().filter(|(key, _)| key.scope().1 != MAX_ID_SUBJECT) {
+            let (context, subject) = key.scope();
+            let differs = match target.entries.get(key) {
+                Some(own) if key.is_schema() => {
+                    own.id() != entry.id() || own.is_deleted() != entry.is_deleted()
+                }
+                Some(own) => own.settings() != entry.settings(),
+                // A setting of a whole context would also apply to the target's own subjects.
+                None => {
+                    key.is_setting() && subject.is_empty() && target.entries.keys().any(|it| key.covers(it))
+                }
+            };
+            if differs {
+                conflicts.push(format!("{} differs", key.describe()));
+            } else if key.is_schema()
+                && by_id.get(&(context, entry.id())).is_some_and(|own| own.definition() != entry.definition())
+            {
+                conflicts.push(format!(
+                    "id {} of {} is another schema in the target",
+                    entry.id(),
+                    key.describe()
+                ));
+            }
+        }
+        conflicts
+    }
+
+    fn missing(&self) -> Vec<&Entry> {
+        let missing = self.source.entries.iter().filter(|(key, entry)| {
+            self.target
+                .entries
+                .get(key)
+                .is_none_or(|own| key.scope().1 == MAX_ID_SUBJECT && own.max_id() < entry.max_id())
+        });
+        let mut entries = Vec::from_iter(missing.map(|(_, entry)| entry));
+        entries.sort_by_key(|entry| entry.offset);
+        entries
+    }
+
+    pub(super) fn note(&self) -> Option<String> {
+        let count = self.missing().len();
+        (count > 0 && self.failure.is_none()).then(|| {
+            format!("The target has its own {SCHEMAS_TOPIC}, which lacks {count} of the source's schemas and settings. The switch-over adds them.")
+        })
+    }
+
+    /// Appends the missing records unless there is a conflict. A schema that is registered meanwhile can also cause a `failure`.
+    pub(super) async fn merge(&mut self, clusters: &Clusters) -> Result<()> {
+        let ids = [self.source.topic_id, self.target.topic_id];
+        self.refresh(clusters, ids).await?;
+        if self.failure.is_some() {
+            return Ok(());
+        }
+        let mut properties = clusters.target_properties.clone();
+        let fixed = [("acks", "all"), ("enable.idempotence", "true"), ("max.request.size", "33554432")];
+        properties.extend(fixed.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let producer = Producer::from_properties(&clusters.runtime, &properties)?;
+        let mut deliveries = Vec::new();
+        for entry in self.missing() {
+            let record =
+                Record::new(SCHEMAS_TOPIC, entry.value.to_string()).with_key(entry.key_bytes.clone());
+            deliveries.push(producer.enqueue(record.with_partition(0)).await?);
+        }
+        for delivery in deliveries {
+            delivery.await?;
+        }
+        self.refresh(clusters, ids).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn schema(subject: &str, id: i64, text: &str) -> [Value; 2] {
+        [json!({"keytype": "SCHEMA", "subject": subject, "version": 1}), json!({"id": id, "schema": text})]
+    }
+
+    fn merge(source: &[[Value; 2]], target: &[[Value; 2]]) -> SchemaMerge {
+        let [source, target] = [source, target].map(|records| {
+            let mut registry = Registry::default();
+            for (offset, [key, value]) in (0..).zip(records) {
+                let value = (!value.is_null()).then(|| value.to_string().into_bytes());
+                registry.apply(offset, key.to_string().as_bytes(), value.as_deref()).expect("a valid record");
+            }
+            registry
+        });
+        SchemaMerge { source, target, failure: None }
+    }
+
+    #[test]
+    fn equal_unrelated_and_removed_schemas_do_not_conflict() {
+        let mut equal = schema("a", 1, "int");
+        equal[1]["schemaType"] = "AVRO".into();
+        let [key, _] = schema("removed", 3, "");
+        let deletion = [json!({"keytype": "DELETE_SUBJECT", "subject": "c"}), json!({"version": 1})];
+        let merge = merge(
+            &[schema("a", 1, "int"), schema("c", 2, "long"), schema("b", 3, "float"), deletion],
+            &[equal, schema(":.other:c", 2, "bytes"), schema("removed", 3, "bytes"), [key, Value::Null]],
+        );
+        assert_eq!(merge.conflicts().join("; "), "");
+        assert_eq!(
+            Vec::from_iter(merge.missing().iter().map(|it| (it.id(), it.is_deleted()))),
+            [(2, true), (3, false)]
+        );
+    }
+
+    #[test]
+    fn an_id_a_version_or_a_global_setting_with_two_meanings_conflicts() {
+        let config = [json!({"keytype": "CONFIG", "subject": null}), json!({"compatibilityLevel": "NONE"})];
+        for (record, conflict) in [
+            (schema("b", 1, "long"), "id 1 of version 1 of b is another schema in the target"),
+            (schema("a", 2, "int"), "version 1 of a differs"),
+            (config, "the global config differs"),
+        ] {
+            assert_eq!(merge(&[record], &[schema("a", 1, "int")]).conflicts(), [conflict]);
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Copies the delivery states and counts of the records after a share group's start offsets.
+//!
+//! Only the share coordinator's own APIs have them, and those need CLUSTER_ACTION.
+
+use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_client::messages::find_coordinator_request::FindCoordinatorRequest;
+use headwater_client::messages::read_share_group_state_response::{
+    PartitionResult, ReadShareGroupStateResponse,
+};
+use headwater_client::messages::{
+    read_share_group_state_request as read, write_share_group_state_request as write,
+};
+use headwater_client::{ErrorCode, Request, Result, Target};
+
+use crate::partition_log::{
+    PartitionLog, REQUEST_TIMEOUT, RETRY_INTERVAL, RETRY_TIMEOUT, check_code, no_data,
+};
+
+/// The key type of FindCoordinator.
+const SHARE_COORDINATOR: i8 = 2;
+/// A request with this epoch is not fenced, and fences no leader.
+const ANY_EPOCH: i32 = -1;
+/// The delivery states "acknowledged" and "archived".
+const FINISHED: [i8; 2] = [2, 4];
+
+/// Copies the state of one partition. The group must have no members, and must have been reset to `start_offset` in the target.
+pub(super) async fn copy(group: &str, logs: [PartitionLog<'_>; 2], start_offset: i64) -> Result<()> {
+    let runtime = logs[0].runtime;
+    let [source, target] = logs.map(|log| SharePartition { group, log });
+    let deadline = runtime.now() + RETRY_TIMEOUT;
+    loop {
+        let attempt = async { target.write(start_offset, source.read(ANY_EPOCH).await?).await };
+        match attempt.await {
+            Err(error) if error.retriable() && runtime.now() < deadline => {
+                runtime.sleep(RETRY_INTERVAL).await
+            }
+            outcome => return outcome,
+        }
+    }
+}
+
+/// Whether the user may read and write share state in the cluster of `log`. Any broker checks that first.
+pub(super) async fn is_allowed(group: &str, log: PartitionLog<'_>) -> Result<bool> {
+    let request = SharePartition { group, log }.read_request(ANY_EPOCH);
+    match log.admin.call(&Target::Any, &request).await {
+        Ok(response) => {
+            Ok(!state_of(response).is_err_and(|error| error.is(ErrorCode::ClusterAuthorizationFailed)))
+        }
+        Err(error) if error.retriable() => Err(error),
+        // A hosted service may not offer the API.
+        Err(_) => Ok(false),
+    }
+}
+
+fn state_of(response: ReadShareGroupStateResponse) -> Result<PartitionResult> {
+    let mut state = response.results.into_iter().flat_map(|it| it.partitions).next().ok_or_else(no_data)?;
+    check_code(state.error_code, state.error_message.take())?;
+    Ok(state)
+}
+
+struct SharePartition<'a> {
+    group: &'a str,
+    log: PartitionLog<'a>,
+}
+
+impl SharePartition<'_> {
+    fn read_request(&self, leader_epoch: i32) -> read::ReadShareGroupStateRequest {
+        let partitions = vec![read::PartitionData { partition: self.log.name.partition.0, leader_epoch }];
+        let topics = vec![read::ReadStateData { topic_id: self.log.topic_id, partitions }];
+        read::ReadShareGroupStateRequest { group_id: self.group.to_owned(), topics }
+    }
+
+    async fn read(&self, leader_epoch: i32) -> Result<PartitionResult> {
+        state_of(self.call(&self.read_request(leader_epoch)).await?)
+    }
+
+    async fn write(&self, start_offset: i64, source: PartitionResult) -> Result<()> {
+        let PartitionLog { admin, name, topic_id, .. } = self.log;
+        let latest = vec![(name.clone(), OffsetSpec::Latest)];
+        let end =
+            admin.list_offsets(latest, IsolationLevel::ReadUncommitted).await.pop().ok_or_else(no_data)?.1?;
+        let batches = source.state_batches.iter().map(|it| write::StateBatch {
+            first_offset: it.first_offset.max(start_offset),
+            last_offset: it.last_offset.min(end.offset - 1),
+            delivery_state: it.delivery_state,
+            delivery_count: it.delivery_count,
+        });
+        let state_batches = Vec::from_iter(batches.filter(|it| it.first_offset <= it.last_offset));
+        if state_batches.is_empty() {
+            return Ok(());
+        }
+        let finished = state_batches.iter().filter(|it| FINISHED.contains(&it.delivery_state));
+        let finished: i64 = finished.map(|it| it.last_offset - it.first_offset + 1).sum();
+        // The read stores the current leader epoch. A leader discards state that is after the end offset of the stored epoch.
+        let state_epoch = self.read(end.leader_epoch).await?.state_epoch;
+        let partitions = vec![write::PartitionData {
+            partition: name.partition.0,
+            state_epoch,
+            leader_epoch: end.leader_epoch,
+            start_offset,
+            delivery_complete_count: i32::try_from(finished).unwrap_or(i32::MAX),
+            state_batches,
+        }];
+        let topics = vec![write::WriteStateData { topic_id, partitions }];
+        let response = self
+            .call(&write::WriteShareGroupStateRequest { group_id: self.group.to_owned(), topics })
+            .await?;
+        let result = response.results.into_iter().flat_map(|it| it.partitions).next().ok_or_else(no_data)?;
+        check_code(result.error_code, result.error_message)
+    }
+
+    async fn call<R: Request>(&self, request: &R) -> Result<R::Response> {
+        let PartitionLog { admin, name, topic_id, .. } = self.log;
+        let find = FindCoordinatorRequest {
+            key_type: SHARE_COORDINATOR,
+            coordinator_keys: vec![format!("{}:{topic_id}:{}", self.group, name.partition.0)],
+            ..FindCoordinatorRequest::default()
+        };
+        let coordinator = admin.call(&Target::Any, &find).await?.coordinators.pop().ok_or_else(no_data)?;
+        check_code(coordinator.error_code, coordinator.error_message)?;
+        admin.call_once(&Target::Node(coordinator.node_id), request, REQUEST_TIMEOUT).await
+    }
+}
