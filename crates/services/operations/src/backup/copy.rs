@@ -203,7 +203,7 @@ impl Run<'_> {
 
     /// Completes a job's file, and records its progress.
     fn end_file(&mut self, job: &mut Job) -> Result<()> {
-        let file = job.writer.end_file()?;
+        let file = job.writer.end_file(self.directory)?;
         let stored = self.stored(&job.name);
         stored.last_record = job.last_record.or(stored.last_record);
         if job.uncommitted.is_some() {

@@ -1,11 +1,13 @@
 //! The files of a backup.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
 use std::fs::{self, DirBuilder, File, Permissions};
-use std::io::{ErrorKind, Write as _};
+use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
+use std::thread::{self, JoinHandle};
 
 use headwater_client::Uuid;
 use serde::{Deserialize, Serialize};
@@ -21,6 +23,8 @@ const PROGRESS: &str = "progress.json";
 const LOCK: &str = "backup.lock";
 /// A backup has every record, whatever the ACLs say.
 const PRIVATE: u32 = 0o700;
+const SYNCS_AT_ONCE: usize = 8;
+const READ_BYTES: usize = 256 * 1024;
 
 #[derive(Serialize, Deserialize)]
 struct Envelope {
@@ -34,11 +38,13 @@ pub(super) struct BackupDirectory {
     root: PathBuf,
     /// Held by a run that writes.
     _lock: Option<File>,
+    /// They must succeed before a manifest names their files.
+    syncs: RefCell<VecDeque<JoinHandle<Result<()>>>>,
 }
 
 impl BackupDirectory {
     pub(super) fn for_reading(root: &Path) -> Self {
-        Self { root: root.to_owned(), _lock: None }
+        Self { root: root.to_owned(), _lock: None, syncs: RefCell::default() }
     }
 
     /// Creates the directory if necessary, and locks it.
@@ -54,7 +60,7 @@ impl BackupDirectory {
         fs::set_permissions(root, Permissions::from_mode(PRIVATE)).map_err(Error::of_file(root))?;
         let lock = File::create(&lock_path).map_err(Error::of_file(&lock_path))?;
         match lock.try_lock() {
-            Ok(()) => Ok(Self { root: root.to_owned(), _lock: Some(lock) }),
+            Ok(()) => Ok(Self { _lock: Some(lock), ..Self::for_reading(root) }),
             Err(fs::TryLockError::WouldBlock) => {
                 Err(Error::Refused(format!("Another backup is writing to {shown}.")))
             }
@@ -79,7 +85,25 @@ impl BackupDirectory {
         self.read(PROGRESS)?.map_or_else(|| self.read(MANIFEST), |progress| Ok(Some(progress)))
     }
 
+    /// Syncs a complete file and its directory on another thread, so that copying continues meanwhile.
+    pub(super) fn start_sync(&self, path: PathBuf, file: File) -> Result<()> {
+        self.wait_for_syncs(SYNCS_AT_ONCE - 1)?;
+        let sync = thread::Builder::new().spawn(move || {
+            file.sync_all().map_err(Error::of_file(&path))?;
+            path.parent().map_or(Ok(()), sync_directory)
+        });
+        self.syncs.borrow_mut().push_back(sync.map_err(Error::of_file(&self.root))?);
+        Ok(())
+    }
+
+    fn wait_for_syncs(&self, remaining: usize) -> Result<()> {
+        let mut syncs = self.syncs.borrow_mut();
+        let count = syncs.len().saturating_sub(remaining);
+        syncs.drain(..count).try_for_each(|sync| sync.join().expect("a sync does not panic"))
+    }
+
     pub(super) fn save_progress(&self, manifest: &Manifest) -> Result<()> {
+        self.wait_for_syncs(0)?;
         let backup = serde_json::value::to_raw_value(manifest).expect("a manifest has only strings as keys");
         let envelope =
             Envelope { format: FORMAT, sha256: hex(Sha256::new_with_prefix(backup.get())), backup };
@@ -171,11 +195,28 @@ pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8
     check_length(partition, file)?;
     let path = file_path(partition, file);
     let bytes = fs::read(&path).map_err(Error::of_file(&path))?;
-    if hex(Sha256::new_with_prefix(&bytes)) == file.sha256 {
-        Ok(bytes)
-    } else {
-        Err(damaged(&path, "its checksum is wrong"))
+    check_hash(&path, file, Sha256::new_with_prefix(&bytes)).map(|()| bytes)
+}
+
+/// As [`read_checked`], without keeping the file in memory.
+pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
+    check_length(partition, file)?;
+    let path = file_path(partition, file);
+    let mut reader = BufReader::with_capacity(READ_BYTES, File::open(&path).map_err(Error::of_file(&path))?);
+    let mut hash = Sha256::new();
+    loop {
+        let bytes = reader.fill_buf().map_err(Error::of_file(&path))?;
+        let length = bytes.len();
+        if length == 0 {
+            return check_hash(&path, file, hash);
+        }
+        hash.update(bytes);
+        reader.consume(length);
     }
+}
+
+fn check_hash(path: &Path, file: &RecordFile, hash: Sha256) -> Result<()> {
+    if hex(hash) == file.sha256 { Ok(()) } else { Err(damaged(path, "its checksum is wrong")) }
 }
 
 /// Creates a directory and its parents, durably.
@@ -186,7 +227,7 @@ pub(super) fn create_directories(path: &Path) -> Result<()> {
     missing.into_iter().try_for_each(|created| sync_directory(&created.join("..")))
 }
 
-pub(super) fn sync_directory(path: &Path) -> Result<()> {
+fn sync_directory(path: &Path) -> Result<()> {
     File::open(path).and_then(|directory| directory.sync_all()).map_err(Error::of_file(path))
 }
 

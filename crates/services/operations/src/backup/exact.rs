@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
@@ -12,7 +12,7 @@ use headwater_records::copy::CopyBuffer;
 
 use super::commit_metadata::portable;
 use super::directory::BackupDirectory;
-use super::manifest::{Partition, Topic};
+use super::manifest::{Partition, RecordFile, Topic};
 use super::records::{RecordReader, for_each_record};
 use super::replay::{Replayed, foreign_records};
 use crate::Observer;
@@ -35,7 +35,7 @@ pub(super) struct ExactRestore<'a> {
 }
 
 impl ExactRestore<'_> {
-    /// Marks, fills and promotes the topics.
+    /// Marks and fills the topics.
     pub(super) async fn run(&self, topics: &[&Topic], observer: &mut dyn Observer) -> Result<Replayed> {
         let marks = Vec::from_iter(topics.iter().map(|topic| (topic.name.clone(), topic.uuid())));
         exact::mark(self.runtime, self.admin, &marks).await?;
@@ -46,6 +46,12 @@ impl ExactRestore<'_> {
             records.set(records.get() + count);
             observer.borrow_mut().progress("records", records.get(), total);
         };
+        // On other threads, so that the other partitions' appends continue while a file is read and hashed.
+        let readers = self.runtime.io_pool("restore", PARTITIONS_AT_ONCE, PARTITIONS_AT_ONCE);
+        let readers = readers.map_err(|error| Error::Refused(format!("Cannot start a thread: {error}")))?;
+        let open = async |directory: PathBuf, file: RecordFile| {
+            readers.run(move || RecordReader::open(&directory, &file)).await
+        };
         let partitions =
             topics.iter().flat_map(|topic| (0..topic.partitions.len()).map(move |index| (*topic, index)));
         let fills = stream::iter(partitions).map(async |(topic, index)| {
@@ -53,14 +59,13 @@ impl ExactRestore<'_> {
             let topic_id = self.new_ids[topic.id.as_str()];
             let log = PartitionLog { runtime: self.runtime, admin: self.admin, name: &name, topic_id };
             let directory = self.directory.of_partition(&topic.id, index)?;
-            match self.fill(log, &directory, &topic.partitions[index], &advance).await {
+            match self.fill(log, &directory, &topic.partitions[index], &open, &advance).await {
                 Err(Error::Client(error)) => Err(Error::about(&name, &error)),
                 offsets => Ok((name, offsets?)),
             }
         });
         let extents: BTreeMap<_, _> = fills.buffer_unordered(PARTITIONS_AT_ONCE).try_collect().await?;
         let mut replayed = Replayed { records: records.get(), ..Replayed::default() };
-        let mut promoted = Vec::new();
         for topic in topics {
             let mut ends = Vec::new();
             for (index, stored) in (0..).zip(&topic.partitions) {
@@ -73,9 +78,10 @@ impl ExactRestore<'_> {
                     replayed.commits.entry(group).or_default().insert(name.clone(), commit);
                 }
             }
-            promoted.push((topic.name.clone(), exact::origins(&topic.settings).of_copy(topic.uuid(), &ends)));
+            replayed
+                .copies
+                .push((topic.name.clone(), exact::origins(&topic.settings).of_copy(topic.uuid(), &ends)));
         }
-        exact::promote(self.runtime, self.admin, &promoted).await?;
         Ok(replayed)
     }
 
@@ -85,6 +91,7 @@ impl ExactRestore<'_> {
         log: PartitionLog<'_>,
         directory: &Path,
         stored: &Partition,
+        open: &impl AsyncFn(PathBuf, RecordFile) -> Result<RecordReader>,
         advance: &dyn Fn(u64),
     ) -> Result<Range<i64>> {
         let present = log.list_offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await?;
@@ -97,7 +104,7 @@ impl ExactRestore<'_> {
         let mut buffer = CopyBuffer::starting_at(present);
         buffer.skip_to(start);
         'files: for file in stored.all_files() {
-            let mut reader = RecordReader::open(directory, file)?;
+            let mut reader = open(directory.to_owned(), file.clone()).await?;
             while let Some(copied) = reader.copy_batch(&mut buffer, self.until_ms)? {
                 advance(copied.records);
                 if copied.is_last {

@@ -52,6 +52,8 @@ pub(super) struct Selection {
     pub is_partial: bool,
     /// Why the records cannot keep their offsets.
     pub renumbering_cause: Option<String>,
+    /// The topics that an interrupted run has completed. Applications may use them, so they and their groups are not changed.
+    pub promoted: BTreeSet<String>,
     notes: Vec<String>,
 }
 
@@ -77,7 +79,17 @@ impl Selection {
         if topics.is_empty() && !notes.is_empty() {
             return Err(Error::Refused(format!("The backup has only deleted topics.\n{}", notes.join("\n"))));
         }
-        Ok(Self { topics: topics.into_iter().cloned().collect(), is_partial, renumbering_cause: None, notes })
+        Ok(Self {
+            topics: topics.into_iter().cloned().collect(),
+            is_partial,
+            renumbering_cause: None,
+            promoted: BTreeSet::new(),
+            notes,
+        })
+    }
+
+    pub(super) fn unfinished(&self) -> impl Iterator<Item = &Topic> {
+        self.topics.iter().filter(|topic| !self.promoted.contains(&topic.name))
     }
 
     pub(super) fn remove_originals(&mut self, exists: impl Fn(&Topic) -> bool) {
@@ -134,6 +146,11 @@ impl Selection {
                 things(brokers as u64, "replica")
             ));
         }
+        notes.extend(
+            self.promoted
+                .iter()
+                .map(|name| format!("An earlier run has completed {name}, so it is not changed.")),
+        );
         notes.extend(self.topics.iter().flat_map(Topic::gaps));
         notes.extend(
             self.renumbering_cause.iter().map(|cause| format!("Offsets are translated, because {cause}.")),

@@ -16,7 +16,7 @@ use headwater_records::{
 };
 use sha2::{Digest as _, Sha256};
 
-use super::directory::{create_directories, damaged, file_path, hex, read_checked, sync_directory};
+use super::directory::{BackupDirectory, create_directories, damaged, file_path, hex, read_checked};
 use super::manifest::RecordFile;
 use crate::error::{Error, Result};
 use crate::partition_log::invalid_batch;
@@ -152,13 +152,13 @@ impl RecordWriter {
         self.file.as_ref().is_some_and(|file| file.entry.bytes >= FILE_BYTES)
     }
 
-    /// Syncs the open file, if there is one, and returns its description.
-    pub(super) fn end_file(&mut self) -> Result<Option<RecordFile>> {
+    /// Starts the sync of the open file, if there is one, and returns its description.
+    pub(super) fn end_file(&mut self, backup: &BackupDirectory) -> Result<Option<RecordFile>> {
         let Some(mut open) = self.file.take() else { return Ok(None) };
         open.write(&self.packer.end())?;
-        let OpenFile { path, mut file, hash, entry } = open;
-        file.flush().and_then(|()| file.get_ref().sync_all()).map_err(Error::of_file(&path))?;
-        sync_directory(&self.directory)?;
+        let OpenFile { path, file, hash, entry } = open;
+        let file = file.into_inner().map_err(|error| Error::File(path.clone(), error.into_error()))?;
+        backup.start_sync(path, file)?;
         Ok(Some(RecordFile { sha256: hex(hash), ..entry }))
     }
 }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use headwater_client::admin::CommittedOffset;
+use headwater_client::admin::{CommittedOffset, TopicOrigins};
 use headwater_client::config::Properties;
 use headwater_client::producer::RecordRef;
 use headwater_client::{Consumer, Delivery, Producer, Runtime, TopicPartition};
@@ -44,6 +44,8 @@ pub(super) struct Replayed {
     pub commits: BTreeMap<Group, GroupOffsets>,
     /// The topics in which a record has another offset than in the original.
     pub renumbered: BTreeSet<String>,
+    /// The exact copies to promote.
+    pub copies: Vec<(String, TopicOrigins)>,
 }
 
 pub(super) struct Replayer<'a> {

@@ -3,7 +3,7 @@
 //!
 //! While a topic is filled it has settings under which the broker changes and refuses no record; it gets its own at the end. A consumer
 //! group of the restore marks its partitions with the offset at which they began. So a repeated run knows which topics are its own,
-//! and how many records each has. The group is deleted last.
+//! and how many records each has. The group is deleted last. Exact copies refuse producers until their groups and settings are restored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -34,7 +34,7 @@ const METADATA_TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const REUSED_OFFSETS: &str = "Records keep their offsets, and later offsets will be used again. Lower those that are stored outside \
      the cluster, before their consumers start, to the end offsets in the topic setting headwater.copy.origin. \
-     `claim_offset` stores the last handled offset, so it needs the end offset minus 1.";
+     `claim_offset` needs the end offset minus 1, and its rows with the topic NAME@id must be deleted.";
 
 /// `show` gets the plan before anything is changed.
 pub async fn restore(
@@ -114,11 +114,11 @@ impl<'a> Restore<'a> {
             )));
         }
         selection.remove_files(&self.directory, &damaged)?;
-        selection.renumbering_cause = self.renumbering_cause(&selection.topics, &existing).await?;
+        selection.renumbering_cause = self.renumbering_cause(&mut selection, &existing).await?;
         let mut plan = selection.plan(&self.manifest, brokers);
         show(&plan, observer);
         if self.options.execute {
-            let targets = self.prepare(&selection.topics, &plan, &existing).await?;
+            let targets = self.prepare(&selection, &plan, &existing).await?;
             self.execute(&selection, &targets, &mut plan, observer).await?;
         }
         self.admin.close();
@@ -140,11 +140,12 @@ impl<'a> Restore<'a> {
             selection.is_partial.then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
         // A group with members fails the run. Its repetition compares the records, so they must not be compacted yet.
         omissions.extend(self.commit_offsets(replayed.commits).await?);
-        omissions.extend(settings::restore(admin, topics).await?);
         omissions.extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
         if !selection.is_partial {
             omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
         }
+        omissions.extend(settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?);
+        exact::promote(self.runtime, admin, &replayed.copies).await?;
         // The marks stay until the end, so that a run can be repeated. By then the ACLs may deny this user their removal.
         omissions.extend(cluster_state::restore_acls(admin, selection.acls(manifest)).await?);
         if let Err(error) = self.remove_marks(targets).await {
@@ -159,12 +160,13 @@ impl<'a> Restore<'a> {
         Ok(())
     }
 
-    /// Why the topics cannot be exact copies. Fails if a copy has received records since an earlier run promoted it.
+    /// Why the topics cannot be exact copies. Also finds those that an earlier run has promoted.
     async fn renumbering_cause(
         &self,
-        topics: &[Topic],
+        selection: &mut Selection,
         existing: &BTreeMap<String, TopicDescription>,
     ) -> Result<Option<String>> {
+        let topics = &selection.topics;
         let names =
             Vec::from_iter(topics.iter().map(|it| it.name.clone()).filter(|name| name != LEDGER_TOPIC));
         if let Some(obstacle) = exact::obstacle(&self.admin, &names).await? {
@@ -180,15 +182,14 @@ impl<'a> Restore<'a> {
             .iter()
             .flat_map(|name| partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len())));
         let targets = self.targets(topics, &Vec::from_iter(partitions)).await?;
-        // An earlier run may have promoted a topic that producers have used since. Marking it again would stop them.
+        // Only a partition with the mark of this restore has records after its base.
+        let is_filled =
+            |name: TopicPartition| targets.get(&name).is_some_and(|it| it.base == 0 && it.end > 0);
         for topic in topics.iter().filter(|it| copies.contains(&it.name)) {
-            let origins = exact::origins(&settings[&topic.name].values);
-            for name in partitions_of(&topic.name, topic.partitions.len()) {
-                if let Some(promoted_end) = origins.end_offset(topic.uuid(), name.partition.0)
-                    && targets.get(&name).is_some_and(|it| it.base == 0 && it.end > promoted_end)
-                {
-                    return Err(foreign_records(&name));
-                }
+            let has_ends =
+                exact::origins(&settings[&topic.name].values).end_offset(topic.uuid(), 0).is_some();
+            if has_ends && partitions_of(&topic.name, topic.partitions.len()).any(is_filled) {
+                selection.promoted.insert(topic.name.clone());
             }
         }
         let used =
@@ -213,7 +214,7 @@ impl<'a> Restore<'a> {
         let is_exact = selection.renumbering_cause.is_none();
         // The ledger's keys have topic ids, so its records are replaced.
         let (copies, renumbered): (Vec<_>, _) =
-            topics.iter().partition(|it| is_exact && it.name != LEDGER_TOPIC);
+            selection.unfinished().partition(|it| is_exact && it.name != LEDGER_TOPIC);
         let mut replayed = ExactRestore { runtime, admin, directory, new_ids: &new_ids, until_ms }
             .run(&copies, observer)
             .await?;
@@ -325,11 +326,12 @@ impl<'a> Restore<'a> {
     /// Creates the topics, and marks their partitions.
     async fn prepare(
         &self,
-        topics: &[Topic],
+        selection: &Selection,
         plan: &RestorePlan,
         existing: &BTreeMap<String, TopicDescription>,
     ) -> Result<Targets> {
-        for row in &plan.topics {
+        let topics = &selection.topics;
+        for row in plan.topics.iter().filter(|row| !selection.promoted.contains(&row.name)) {
             let count = row.partitions as i32;
             let Some(present) = existing.get(&row.name) else {
                 let configs =

@@ -2,13 +2,18 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc;
+use std::thread;
 
 use serde::Serialize;
 
-use super::directory::{BackupDirectory, read_checked};
+use super::directory::{BackupDirectory, check_file};
 use super::manifest::Topic;
 use crate::Observer;
 use crate::error::{Error, Result};
+
+const FILES_AT_ONCE: usize = 4;
 
 /// The result of [`verify`].
 #[derive(Clone, Debug, Serialize)]
@@ -48,12 +53,22 @@ pub(super) fn damaged_files(
     topics: &[Topic],
     observer: &mut dyn Observer,
 ) -> Result<BTreeMap<PathBuf, Error>> {
-    let files = directory.files(topics)?;
-    let total = files.len() as u64;
+    let files = &Vec::from_iter(directory.files(topics)?);
+    let next = &AtomicUsize::new(0);
     let mut damaged = BTreeMap::new();
-    for (done, (path, (partition, file))) in (1..).zip(files) {
-        damaged.extend(read_checked(&partition, file).err().map(|error| (path, error)));
-        observer.progress("files verified", done, total);
-    }
+    thread::scope(|scope| {
+        let (sender, outcomes) = mpsc::sync_channel(FILES_AT_ONCE);
+        for sender in std::iter::repeat_n(sender, FILES_AT_ONCE) {
+            scope.spawn(move || {
+                while let Some((path, (partition, file))) = files.get(next.fetch_add(1, Ordering::Relaxed)) {
+                    drop(sender.send(check_file(partition, file).err().map(|error| (path.clone(), error))));
+                }
+            });
+        }
+        for (done, damage) in (1..).zip(outcomes) {
+            damaged.extend(damage);
+            observer.progress("files verified", done, files.len() as u64);
+        }
+    });
     Ok(damaged)
 }

@@ -43,6 +43,17 @@ impl Node<'_> {
         headwater_testkit::eventually(|| self.extent("orders"), [3, 14]);
     }
 
+    /// The codecs in the first segment, without repetitions.
+    fn codecs(self, topic: &str) -> Vec<Codec> {
+        let path = self.user.folder.path().join(format!("{}/{topic}-0/{:020}.log", self.port, 0));
+        let segment = std::fs::read(path).unwrap();
+        let mut codecs = Vec::from_iter(
+            batches(&segment).flatten().filter(|it| it.record_count > 0).filter_map(|it| it.codec()),
+        );
+        codecs.dedup();
+        codecs
+    }
+
     pub(super) fn assert_has_gaps(self) {
         assert_eq!(self.extent("orders"), [3, 14]);
         assert_eq!(self.values("orders"), [numbers(3..10), numbers(12..13)].concat());
@@ -59,12 +70,7 @@ fn a_restore_keeps_offsets_and_codecs_and_the_origins_positions_are_valid() {
     source.ok("backup saved");
     target.ok("restore saved --execute");
     target.assert_has_gaps();
-    let segment = std::fs::read(user.folder.path().join(format!("9093/orders-0/{:020}.log", 0))).unwrap();
-    let mut codecs = Vec::from_iter(
-        batches(&segment).flatten().filter(|it| it.record_count > 0).filter_map(|it| it.codec()),
-    );
-    codecs.dedup();
-    assert_eq!(codecs, [Codec::Gzip, Codec::None]);
+    assert_eq!(target.codecs("orders"), [Codec::Gzip, Codec::None]);
 
     // The copy of a copy still knows the first origin.
     target.fill("orders", 14..20);
@@ -143,4 +149,19 @@ fn origins_fit_into_a_setting_and_are_read_back() {
             assert_eq!(TopicOrigins::parse(&format!("{text},-1")).nearest(), None);
         }
     }
+}
+
+#[test]
+fn a_stored_backup_with_codecs_and_an_origin_is_restored() {
+    let user = User::with_own_address();
+    let fixture = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/26a7d22/backup");
+    std::os::unix::fs::symlink(fixture, user.folder.path().join("saved")).unwrap();
+    let node = Node::start(&user, 9092, &[]);
+    node.ok("restore saved --execute");
+    assert_eq!(node.values("orders"), numbers(0..8));
+    assert_eq!(node.codecs("orders"), [Codec::Gzip, Codec::None]);
+    says(
+        &node.ok("kafka-configs --describe --topic orders"),
+        &["headwater.copy.origin=ZGPwp-E9ToqUXMCCpf82NQ:8;eRJxD6YaQxy1n5l2gFMllQ:5"],
+    );
 }

@@ -115,11 +115,32 @@ fn an_interrupted_restore_continues_after_another_backup() {
     node.ok("kafka-acls --add --allow-principal User:* --operation Describe --group billing");
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "billing");
     says(&node.exits(1, "restore saved --execute"), &["the offsets of billing"]);
+    says(&node.ok("kafka-configs --describe --topic orders"), &["headwater.copy=true"]);
     node.ok("kafka-acls --add --allow-principal User:* --group billing");
     says(&node.exits(3, "backup saved"), &["its restore has not ended", "groups delete headwater-restore"]);
     node.ok("restore saved --execute");
     assert_eq!(node.values("orders"), numbers(0..10));
     assert_eq!(node.committed("billing", "orders").offset, 4);
+}
+
+#[test]
+fn a_repeated_restore_does_not_change_a_promoted_topic_or_its_groups() {
+    let user = User::with_own_address();
+    let node = Node::start(&user, 9092, &[AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
+    node.fill("orders", 0..10);
+    node.commit("billing", "orders", 4);
+    // The restore cannot delete its marks, as if it were killed before that.
+    node.ok("kafka-acls --add --allow-principal User:* --operation Read --group headwater-restore");
+    user.until("kafka-acls --list --bootstrap-server HOST:9092", "headwater-restore");
+    node.ok("backup saved");
+    node.ok("topics delete orders");
+    says(&node.ok("restore saved --execute"), &["Delete the group headwater-restore"]);
+    node.fill("orders", 10..12);
+    node.commit("billing", "orders", 11);
+    says(&node.ok("restore saved --execute"), &["An earlier run has completed orders"]);
+    node.fill("orders", 12..13);
+    assert_eq!(node.values("orders"), numbers(0..13));
+    assert_eq!(node.committed("billing", "orders").offset, 11);
 }
 
 #[test]
