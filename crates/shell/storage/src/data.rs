@@ -325,7 +325,10 @@ impl DataDirectories {
         let mut holders = self.directories.iter().filter(|it| it.holds(partition));
         let holder = holders.clone().find(is_assigned).or_else(|| holders.next());
         let has_folder = holder.is_some_and(|it| it.claim(partition));
-        let found = holder.or_else(|| self.directories.iter().find(is_assigned));
+        // A log that could not be opened is already claimed, and its assignment may have changed to `LOST`.
+        let found = holder
+            .or_else(|| self.directories.iter().find(|it| it.shared.has_unopened(partition)))
+            .or_else(|| self.directories.iter().find(is_assigned));
         if found.is_none() && !self.unreadable.is_empty() && !is_reserved(assigned) {
             return None;
         }

@@ -147,6 +147,12 @@ impl LogDirectory {
         }
     }
 
+    /// Whether this directory is online and has a log of the partition that could not be opened.
+    pub(crate) fn has_unopened(&self, name: &TopicPartition) -> bool {
+        let has_failed = self.unrecovered().contains(name);
+        has_failed && self.failure().is_none() && self.disk.exists(&name.to_string()).unwrap_or(true)
+    }
+
     /// How many logs here could not be opened.
     #[must_use]
     pub fn unopened(&self) -> usize {

@@ -1,9 +1,10 @@
 //! A log that is corrupt in the middle is replaced with the leader's, unless it is the last in-sync copy.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_log::disk::{Disk, OpenMode, read_whole};
-use headwater_sim::server::{Phase, Server};
+use headwater_sim::server::{Phase, Roles, Server, Shape};
 
 use crate::three::{TOPIC, Three, start};
 
@@ -26,7 +27,11 @@ fn damage(node: &Server) -> Vec<u8> {
 }
 
 fn strays(node: &Server) -> usize {
-    node.disks()[0].list("").unwrap().iter().filter(|entry| entry.name.ends_with("-stray")).count()
+    node.disks()
+        .iter()
+        .flat_map(|disk| disk.list("").unwrap())
+        .filter(|entry| entry.name.ends_with("-stray"))
+        .count()
 }
 
 #[test]
@@ -68,4 +73,29 @@ fn the_damaged_log_of_the_last_replica_in_sync_stays_as_it_is() {
         !damaged.has_leader() && damaged.isr.is_empty(),
         "it cannot serve, so it is not elected: {damaged:?}"
     );
+}
+
+#[test]
+fn a_damaged_log_is_replaced_in_its_own_log_directory() {
+    let roles = Roles {
+        voters: vec![1, 2, 3],
+        brokers: vec![1, 2, 3],
+        static_voters: false,
+        features: BTreeMap::new(),
+    };
+    let shape = |_| Shape { cores: 1, directories: 2, overrides: BTreeMap::new(), transaction_version: 0 };
+    let three = Three::with_roles(1, headwater_base::PlantedBug::Nothing, &roles, shape);
+    three.create_topic();
+    (0..3).for_each(|partition| three.write(partition));
+    three.until(|it| it.acknowledged().iter().all(|count| *count >= 10));
+    let node = &three.nodes[2];
+    node.kill();
+    // Placed like new replicas, these two partitions would exchange their log directories.
+    for partition in 0..2 {
+        let path = format!("{TOPIC}-{partition}/{SEGMENT}");
+        let file = node.disks().iter().find_map(|disk| disk.open(&path, OpenMode::Existing).ok()).unwrap();
+        file.write_at(&[7; 40], 100).unwrap();
+    }
+    start(node);
+    three.until(|it| strays(node) == 2 && it.all_in_sync());
 }
