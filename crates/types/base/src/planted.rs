@@ -73,7 +73,8 @@ pub enum PlantedBug {
     AbortedForgotten,
     /// A share partition reports acknowledgements as stored without writing them.
     ShareStateNotWritten,
-    /// A new leader of a share partition starts after the last stored range and skips the unfinished records before it.
+    /// A new leader of a share partition starts after the last stored range and skips the unfinished records before it. An
+    /// added partition starts at `share.auto.offset.reset`.
     ShareHolesSkipped,
     /// A record is archived although its dead letter could not be written.
     ShareArchivesWithoutLetter,

@@ -63,7 +63,30 @@ fn acknowledgements_that_are_not_written() {
 
 #[test]
 fn a_new_leader_that_skips_unfinished_records() {
-    finds("share_no_record_skipped", PlantedBug::ShareHolesSkipped, |plan| plan.deliver_at = true);
+    finds("share_no_record_skipped", PlantedBug::ShareHolesSkipped, |plan| {
+        plan.deliver_at = true;
+        plan.added_partitions = 0;
+    });
+}
+
+#[test]
+fn an_added_partition_that_starts_at_its_end() {
+    let skips_first_record = |seed| {
+        let report = run_shares(seed, |plan, shares| {
+            only(Fault::Kill, plan);
+            plan.count = 6;
+            plan.ground.planted = PlantedBug::ShareHolesSkipped;
+            shares.partitions = 1;
+            shares.added_partitions = 1;
+            shares.starts_at_latest = true;
+            shares.dead_letters = true;
+            shares.deletes_records = false;
+            shares.deliver_at = false;
+            shares.order_by_key = false;
+        });
+        report.violations.iter().any(|it| it.to_string().contains("(1, 0) is finished after []"))
+    };
+    assert!((0..SEARCH).any(skips_first_record));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use headwater_base::{ErrorCode, Offset, PartitionIndex, Uuid};
+use headwater_base::{ErrorCode, Offset, PartitionIndex, Uuid, planted};
 use headwater_group::assignor::TopicPartitions;
 use headwater_group::share::{Initialization, InitializedPartitions, StateDeleted, StateInitialized};
 use headwater_share::SharePartitionKey;
@@ -37,7 +37,8 @@ pub(super) async fn initialize_subscribed(
         Err(error) => return each(&partitions).map(|partition| (partition, error)).collect(),
     };
     let calls = each(&partitions).map(|(topic, index)| {
-        let start_offset = if known.contains_key(&topic) { Offset::ZERO } else { Offset::NONE };
+        let mut start_offset = if known.contains_key(&topic) { Offset::ZERO } else { Offset::NONE };
+        planted!(broker.runtime.planted(), ShareHolesSkipped, start_offset = Offset::NONE);
         broker.shares.context.persist(InitializeState {
             key: key(group, topic, index),
             state_epoch,
