@@ -31,6 +31,8 @@ pub enum ErrorKind {
     },
     UnknownColumn(String),
     DuplicateColumn(String),
+    /// Several columns without a name have values, which would be members with the same name.
+    UnnamedColumns,
     MissingKeyField(String),
     RowWidth {
         cells: usize,
@@ -88,6 +90,7 @@ impl fmt::Display for ErrorKind {
             ),
             Self::UnknownColumn(name) => write!(f, "the header row has no column {name:.200}"),
             Self::DuplicateColumn(name) => write!(f, "the header row has the column {name:.200} twice"),
+            Self::UnnamedColumns => f.write_str("the row has values in columns without a name; name them, or delete the title above the header row"),
             Self::MissingKeyField(name) => write!(f, "there is no field {name:.200} for the key"),
             Self::RowWidth { cells, columns } => {
                 write!(f, "the row has {cells} cells, and the header row has {columns}")
@@ -106,6 +109,7 @@ pub enum Warning {
     ShortRow,
     AssumedDecimalPoint,
     NumberInHeader,
+    UnnamedColumn,
     CsvDownload,
     Aborted,
     OtherSchemaId,
@@ -119,6 +123,7 @@ impl fmt::Display for Warning {
             Self::ShortRow => "has fewer cells than the header row. The last cells of such rows are taken as empty.",
             Self::AssumedDecimalPoint => "has a number such as 2.500, which is read as 2.5 and not as 2500. Set the decimal separator to choose.",
             Self::NumberInHeader => "is taken for the header row, but has a number as a name.",
+            Self::UnnamedColumn => "has a value in a column without a name. The first row is taken for the header row, even if it is a title.",
             Self::CsvDownload => "is the header row of a CSV download. Only a JSON Lines download restores records.",
             Self::Aborted => "is a record of an aborted transaction. Such records are left out.",
             Self::OpenTransaction => "is a record of a transaction that was still open. Such records are imported, even if it was aborted later.",

@@ -85,6 +85,17 @@ impl Table {
         let key = key.map(|cell| options.encode_key(cell)).transpose()?;
         self.skipped.iter().for_each(|column| cells[*column].clear());
         let Some((prefix, rows)) = &mut self.encoder else {
+            match self
+                .names
+                .iter()
+                .zip(&cells)
+                .filter(|(name, cell)| name.is_empty() && !cell.is_empty())
+                .count()
+            {
+                0 => {}
+                1 => warnings.add(line, Warning::UnnamedColumn),
+                _ => return Err(ErrorKind::UnnamedColumns),
+            }
             return Ok(Record {
                 line,
                 key,
@@ -92,6 +103,7 @@ impl Table {
                 ..Record::default()
             });
         };
+        self.may_assume_point = self.may_assume_point && !cells.iter().any(|cell| has_decimal_comma(cell));
         let mut value = prefix.clone();
         if let Err(error) = rows.encode(&cells, &mut value) {
             rows.set_decimal_separator(DecimalSeparator::AssumedPoint);
@@ -111,4 +123,12 @@ impl Table {
             .collect();
         format!("{{{}}}", members.join(","))
     }
+}
+
+/// Whether a cell is a number whose comma cannot separate thousands, such as 2,5 or 1.234,567.
+fn has_decimal_comma(cell: &str) -> bool {
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    cell.trim().trim_start_matches('-').split_once(',').is_some_and(|(whole, fraction)| {
+        whole.split('.').all(is_digits) && is_digits(fraction) && (fraction.len() != 3 || whole.len() > 3)
+    })
 }

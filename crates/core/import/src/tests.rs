@@ -100,8 +100,18 @@ fn the_delimiter_decides_how_an_ambiguous_number_is_read() {
     assert_eq!(read(typed(), "city;n\na;2,5"), [record("2.5")]);
     assert_eq!(read(typed(), "city\tn\na\t2.500"), [&record("2.500"), "2 AssumedDecimalPoint"]);
     assert!(read(typed(), "city;n\na;2.500")[0].contains("2500 with a decimal comma"));
+    assert!(read(typed(), "city\tn\na\t2,5\na\t2.500").concat().contains("2500 with a decimal comma"));
     let comma = Options { decimal_separator: Some(DecimalSeparator::Comma), ..typed() };
     assert_eq!(read(comma, "city;n\na;2.500"), [record("2500")]);
+}
+
+#[test]
+fn a_title_is_not_silently_taken_for_the_header_row() {
+    assert!(
+        read(keyed(), "City,,\ncity,n,m\na,1,2")[0]
+            .starts_with("line 2: the row has values in columns without")
+    );
+    assert_eq!(read(keyed(), ",city\n0,a"), [r#"a {"":"0","city":"a"}"#, "2 UnnamedColumn"]);
 }
 
 #[test]
