@@ -83,6 +83,7 @@ withMock('unusable tokens are refused with the reason', async () => {
     [{ idClaims: { exp: 1 } }, 'expired'],
     [{ accessClaims: { aud: 'account' } }, 'the audience "account"'],
     [{ accessClaims: { groups: [1] } }, 'the broker refused'],
+    [{ accessClaims: { groups: null } }, 'the broker refused'],
     [{ opaque: true }, 'oidc.token=id'],
   ]) {
     await control(change)

@@ -57,6 +57,8 @@ fn texts(claim: &Value) -> Option<Vec<&str>> {
 /// Why a token's groups cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnknownGroups {
+    /// The user may have no groups, or the client may have requested a token without them.
+    Missing,
     WrongType,
     /// The token refers to another source for the claim. Entra ID does that for a user with many groups.
     Distributed,
@@ -65,6 +67,7 @@ pub enum UnknownGroups {
 impl fmt::Display for UnknownGroups {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
+            Self::Missing => "it has no groups claim (see headwater.oauth.groups.claim.required)",
             Self::WrongType => "its groups claim is not a string or a list of strings",
             Self::Distributed => "the provider has left out its groups claim (_claim_names)",
         })
@@ -108,7 +111,7 @@ impl Claims {
             path.try_fold(first, |object, name| object.get(name))
         };
         match self.0.get(name).or_else(nested) {
-            None | Some(Value::Null) => Ok(BTreeSet::new()),
+            None | Some(Value::Null) => Err(UnknownGroups::Missing),
             Some(claim) => texts(claim).map(BTreeSet::from_iter).ok_or(UnknownGroups::WrongType),
         }
     }
@@ -158,7 +161,10 @@ mod tests {
             (r#"{"g": "a,b"}"#, "g", Ok(vec!["a,b"])),
             (r#"{"realm": {"roles": ["a"]}}"#, "realm.roles", Ok(vec!["a"])),
             (r#"{"https://a.test/g": ["a"]}"#, "https://a.test/g", Ok(vec!["a"])),
-            ("{}", "g", Ok(vec![])),
+            (r#"{"g": []}"#, "g", Ok(vec![])),
+            ("{}", "g", Err(UnknownGroups::Missing)),
+            (r#"{"g": null}"#, "g", Err(UnknownGroups::Missing)),
+            (r#"{"realm": {}}"#, "realm.roles", Err(UnknownGroups::Missing)),
             (r#"{"g": ["a", 1]}"#, "g", Err(UnknownGroups::WrongType)),
             (r#"{"_claim_names": {"g": "src1"}}"#, "g", Err(UnknownGroups::Distributed)),
         ] {

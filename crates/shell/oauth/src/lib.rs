@@ -18,6 +18,6 @@ mod tests;
 mod tokens;
 
 pub use endpoint::Failure;
-pub use headwater_login::jwt::Jwt;
+pub use headwater_login::jwt::{Jwt, UnknownGroups};
 pub use keys::{KeySet, Unverified};
 pub use tokens::credential_source;

@@ -9,7 +9,7 @@ use arc_swap::ArcSwap;
 use headwater_base::config::Value;
 use headwater_base::config::node::NodeConfig;
 use headwater_base::config::oauth::{Endpoint, Validation};
-use headwater_oauth::{Jwt, KeySet, Unverified};
+use headwater_oauth::{Jwt, KeySet, UnknownGroups, Unverified};
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::{Notify, select2};
 use headwater_security::acl::{Groups, group};
@@ -26,6 +26,7 @@ pub(crate) struct Validator {
     keys: ArcSwap<KeySet>,
     unknown_key: Notify,
     groups_claim: Option<String>,
+    requires_groups_claim: bool,
     reserved_users: Vec<String>,
 }
 
@@ -45,6 +46,8 @@ impl Validator {
             keys: ArcSwap::default(),
             unknown_key: Notify::new(),
             groups_claim,
+            requires_groups_claim: config.value("headwater.oauth.groups.claim.required")
+                != Value::Boolean(false),
             reserved_users,
         }
     }
@@ -62,8 +65,11 @@ impl Validator {
         }
         let Some(name) = &self.groups_claim else { return Ok((client, Groups::new())) };
         let claims = token.claims().ok_or("its claims cannot be read")?;
-        let groups = claims.groups(name).map_err(|error| error.to_string())?;
-        Ok((client, groups.into_iter().map(group).collect()))
+        match claims.groups(name) {
+            Ok(groups) => Ok((client, groups.into_iter().map(group).collect())),
+            Err(UnknownGroups::Missing) if !self.requires_groups_claim => Ok((client, Groups::new())),
+            Err(error) => Err(error.to_string().into()),
+        }
     }
 
     fn validate(&self, token: &Jwt<'_>, wall_clock_ms: i64) -> Result<Authenticated, InvalidToken> {

@@ -22,6 +22,8 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Sustained rate of audit events for each partition of the audit topic. Bursts of 100 times as many are allowed; further events are only counted."),
     text("headwater.oauth.groups.claim.name", NULL).used()
         .doc("The claim of an OAUTHBEARER token that lists the user's groups. ACLs and super.users can name them as Group:NAME."),
+    boolean("headwater.oauth.groups.claim.required", is("true")).used()
+        .doc("Whether a token without the groups claim is refused. If false, it has no groups, and no DENY on a group applies to it."),
     list("headwater.oauth.reserved.users", is("")).used()
         .doc("Users that cannot authenticate with OAUTHBEARER, so that an account of the same name at the identity provider does not get their rights."),
     text("headwater.metrics.listener", is("127.0.0.1:9404")).used()
