@@ -54,9 +54,13 @@ impl Reporter {
         let latest = self.latest.clone();
         self.started = Instant::now();
         self.task = Some(tokio::spawn(async move {
-            let report = timeout(COLLECTION_TIMEOUT, collection)
+            let mut report = timeout(COLLECTION_TIMEOUT, collection)
                 .await
                 .unwrap_or_else(|_| overdue(ServiceReport::default()));
+            let previous = latest.borrow().clone();
+            if let Some((_, previous)) = previous {
+                report.complete_from(previous);
+            }
             latest.send_replace(Some((Instant::now(), report)));
         }));
     }

@@ -32,6 +32,24 @@ pub struct ServiceReport {
     pub dead_letters: Vec<DeadLetterTopic>,
 }
 
+impl ServiceReport {
+    /// An incomplete report keeps the contents of the previous one, so that a failed collection resolves no alert. It does not keep the
+    /// instances, on which the safety of a stop depends.
+    pub fn complete_from(&mut self, previous: Self) {
+        if self.error.is_some() {
+            self.add_missing_from(previous);
+        }
+    }
+
+    fn add_missing_from(&mut self, other: Self) {
+        add_missing(&mut self.problems, other.problems, |it| (it.kind, it.subject.clone()));
+        add_missing(&mut self.topics, other.topics, |it| it.name.clone());
+        add_missing(&mut self.groups, other.groups, |it| it.name.clone());
+        add_missing(&mut self.jobs, other.jobs, |it| it.subject.clone());
+        add_missing(&mut self.dead_letters, other.dead_letters, |it| it.topic.clone());
+    }
+}
+
 /// An internal topic or group. It need not exist yet.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -132,18 +150,14 @@ impl Report {
     /// Adds the report of another process of the same cluster. What both report is kept once.
     pub fn merge(&mut self, other: Report) {
         self.is_partial |= other.is_partial;
-        for service in other.services {
+        for mut service in other.services {
             let Some(known) = self.services.iter_mut().find(|known| known.name == service.name) else {
                 self.services.push(service);
                 continue;
             };
-            known.instances.extend(service.instances);
-            known.error = known.error.take().or(service.error);
-            add_missing(&mut known.problems, service.problems, |it| (it.kind, it.subject.clone()));
-            add_missing(&mut known.topics, service.topics, |it| it.name.clone());
-            add_missing(&mut known.groups, service.groups, |it| it.name.clone());
-            add_missing(&mut known.jobs, service.jobs, |it| it.subject.clone());
-            add_missing(&mut known.dead_letters, service.dead_letters, |it| it.topic.clone());
+            known.instances.append(&mut service.instances);
+            known.error = known.error.take().or(service.error.take());
+            known.add_missing_from(service);
         }
     }
 }

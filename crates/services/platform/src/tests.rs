@@ -70,11 +70,12 @@ fn the_error_of_a_query_needs_its_topics_and_a_connector_needs_the_cluster() {
         service.jobs.push(Job { subject, ..service.jobs[0].clone() });
         let topics = topics.iter().map(|it| (*it).to_owned()).collect();
         report.restrict(&Visibility { cluster, topics, ..Default::default() });
-        assert_eq!(report.jobs().count(), report.problems().len());
+        assert_eq!(report.jobs().count() + usize::from(!cluster), report.problems().len());
         problems(&report)
     };
-    assert!(seen(false, &[]).is_empty());
-    assert_eq!(seen(false, &["used"]), ["Query Q has failed: error"]);
+    let unnamed = "Service connect reports a failure: The details need DESCRIBE on the cluster.";
+    assert_eq!(seen(false, &[]), [unnamed]);
+    assert_eq!(seen(false, &["used"]), [unnamed, "Query Q has failed: error"]);
     assert_eq!(
         seen(true, &[]),
         ["Connector s has failed: trace", "Query Q has failed: The details need DESCRIBE on its topics."]
@@ -85,5 +86,16 @@ fn the_error_of_a_query_needs_its_topics_and_a_connector_needs_the_cluster() {
 fn a_kind_has_one_name() {
     for kind in ProblemKind::ALL {
         assert_eq!(json!(kind), kind.name());
+    }
+}
+
+#[test]
+fn only_a_complete_report_resolves_a_problem() {
+    let previous = with_sink("a:1", json!({"state": "FAILED"}), json!({})).services.remove(0);
+    for (error, kept) in [(Some("timed out".to_owned()), 1), (None, 0)] {
+        let mut report = ServiceReport { error, ..Default::default() };
+        report.complete_from(previous.clone());
+        assert_eq!((report.problems.len(), report.jobs.len()), (kept, kept));
+        assert!(report.instances.is_empty());
     }
 }

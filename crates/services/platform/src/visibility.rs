@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::{Job, Problem, Report, Subject, SubjectKind};
+use crate::{Job, Problem, Report, Severity, Subject, SubjectKind};
+
+const NEEDS_CLUSTER: &str = "The details need DESCRIBE on the cluster.";
 
 /// What a caller may describe.
 #[derive(Debug, Default)]
@@ -43,11 +45,21 @@ impl Report {
         };
         self.is_partial = !visible.cluster;
         for service in &mut self.services {
+            let hidden = service
+                .problems
+                .iter()
+                .filter(|it| it.severity == Severity::Critical && !may_name(&it.subject));
+            let hidden_kind = hidden.map(|problem| problem.kind).min();
             service.problems.retain(|problem| may_name(&problem.subject));
             for problem in service.problems.iter_mut().filter(|problem| !may_see_detail(problem)) {
                 "The details need DESCRIBE on its topics.".clone_into(&mut problem.detail);
                 problem.record = None;
             }
+            // Every user can read the number of problems of each kind in the metrics.
+            let subject = SubjectKind::Service.named(&service.name);
+            service.problems.extend(
+                hidden_kind.map(|kind| Problem::new(kind, &subject, "reports a failure", NEEDS_CLUSTER)),
+            );
             service.jobs.retain(|job| may_name(&job.subject));
             for owned in [&mut service.topics, &mut service.groups] {
                 owned.retain(|it| it.owner.kind == SubjectKind::Service || may_name(&it.owner));
@@ -59,7 +71,7 @@ impl Report {
             }
             if !visible.cluster {
                 service.instances.clear();
-                service.error = None;
+                service.error = service.error.is_some().then(|| NEEDS_CLUSTER.to_owned());
             }
         }
     }
