@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use headwater_client::{Admin, Runtime, TopicPartition};
-use headwater_health::View;
+use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition};
 use headwater_health::unknown::{PROBE_TIMEOUT, Unknown, hidden_topics, probed_view};
 use headwater_health::words::{nodes, things};
+use headwater_health::{Placed, View};
 
 use crate::error::{Error, Result};
 use crate::inventory::{TopicSettings, log_directories};
@@ -73,6 +73,7 @@ impl Verdict {
         if view.brokers().contains(&node) && !silent.contains(&node) {
             hidden = hidden_topics(admin, &view, log_directories(admin, &[node]).await?.values().flatten())
                 .await?;
+            hidden = add_unlisted_topics(admin, &mut view, &hidden).await?;
         }
         if silent.is_empty() && view.voters().contains(&node) {
             silent = silent_voters(runtime, admin, &view).await?;
@@ -95,6 +96,26 @@ impl Verdict {
         let unknown = self.unknown.iter().map(|it| format!("The effect of the stop is unknown: {it}."));
         self.breakages.iter().map(Breakage::to_string).chain(unknown).collect()
     }
+}
+
+/// Adds the protected topics that the user may describe only by name, and returns the other names.
+async fn add_unlisted_topics(admin: &Admin, view: &mut View, names: &[String]) -> Result<Vec<String>> {
+    let mut hidden = Vec::new();
+    if names.is_empty() {
+        return Ok(hidden);
+    }
+    for (topic, described) in admin.describe_topics(names).await? {
+        match described {
+            Ok(described) => view.partitions.extend(described.partitions.into_iter().map(|it| Placed {
+                name: TopicPartition { topic: topic.clone(), partition: PartitionIndex(it.index) },
+                leader: it.leader.unwrap_or(-1),
+                replicas: it.replicas,
+                isr: it.isr,
+            })),
+            Err(_) => hidden.push(topic),
+        }
+    }
+    Ok(hidden)
 }
 
 /// The voters that count as up and send the quorum's leader no new fetch. That finds a frozen controller, which clients cannot

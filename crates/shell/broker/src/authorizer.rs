@@ -95,6 +95,20 @@ impl Authorizer {
         matches!(self, Self::Acls(acls) if acls.node.protected.contains(resource.kind(), resource.name()))
     }
 
+    /// Whether an existing protected topic may be described by name with only an ACL on `*`. That also needs DESCRIBE on the
+    /// cluster, which already reveals the topic's replicas and sizes. Listings still omit the topic, so no pattern subscribes to it.
+    pub(crate) fn allows_inspection(&self, client: Client<'_>, operation: AclOperation, topic: &str) -> bool {
+        let Self::Acls(acls) = self else { return false };
+        let resource = Resource::Topic(topic);
+        if !self.protects(resource) || !acls.allows(client, AclOperation::Describe, Resource::Cluster, false)
+        {
+            return false;
+        }
+        let image = acls.node.quorum.image();
+        let rule = acls.node.rules.authorize(&image.acls, acls.member(client), operation, resource);
+        matches!(rule, Rule::Acl(_)) && rule.allows() && image.topics.by_name(topic).is_some()
+    }
+
     /// Whether a client may do an operation with some topic.
     #[must_use]
     pub fn allows_with_some_topic(&self, client: Client<'_>, operation: AclOperation) -> bool {

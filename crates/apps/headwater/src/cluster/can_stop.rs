@@ -41,28 +41,34 @@ impl ServicesCheck {
             .map(|cause| format!("The state of the services is unknown: {cause}"))
             .collect();
         for (instance, instance_node) in &platform.instances {
-            let services = platform.report.only_at(instance);
-            let is_on_node = match instance_node {
-                Some(id) => *id == node,
+            let services = platform.report.only_at(instance).join(", ");
+            if services.is_empty() {
+                continue;
+            }
+            let nodes: Vec<i32> = match instance_node {
+                Some(id) => vec![*id],
                 None => {
                     let (host, _) = crate::address::split(instance)?;
-                    admin
-                        .describe_cluster(false)
-                        .await?
-                        .brokers
-                        .iter()
-                        .any(|it| it.broker_id == node && it.host == host)
+                    let brokers = admin.describe_cluster(false).await?.brokers.into_iter();
+                    brokers.filter(|it| it.host == host).map(|it| it.broker_id).collect()
                 }
             };
-            if is_on_node && !services.is_empty() {
-                objections.push(format!(
-                    "The node runs the only known instance of these services: {}.",
-                    services.join(", ")
-                ));
-            }
+            objections.extend(sole_instance_objection(instance, &services, &nodes, node));
         }
         Ok(objections)
     }
+}
+
+/// `nodes` are those on the instance's host. If there is none, the host may be that of `stopping` under another name.
+fn sole_instance_objection(instance: &str, services: &str, nodes: &[i32], stopping: i32) -> Option<String> {
+    if nodes.is_empty() {
+        return Some(format!(
+            "No broker advertises the host of {instance}, so the node may run the only known instance of these services: {services}."
+        ));
+    }
+    nodes
+        .contains(&stopping)
+        .then(|| format!("The node runs the only known instance of these services: {services}."))
 }
 
 pub async fn run(
@@ -145,4 +151,16 @@ async fn local_reasons(runtime: &Runtime, admin: &Admin, id: i32) -> Option<Vec<
         verdict.breakages = breakages;
     }
     Some(verdict.reasons())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::sole_instance_objection;
+
+    #[test]
+    fn a_sole_instance_must_be_known_to_run_on_another_node() {
+        let objects = |nodes: &[i32]| sole_instance_objection("a:9021", "sql", nodes, 1).is_some();
+        assert!(objects(&[]) && objects(&[1]) && objects(&[2, 1]));
+        assert!(!objects(&[2]));
+    }
 }

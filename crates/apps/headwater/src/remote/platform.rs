@@ -114,6 +114,9 @@ impl Source {
         let has_password = properties.get("sasl.jaas.config").is_some_and(|it| it.contains("password"));
         if let Some(file) = self.client_file.as_ref().filter(|_| has_password) {
             registry::inherit_credentials(&mut properties, file)?;
+        } else {
+            let of_client = properties.clone();
+            registry::inherit_truststore(&mut properties, &of_client);
         }
         let timeout_ms = timeout.as_millis().to_string();
         let client = RegistryClient::builder(&self.url)

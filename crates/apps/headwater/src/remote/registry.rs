@@ -86,10 +86,7 @@ fn url_of(node: &Running) -> Option<String> {
 /// of the user's own properties come first.
 pub(super) fn inherit_credentials(properties: &mut Properties, node_file: &Path) -> Result<(), Failure> {
     let of_node = settings::read_client(node_file)?;
-    if !properties.keys().any(|key| key.starts_with("schema.registry.ssl.truststore.")) {
-        let trusted = of_node.iter().filter(|(key, _)| key.starts_with("ssl.truststore."));
-        properties.extend(trusted.map(|(key, value)| (format!("schema.registry.{key}"), value.clone())));
-    }
+    inherit_truststore(properties, &of_node);
     if !properties.keys().any(|key| key.contains("basic.auth.") || key.contains("bearer.auth.")) {
         properties.insert("basic.auth.credentials.source".to_owned(), "SASL_INHERIT".to_owned());
         if let Some(login) = of_node.get("sasl.jaas.config") {
@@ -97,6 +94,14 @@ pub(super) fn inherit_credentials(properties: &mut Properties, node_file: &Path)
         }
     }
     Ok(())
+}
+
+/// Trusts the CAs of a Kafka client, unless the registry has its own truststore.
+pub(super) fn inherit_truststore(properties: &mut Properties, of_client: &Properties) {
+    if !properties.keys().any(|key| key.starts_with("schema.registry.ssl.truststore.")) {
+        let trusted = of_client.iter().filter(|(key, _)| key.starts_with("ssl.truststore."));
+        properties.extend(trusted.map(|(key, value)| (format!("schema.registry.{key}"), value.clone())));
+    }
 }
 
 /// Removes the registry's settings, which a Kafka client would report as unknown.

@@ -70,6 +70,11 @@ impl Run<'_> {
                 Ok(_) if restoring.contains(&name) => {
                     listing.skipped.extend([(name, format!("its restore has not ended. Repeat the restore. If it is complete or abandoned, check the topic's retention and cleanup.policy, and run `headwater groups delete {MARKER_GROUP}`."))])
                 }
+                // A protected topic, of which the user may see only the replicas and settings.
+                Ok(topic) if topic.authorized_operations == 0 => {
+                    let error = headwater_client::Error::api(ErrorCode::TopicAuthorizationFailed, None);
+                    listing.skipped.extend([(name, error.to_string())]);
+                }
                 Ok(topic) => listing.topics.extend([(name, topic)]),
                 Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
                 Err(error) => listing.skipped.extend([(name, error.to_string())]),

@@ -66,6 +66,11 @@ pub fn check_config(
     name: &str,
 ) -> Result<(), ApiError> {
     let resource = match kind {
+        ResourceType::TOPIC
+            if operation == AclOperation::DescribeConfigs && peer.allows_inspection(operation, name) =>
+        {
+            return Ok(());
+        }
         ResourceType::TOPIC => Resource::Topic(name),
         ResourceType::GROUP => Resource::Group(name),
         _ => Resource::Cluster,

@@ -69,7 +69,10 @@ fn describe(
         let topic = Resource::Topic(name);
         let may_see = match all {
             true => peer.allows_silently(AclOperation::Describe, topic),
-            false => peer.allows(AclOperation::Describe, topic),
+            false => {
+                peer.allows_inspection(AclOperation::Describe, name)
+                    || peer.allows(AclOperation::Describe, topic)
+            }
         };
         if !may_see {
             // Do not reveal whether the topic exists.

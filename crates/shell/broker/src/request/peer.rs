@@ -104,6 +104,11 @@ impl Peer {
         self.authorizer.allows(self.client(), operation, resource, false)
     }
 
+    /// Whether the peer may describe a protected topic, or its settings, without an ACL that names it.
+    pub(crate) fn allows_inspection(&self, operation: AclOperation, topic: &str) -> bool {
+        self.authorizer.allows_inspection(self.client(), operation, topic)
+    }
+
     /// Whether the peer may do everything, so that callers can skip resolving resource names.
     #[must_use]
     pub fn allows_everything(&self) -> bool {

@@ -37,6 +37,9 @@ fn a_failed_connector_and_a_skipping_query_show_everywhere() {
         let sample = format!(r#"{{kind="connector-failed",severity="critical",subject="{subject}"}} 1"#);
         wait_until(&sample, || platform.request(user, "GET /metrics").contains(&sample));
     }
+    wait_until("a user without ACLs sees that there is a failure", || {
+        platform.request("guest", "GET /api/overview").contains("Service connect reports a failure")
+    });
     let restricted = platform.expect(200, "guest", "GET /platform");
     assert!(["orders", "COPIED", "file"].iter().all(|name| !restricted.contains(name)), "{restricted}");
     wait_until("can-stop names the services", || {
@@ -45,4 +48,24 @@ fn a_failed_connector_and_a_skipping_query_show_everywhere() {
 
     platform.ok("connectors delete file");
     wait_until("only a warning remains", || platform.run("status --services --interval-s 0", b"").0);
+}
+
+#[test]
+fn an_operator_with_wildcard_acls_can_check_a_stop_but_not_read_protected_topics() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("operator", &["--operation All --topic *"]);
+    platform.audit_log_with(&["CreateAcls"]);
+    let run = |line: &str| platform.run(&format!("{line} --command-config operator"), b"");
+    let is_audit_topic_hidden = || {
+        let (_, output) = run("cluster can-stop 1");
+        output.contains("cannot stop now").then(|| output.contains("lacks DESCRIBE"))
+    };
+    assert!(!run("topics describe __headwater_audit").0);
+    platform.allow("operator", "--operation Describe --cluster");
+    wait_until("the check covers all topics", || is_audit_topic_hidden() == Some(false));
+    assert!(!run("topics --all").1.contains("__headwater_audit"));
+    assert!(!run("consume __headwater_audit").0);
+    platform
+        .ok("kafka-acls --add --deny-principal User:operator --operation Describe --topic __headwater_audit");
+    wait_until("a DENY applies", || is_audit_topic_hidden() == Some(true));
 }
