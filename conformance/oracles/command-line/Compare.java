@@ -39,6 +39,7 @@ import java.util.stream.Collectors;
  *   = NAME GROUP TOPIC        a member NAME joins a streams group whose topology reads TOPIC; = NAME alone: it leaves
  *   $ begin ID TOPIC …        a producer with this transactional id begins a transaction and writes to the first partition of each topic
  *   $ commit|abort ID         it ends
+ *   $ await-commits           waits until no transaction is in PrepareCommit
  *   $ hang PRODUCER TOPIC PARTITION MINUTES   a record of a transaction that nobody ends, as old as this; the broker must not verify any
  *   # …                       a comment
  *
@@ -112,8 +113,11 @@ public final class Compare {
         for (Path file : files) file(file, part, workers, alone, reports);
         // In the order of the files, however they ended.
         if (alone) show(reports, 0);
+        // Both case directories share differences.txt.
+        StringBuilder cases = new StringBuilder();
+        for (Path file : files) cases.append(Files.readString(file));
         for (String each : DIFFERENCES.keySet()) {
-            if (part.isEmpty() && !MET.contains(each)) System.out.println("note: nothing differs any more in: " + each);
+            if (part.isEmpty() && cases.indexOf(each) >= 0 && !MET.contains(each)) System.out.println("note: nothing differs any more in: " + each);
         }
         System.out.println(MET.size() + " command lines differ for a reason");
         System.out.println(COMPARED.get() - FAILED.get() + " passed, " + FAILED.get() + " failed");

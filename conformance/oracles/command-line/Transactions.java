@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -46,6 +47,7 @@ final class Transactions implements AutoCloseable {
                 producers.get(words[1]).abortTransaction();
                 ended(words[1]);
             }
+            case "await-commits" -> awaitCommits();
             case "hang" -> {
                 // The reference obeys a changed configuration a moment after it was told.
                 long end = System.currentTimeMillis() + PATIENCE_MS;
@@ -79,6 +81,18 @@ final class Transactions implements AutoCloseable {
                 var state = admin.describeTransactions(List.of(id)).description(id).get().state();
                 if (state == TransactionState.COMPLETE_COMMIT || state == TransactionState.COMPLETE_ABORT) return;
                 if (System.currentTimeMillis() > end) throw new IllegalStateException(id + " is still " + state);
+                Thread.sleep(10);
+            }
+        }
+    }
+
+    /** Waits until the markers of all committed transactions are written. */
+    private void awaitCommits() throws Exception {
+        long end = System.currentTimeMillis() + PATIENCE_MS;
+        var committing = new ListTransactionsOptions().filterStates(List.of(TransactionState.PREPARE_COMMIT));
+        try (Admin admin = Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap))) {
+            while (!admin.listTransactions(committing).all().get().isEmpty()) {
+                if (System.currentTimeMillis() > end) throw new IllegalStateException("a transaction is still in PrepareCommit");
                 Thread.sleep(10);
             }
         }

@@ -17,8 +17,6 @@ public class Logins {
         String module = mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
         config.put("sasl.jaas.config",
             PACKAGE + module + " required username=\"" + user + "\" password=\"" + password + "\";");
-        config.put("default.api.timeout.ms", "8000");
-        config.put("request.timeout.ms", "5000");
         return config;
     }
 
@@ -44,6 +42,13 @@ public class Logins {
     static Properties open() {
         Properties config = new Properties();
         config.put("bootstrap.servers", listeners.get("open"));
+        return config;
+    }
+
+    /** A plaintext client of a secured listener, which can only time out. The other clients keep Kafka's default timeouts. */
+    static Properties timingOut(String listener) {
+        Properties config = new Properties();
+        config.put("bootstrap.servers", listeners.get(listener));
         config.put("request.timeout.ms", "5000");
         config.put("default.api.timeout.ms", "8000");
         return config;
@@ -98,9 +103,7 @@ public class Logins {
             run(mechanism + " unknown user", login("all", mechanism, "nobody", "alice-secret"), Logins::nodes);
         }
         run("mechanism not enabled", login("two", "SCRAM-SHA-512", "alice", "alice-secret"), Logins::nodes);
-        Properties none = open();
-        none.put("bootstrap.servers", listeners.get("all"));
-        run("no login", none, Logins::nodes);
+        run("no login", timingOut("all"), Logins::nodes);
         Properties needless = login("open", "PLAIN", "alice", "alice-secret");
         run("login where none is asked for", needless, Logins::nodes);
 
@@ -122,9 +125,7 @@ public class Logins {
         run("certificate of a client", certificate("alice"), Logins::nodes);
         run("certificate of a stranger", certificate("stranger"), Logins::nodes);
         run("no certificate where one is required", tls("mutual"), Logins::nodes);
-        Properties plain = open();
-        plain.put("bootstrap.servers", listeners.get("tls"));
-        run("no TLS where it is asked for", plain, Logins::nodes);
+        run("no TLS where it is asked for", timingOut("tls"), Logins::nodes);
 
         ScramMechanism sha256 = ScramMechanism.SCRAM_SHA_256, sha512 = ScramMechanism.SCRAM_SHA_512;
         run("add a user", open(), admin -> upsert(admin, "bob", sha256, 4096));

@@ -40,7 +40,7 @@ def log_in(name, listener, mechanism, user, password, **more):
     else:
         consumer = Consumer(login | {"group.id": topic, "auto.offset.reset": "earliest"})
         consumer.subscribe([topic])
-        record = consumer.poll(20)
+        record = consumer.poll(60)
         same = record and not record.error() and record.value() == value
         outcome = "wrote a record and read it" if same else f"read {record and record.error()}"
         consumer.close()
