@@ -14,6 +14,7 @@ mod export;
 mod importer;
 mod json;
 mod options;
+mod retention;
 mod row_parser;
 mod table;
 #[cfg(test)]
@@ -26,6 +27,7 @@ pub use export::is_export;
 pub use headwater_schema::DecimalSeparator;
 pub use importer::Importer;
 pub use options::{Format, KeySource, Options, RegisteredSchema};
+pub use retention::retention_warning;
 pub use row_parser::{RowParser, RowState, declared_delimiter, detect_delimiter};
 
 /// The longest line, CSV row or JSON value. An array counts as one value.

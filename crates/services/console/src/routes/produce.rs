@@ -6,15 +6,16 @@ use axum::Json;
 use axum::body::Bytes;
 use axum::extract::{Path, Query};
 use headwater_base::{AclOperation, Resource};
-use headwater_client::Record;
-use headwater_import::RegisteredSchema;
+use headwater_client::admin::{ConfigResource, ResourceType};
+use headwater_client::{Admin, Record};
+use headwater_import::{RegisteredSchema, retention_warning};
 use headwater_records::partitioner::partition_for_key;
 use headwater_schema::SchemaId;
 use headwater_serdes::{Part, topic_subject};
 
 use super::records::sources;
 use crate::api::*;
-use crate::console::Call;
+use crate::console::{Call, now_ms};
 use crate::error::Result;
 use crate::kafka::{TopicMetadata, name_of};
 use crate::records::import::{Import, Imported};
@@ -133,14 +134,30 @@ pub(super) async fn import(
         partitions: call.kafka.topic(&name).await?.partitions.len() as i32,
         query,
     };
-    let Imported { format, records, warnings } =
+    let Imported { format, records, mut warnings } =
         tokio::task::spawn_blocking(move || import.read(&file)).await??;
+    if let Some(oldest_ms) = records.iter().filter_map(|record| record.timestamp).min() {
+        warnings.extend(check_retention(&call, &name, oldest_ms).await?);
+    }
     let outcome = if only_validates {
         ProducedMany { records: records.len(), ..ProducedMany::default() }
     } else {
         send(&call, &name, records).await?
     };
     Ok(Json(ProducedMany { format, warnings, ..outcome }))
+}
+
+async fn check_retention(call: &Call, topic: &str, oldest_ms: i64) -> Result<Option<String>> {
+    let wanted = vec![(ConfigResource::new(ResourceType::Topic, topic), None)];
+    let mut described = call
+        .kafka
+        .run(async move |admin: &Admin| Ok(admin.describe_configs(wanted, false, false).await))
+        .await?;
+    let settings = described.pop().and_then(|(_, settings)| settings.ok()).unwrap_or_default();
+    let warning = retention_warning(now_ms() - oldest_ms, |name| {
+        settings.iter().find(|it| it.name == name)?.value.as_deref()
+    });
+    Ok(warning.map(|warning| format!("{warning} Raise it, or use new timestamps.")))
 }
 
 async fn registered(

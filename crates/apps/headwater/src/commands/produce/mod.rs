@@ -11,7 +11,7 @@ use std::rc::Rc;
 use headwater_client::admin::{ConfigResource, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Error, ErrorKind, Producer, Record, Runtime};
-use headwater_import::Importer;
+use headwater_import::{Importer, retention_warning};
 use headwater_serdes::{Frame, Part, id_header};
 use headwater_tools::diagnosis::Topics;
 use serde_json::json;
@@ -142,18 +142,28 @@ async fn import(
     writer: &mut Writer<'_>,
 ) -> Result<(), Failure> {
     let mut has_ended = false;
+    let mut oldest_ms: Option<i64> = None;
     loop {
         let next = importer.next_record();
         for (line, warning) in importer.take_warnings() {
             eprintln!("Warning: line {line} {warning}");
         }
         match next {
-            Ok(Some(imported)) => writer.send(imported.line, imported_record(arguments, imported)).await?,
+            Ok(Some(imported)) => {
+                oldest_ms = oldest_ms.into_iter().chain(imported.timestamp).min();
+                writer.send(imported.line, imported_record(arguments, imported)).await?;
+            }
             Err(error) if matches!(error.kind, headwater_import::ErrorKind::Header(_)) => {
                 return writer.refuse(format!("{error}\nThe header row must be the first line. --skip-column NAME leaves a column out.")).await;
             }
             Err(error) => return writer.refuse(error).await,
-            Ok(None) if has_ended => return writer.flush().await,
+            Ok(None) if has_ended => {
+                writer.flush().await?;
+                return match oldest_ms.filter(|_| !arguments.schema.new_timestamps) {
+                    Some(oldest_ms) => writer.check_retention(oldest_ms).await,
+                    None => Ok(()),
+                };
+            }
             Ok(None) => {
                 writer.flush().await?;
                 let bytes = input.fill_buf().map_err(|error| Failure::about("standard input", error))?;
@@ -267,6 +277,21 @@ impl<'a> Writer<'a> {
         };
         self.watch.run(flushed).await?;
         check(&self.failures.borrow(), self.lines)
+    }
+
+    async fn check_retention(&self, oldest_ms: i64) -> Result<(), Failure> {
+        let admin = Admin::from_properties(&self.runtime, &self.given)?;
+        let wanted = vec![(ConfigResource::new(ResourceType::Topic, self.topic), None)];
+        let mut described = admin.describe_configs(wanted, false, false).await;
+        admin.close();
+        let settings = described.pop().and_then(|(_, settings)| settings.ok()).unwrap_or_default();
+        let age_ms = self.runtime.wall_clock_ms() - oldest_ms;
+        let warning =
+            retention_warning(age_ms, |name| settings.iter().find(|it| it.name == name)?.value.as_deref());
+        if let Some(warning) = warning {
+            eprintln!("Warning: {warning} Raise it, or use --new-timestamps.");
+        }
+        Ok(())
     }
 
     /// Replaces the producer by one whose `max.request.size` is the topic's `max.message.bytes`, where that is larger.
