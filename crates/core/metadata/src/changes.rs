@@ -42,7 +42,7 @@ pub struct Changes {
     pub tokens: BTreeSet<String>,
 }
 
-/// Keys whose values differ.
+/// The keys that were added, removed or changed between two maps.
 pub(crate) fn changed_keys<'a, K: Ord + Clone, V: PartialEq + Clone>(
     old: &'a OrdMap<K, V>,
     new: &'a OrdMap<K, V>,
@@ -53,7 +53,7 @@ pub(crate) fn changed_keys<'a, K: Ord + Clone, V: PartialEq + Clone>(
 }
 
 impl Changes {
-    /// True when nothing differs.
+    /// Whether the two metadata images have no differences.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()

@@ -76,7 +76,7 @@ macro_rules! recorded {
 /// A broker as it registered (`org.apache.kafka.metadata.BrokerRegistration`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerRegistration {
-    /// Its `node.id`.
+    /// The broker's `node.id`.
     pub id: NodeId,
     /// The broker epoch: the offset of the registration, which grows with every incarnation.
     pub epoch: i64,
@@ -94,7 +94,7 @@ pub struct BrokerRegistration {
     pub in_controlled_shutdown: bool,
     /// A broker of a cluster that was moving away from ZooKeeper.
     pub is_migrating_zk_broker: bool,
-    /// Ids of its online log directories, sorted.
+    /// The ids of the broker's online log directories, sorted.
     pub directories: Vec<Uuid>,
     /// The ids of log directories that take no new replicas; `None` if the broker never reported them.
     pub cordoned_directories: Option<Vec<Uuid>>,
@@ -164,7 +164,7 @@ impl BrokerRegistration {
 /// A controller as it registered (KIP-919).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerRegistration {
-    /// Its `node.id`.
+    /// The controller's `node.id`.
     pub id: NodeId,
     /// A random id, generated at each start of the process.
     pub incarnation_id: Uuid,
@@ -245,7 +245,7 @@ impl ClusterImage {
         self.broker(id).is_some_and(|broker| broker.is_active())
     }
 
-    /// The directory that a new replica on a broker gets: its only one, else the broker chooses.
+    /// The log directory for a new replica on a broker. If the broker has several, the replica is unassigned and the broker chooses.
     #[must_use]
     pub fn default_directory(&self, id: NodeId) -> Uuid {
         match self.broker(id).map(|broker| broker.directories.as_slice()) {

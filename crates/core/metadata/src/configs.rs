@@ -29,18 +29,18 @@ impl ResourceType {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ConfigResource {
     pub kind: ResourceType,
-    /// Its name; empty for the cluster-wide defaults of brokers.
+    /// The resource name; empty for the cluster-wide broker defaults.
     pub name: Arc<str>,
 }
 
 impl ConfigResource {
-    /// A topic.
+    /// The config resource of a topic.
     #[must_use]
     pub fn topic(name: &str) -> Self {
         Self { kind: ResourceType::TOPIC, name: name.into() }
     }
 
-    /// One broker.
+    /// The config resource of one broker.
     #[must_use]
     pub fn broker(id: headwater_base::NodeId) -> Self {
         Self { kind: ResourceType::BROKER, name: id.to_string().into() }
@@ -80,7 +80,7 @@ impl ConfigsImage {
         self.resources.iter()
     }
 
-    /// True when nothing is set.
+    /// Whether no resource has dynamic configuration.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.resources.is_empty()

@@ -4,7 +4,7 @@ use headwater_base::Uuid;
 
 /// The replica predates directory ids.
 pub const MIGRATING: Uuid = Uuid(0);
-/// The controller leaves the choice to the broker, which reports it.
+/// The replica has no log directory yet: the broker chooses one and reports it to the controller.
 pub const UNASSIGNED: Uuid = Uuid(1);
 /// The broker's directory that held the replica is gone.
 pub const LOST: Uuid = Uuid(2);
@@ -21,7 +21,7 @@ pub fn is_online(directory: Uuid, online: &[Uuid]) -> bool {
     match directory {
         UNASSIGNED | MIGRATING => true,
         LOST => false,
-        // A broker that registered no directories predates them.
+        // A broker that registered no log directories predates directory ids.
         _ => online.is_empty() || online.binary_search(&directory).is_ok(),
     }
 }

@@ -14,30 +14,30 @@ pub enum ReplayError {
     NoSuchTopic {
         /// Type of the record.
         record: &'static str,
-        /// The id.
+        /// The unknown topic id.
         topic_id: Uuid,
     },
     /// A record names a topic by a name that does not exist.
     NoSuchTopicName(String),
     /// A topic is created whose name or id exists.
     DuplicateTopic {
-        /// The name.
+        /// The topic name.
         name: String,
-        /// The id in the record.
+        /// The topic id in the record.
         topic_id: Uuid,
     },
     /// A record changes a partition that does not exist.
     NoSuchPartition {
         /// The topic's id.
         topic_id: Uuid,
-        /// The index.
+        /// The partition index.
         partition: i32,
     },
     /// The number of directories is not the number of replicas.
     Directories {
         /// The topic's id.
         topic_id: Uuid,
-        /// The index.
+        /// The partition index.
         partition: i32,
     },
     /// A field has an invalid value.
@@ -46,25 +46,25 @@ pub enum ReplayError {
         record: &'static str,
         /// Name of the field.
         field: &'static str,
-        /// Its value.
+        /// The field's invalid value.
         value: i64,
     },
     /// A record changes a broker that is not registered.
     NoSuchBroker {
         /// Type of the record.
         record: &'static str,
-        /// The broker.
+        /// The broker id.
         broker: NodeId,
     },
     /// A record names another broker epoch than the registered one.
     BrokerEpoch {
         /// Type of the record.
         record: &'static str,
-        /// The broker.
+        /// The broker id.
         broker: NodeId,
-        /// Epoch of its registration.
+        /// The registered broker epoch.
         registered: i64,
-        /// Epoch in the record.
+        /// The broker epoch in the record.
         epoch: i64,
     },
     /// An access control entry is removed that does not exist.
@@ -73,7 +73,7 @@ pub enum ReplayError {
     Transaction {
         /// Type of the record.
         record: &'static str,
-        /// The reason.
+        /// The reason why the transaction record is not allowed.
         why: &'static str,
     },
 }

@@ -52,7 +52,7 @@ impl FeaturesImage {
                     .ok_or(ReplayError::MetadataVersion(record.feature_level))?;
                 self.metadata_version = Some(version);
             }
-            // Kafka wrote such records before the level moved to control records. They are ignored.
+            // Kafka wrote FeatureLevelRecords for `kraft.version` before it moved to control records. They are ignored.
             "kraft.version" => return Ok(()),
             name if record.feature_level == 0 => {
                 self.levels.remove(name);

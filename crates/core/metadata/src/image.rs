@@ -19,9 +19,9 @@ use crate::topics::TopicsImage;
 pub struct Provenance {
     /// The last offset whose record the image holds; −1 for the empty image.
     pub offset: Offset,
-    /// Leader epoch of that record's batch; −1 for the empty image.
+    /// The leader epoch of the image's last batch; −1 for the empty image.
     pub epoch: LeaderEpoch,
-    /// Time at which that batch was appended, in milliseconds since 1970; −1 for the empty image.
+    /// The append time of the image's last batch, in milliseconds since 1970; −1 for the empty image.
     pub last_timestamp_ms: i64,
 }
 
@@ -64,7 +64,7 @@ impl Image {
         *self == other
     }
 
-    /// True when no record added anything.
+    /// Whether the image contains no metadata.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.same_content(&Image::default())
@@ -105,7 +105,7 @@ impl Image {
             R::RemoveUserScramCredential(r) => self.scram.remove(r, changes)?,
             R::DelegationToken(r) => self.tokens.set(r, changes),
             R::RemoveDelegationToken(r) => self.tokens.remove(r, changes),
-            // Written by idle controllers, and by clusters that once came from ZooKeeper.
+            // Idle controllers write NoOp records, and clusters migrated from ZooKeeper have ZkMigrationState records.
             R::NoOp(_) | R::ZkMigrationState(_) => {}
             R::BeginTransaction(_) => return Err(transaction("BeginTransactionRecord")),
             R::EndTransaction(_) => return Err(transaction("EndTransactionRecord")),

@@ -27,13 +27,13 @@ pub struct Loaded {
 /// A batch of the log, without its records.
 #[derive(Clone, Copy, Debug)]
 pub struct Batch {
-    /// Offset of its first record.
+    /// The offset of the batch's first record.
     pub base_offset: Offset,
-    /// Offset of its last record; beyond the records when some were control records.
+    /// The offset of the batch's last record, including control records.
     pub last_offset: Offset,
-    /// Leader epoch of the quorum that wrote it.
+    /// The quorum's leader epoch in which the batch was written.
     pub epoch: LeaderEpoch,
-    /// When it was appended, in milliseconds since 1970.
+    /// The batch's append time, in milliseconds since 1970.
     pub append_time_ms: i64,
 }
 
@@ -102,7 +102,7 @@ impl Loader {
         if self.in_transaction { None } else { self.flush() }
     }
 
-    /// Replaces everything by the records of a snapshot.
+    /// Replaces the metadata image with one built from a snapshot's records.
     ///
     /// # Errors
     /// When a record contradicts those before it, with its index.

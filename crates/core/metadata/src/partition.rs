@@ -20,10 +20,10 @@ pub enum LeaderRecoveryState {
 }
 
 impl LeaderRecoveryState {
-    /// In a PartitionChangeRecord: the state stays.
+    /// In a PartitionChangeRecord: the leader recovery state is unchanged.
     pub const NO_CHANGE: i8 = -1;
 
-    /// The code in records and requests.
+    /// The recovery state's code in records and requests.
     #[must_use]
     pub const fn code(self) -> i8 {
         match self {
@@ -64,9 +64,9 @@ pub struct Partition {
     pub leader: NodeId,
     /// Whether the leader has recovered from an unclean election.
     pub leader_recovery_state: LeaderRecoveryState,
-    /// Grows with every record that names a leader.
+    /// The leader epoch, which increases with every record that sets a leader.
     pub leader_epoch: LeaderEpoch,
-    /// Grows with every change.
+    /// The partition epoch, which increases with every change of the partition.
     pub partition_epoch: i32,
 }
 
@@ -88,7 +88,7 @@ fn directories_or_migrating(directories: &[Uuid], replicas: usize) -> Box<[Uuid]
 }
 
 impl Partition {
-    /// From the record that creates a partition.
+    /// Creates the partition state from a PartitionRecord.
     ///
     /// # Errors
     /// If the numbers of directories and replicas differ, or the recovery state is invalid.

@@ -15,7 +15,7 @@ pub struct TokensImage {
 }
 
 impl TokensImage {
-    /// A token.
+    /// The delegation token with this id.
     #[must_use]
     pub fn of(&self, id: &str) -> Option<&Arc<DelegationTokenRecord>> {
         self.tokens.get(id)

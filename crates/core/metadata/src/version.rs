@@ -19,7 +19,7 @@ impl MetadataVersion {
     /// 4.4-IV2, the newest level that a node serves.
     pub const LATEST: MetadataVersion = MetadataVersion(33);
 
-    /// The level, if its records can be read.
+    /// The metadata version of a feature level, if this release can read its records.
     #[must_use]
     pub const fn from_level(level: i16) -> Option<Self> {
         if level >= Self::OLDEST_READABLE.0 && level <= Self::LATEST.0 { Some(Self(level)) } else { None }

@@ -96,7 +96,7 @@ fn nothing_in_the_log_is_unknown() {
     for file in &files {
         for (record, bytes) in read(file).into_iter().flat_map(|(_, records)| records) {
             kinds.insert(record.name());
-            // Written in the version that we would choose, byte for byte.
+            // Encoding the record in the version that we choose must give Kafka's bytes.
             let mut writer = Writer::new();
             let version = MetadataVersion::DEFAULT.record_version(&record);
             record.encode_value(&mut writer, version).expect("can be encoded");
