@@ -56,7 +56,7 @@ impl QuotaKind {
 /// The quota that applies to a client, and the connections that share it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Limit {
-    /// The upper bound.
+    /// The quota's upper bound.
     pub value: f64,
     /// The user whose connections share the quota; empty if all users share it.
     pub user: String,
@@ -64,7 +64,7 @@ pub struct Limit {
     pub client_id: String,
 }
 
-/// A part of an entity: left out, the default one, or a name.
+/// The user or client id of a quota entity: absent, the default, or a name.
 type Part<'a> = Option<Option<&'a str>>;
 
 fn quota(quotas: &QuotasImage, kind: QuotaKind, user: Part<'_>, client_id: Part<'_>) -> Option<f64> {
