@@ -42,11 +42,11 @@ pub enum ControlRecord {
     },
     /// A checkpoint ends.
     SnapshotFooter,
-    /// The finalized kraft.version from here on.
+    /// The finalized `kraft.version` from this record's offset on.
     KRaftVersion(i16),
-    /// The voters from here on.
+    /// The voter set from this record's offset on.
     Voters(VoterSet),
-    /// A type that the quorum does not use.
+    /// A control record type that the quorum does not use.
     Other,
 }
 
@@ -57,7 +57,7 @@ pub enum ControlError {
     Records(RecordsError),
     /// A control record without key or value.
     Missing,
-    /// The value is malformed.
+    /// The control record's value is malformed.
     Decode(String),
     /// The record finalizes a level of `kraft.version` that is not implemented.
     UnknownKRaftVersion(i16),

@@ -23,9 +23,9 @@ pub const TEMPORARY_FILE_NAME: &str = "quorum-state.tmp";
 pub struct ElectionState {
     /// The epoch; 0 before the first election.
     pub epoch: LeaderEpoch,
-    /// The leader of that epoch, if known.
+    /// The leader of the stored epoch, if known.
     pub leader_id: Option<NodeId>,
-    /// The candidate that got this replica's vote in that epoch.
+    /// The candidate that got this replica's vote in the stored epoch.
     pub voted: Option<ReplicaKey>,
 }
 
@@ -81,7 +81,7 @@ impl ElectionState {
         text
     }
 
-    /// Reads either data version.
+    /// Parses a `quorum-state` file of data version 0 or 1.
     ///
     /// # Errors
     /// Names the missing or invalid field. A replica with a corrupt file must not start, because its vote is unknown.

@@ -31,9 +31,9 @@ pub struct Format<'a> {
 /// A file to be written and synced.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FormattedFile {
-    /// Relative to the log directory, with `/` as the separator.
+    /// The file's path relative to the log directory, with `/` as the separator.
     pub path: String,
-    /// The whole content.
+    /// The file's content.
     pub content: Vec<u8>,
 }
 

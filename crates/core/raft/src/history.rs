@@ -12,7 +12,7 @@ use crate::voters::{KRaftVersion, VoterSet};
 /// The voter set and `kraft.version`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Membership {
-    /// The finalized level.
+    /// The finalized `kraft.version`.
     pub kraft_version: KRaftVersion,
     /// The static voters at level 0, otherwise the voters from the log.
     pub voters: VoterSet,
@@ -29,7 +29,7 @@ fn version(level: i16) -> Result<KRaftVersion, ControlError> {
 }
 
 impl VoterHistory {
-    /// Before the first record: `controller.quorum.voters`, which may be empty.
+    /// Creates a voter history that starts with the static voters of `controller.quorum.voters`, which may be empty.
     #[must_use]
     pub fn new(static_voters: VoterSet) -> Self {
         let first = Membership { kraft_version: KRaftVersion::V0, voters: static_voters };

@@ -4,13 +4,13 @@ use headwater_protocol::messages as m;
 
 macro_rules! messages {
     ($($api:ident: $request:ty => $response:ty,)*) => {
-        /// A request.
+        /// A request between quorum members.
         #[derive(Clone, Debug, PartialEq)]
         pub enum Request {
             $(#[doc = stringify!($api)] $api($request),)*
         }
 
-        /// A response.
+        /// A response between quorum members.
         #[derive(Clone, Debug, PartialEq)]
         pub enum Response {
             $(#[doc = stringify!($api)] $api($response),)*

@@ -51,13 +51,13 @@ impl KRaftVersion {
     /// Feature name as in Kafka.
     pub const FEATURE_NAME: &'static str = "kraft.version";
 
-    /// The level as a number.
+    /// The `kraft.version` level as a number.
     #[must_use]
     pub const fn level(self) -> i16 {
         self as i16
     }
 
-    /// The version with that level, if it is implemented.
+    /// The `kraft.version` with this level, if it is implemented.
     #[must_use]
     pub const fn from_level(level: i16) -> Option<Self> {
         match level {
@@ -93,14 +93,14 @@ pub struct VoterNode {
     pub key: ReplicaKey,
     /// Controller listeners, the preferred one first.
     pub endpoints: Vec<Endpoint>,
-    /// Lowest kraft.version that it supports.
+    /// The lowest `kraft.version` that the voter supports.
     pub min_kraft_version: i16,
-    /// Highest kraft.version that it supports.
+    /// The highest `kraft.version` that the voter supports.
     pub max_kraft_version: i16,
 }
 
 impl VoterNode {
-    /// Its address on a listener.
+    /// The voter's address on a listener.
     #[must_use]
     pub fn address_on(&self, listener: &str) -> Option<HostPort> {
         Endpoint::address_on(&self.endpoints, listener)
@@ -136,7 +136,7 @@ impl VoterSet {
         self.voters.values()
     }
 
-    /// Ids in ascending order.
+    /// The voter ids in ascending order.
     pub fn ids(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.voters.keys().copied()
     }

@@ -45,7 +45,7 @@ pub struct Timeouts {
 }
 
 impl Config {
-    /// A controller with Kafka's defaults.
+    /// The Raft configuration of a controller, with Kafka's defaults.
     #[must_use]
     pub fn new(local: VoterNode, cluster_id: String) -> Self {
         Self {

@@ -105,7 +105,7 @@ impl<L: RaftLog> Raft<L> {
         voter.directory_id
     }
 
-    /// A missing response counts as a rejection.
+    /// Counts a Vote response. A missing response counts as a rejection.
     pub(super) fn on_vote_response(&mut self, voter: NodeId, response: Option<VoteResponse>) {
         let mut is_granted = false;
         if let Some(response) = &response {

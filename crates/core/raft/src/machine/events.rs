@@ -46,7 +46,7 @@ pub enum Event {
     Time,
     /// A request from another node. Exactly one action with this ticket follows, now or later.
     Request {
-        /// Identifies the request in that action.
+        /// Identifies the request in the action that responds to it.
         ticket: Ticket,
         /// The listener that received the request. The response gives the leader's endpoint on it.
         listener: Arc<str>,
@@ -78,7 +78,7 @@ pub enum Action {
     Sync,
     /// Send a request, and report one [`Event::Response`] within the request timeout. It must not wait for another request.
     Send {
-        /// Identifies the request in that event.
+        /// Identifies the request in the matching [`Event::Response`].
         id: RequestId,
         /// The address of a controller.
         to: HostPort,

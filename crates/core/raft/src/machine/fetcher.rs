@@ -52,7 +52,7 @@ impl Fetcher {
 
 /// The reason why a fetch failed.
 pub(super) enum FetchFailure {
-    /// The response has changed the role.
+    /// The response changed this replica's Raft role, so its data is obsolete.
     Outdated,
     /// The destination is not the leader, or is not running.
     NoLeader,
@@ -249,7 +249,7 @@ impl<L: RaftLog> Raft<L> {
         {
             self.append_fetched(bytes)?;
         }
-        // Only now is this log known to be a prefix of the leader's.
+        // Only after a fetch without divergence is the local log known to be a prefix of the leader's.
         if let State::Follower(follower) = &mut self.state
             && partition.high_watermark >= 0
         {
@@ -260,7 +260,7 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// Batch by batch: a response may be larger than a segment.
+    /// Appends fetched records one batch at a time, because a response may be larger than a segment.
     fn append_fetched(&mut self, bytes: &[u8]) -> Result<(), FetchFailure> {
         let damaged = |why: String| FetchFailure::Wrong(format!("what was fetched is damaged: {why}"));
         let fetched = check_fetched(bytes, self.log.end().offset, self.election.epoch)

@@ -258,7 +258,7 @@ impl<L: RaftLog> Raft<L> {
         self.election
     }
 
-    /// Records below it are known to be committed.
+    /// The high watermark: the offset below which records are known to be committed.
     #[must_use]
     pub fn high_watermark(&self) -> Offset {
         self.high_watermark

@@ -68,7 +68,7 @@ impl ReplicaState {
 pub(super) struct Replicas(BTreeMap<ReplicaKey, ReplicaState>);
 
 impl Replicas {
-    /// The replica that `key` names.
+    /// The state of the replica that matches `key`.
     pub(super) fn of(&self, key: ReplicaKey) -> Option<&ReplicaState> {
         let of_node =
             ReplicaKey::new(key.node_id, Uuid::ZERO)..=ReplicaKey::new(key.node_id, Uuid(u128::MAX));
@@ -84,7 +84,7 @@ impl Replicas {
     ) -> Option<&mut ReplicaState> {
         if !self.0.contains_key(&key) {
             let votes = voters.contains(key);
-            // A static voter has no directory: the one that fetches now is the one that counts.
+            // A static voter has no directory id, so keep only the state of the directory that is fetching now.
             self.0.retain(|known, state| match voters.contains(*known) {
                 true => !votes || known.node_id != key.node_id,
                 false => now_ms - state.heard_at_ms < SESSION_MS,

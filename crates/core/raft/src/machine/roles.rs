@@ -19,18 +19,18 @@ const LARGEST_EPOCH_STEP: i32 = 1_000_000;
 /// The current Raft role of a replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Role {
-    /// Has no leader to follow.
+    /// The replica has no leader to follow.
     #[default]
     Unattached,
-    /// Fetches from the leader.
+    /// The replica fetches from the leader.
     Follower,
-    /// Requests pre-votes.
+    /// The replica requests pre-votes.
     Prospective,
-    /// Asks for votes in a new epoch.
+    /// The replica requests votes in a new epoch.
     Candidate,
-    /// Has won the election.
+    /// The replica has won the election.
     Leader,
-    /// Has led in this epoch and will not again.
+    /// The replica has given up its leadership of this epoch.
     Resigned,
 }
 
@@ -51,7 +51,7 @@ pub(super) struct Follower {
     pub is_leader_alive: bool,
     /// The high watermark that the leader last sent; it may exceed the local log end offset.
     pub leader_high_watermark: Option<Offset>,
-    /// The leader knows this voter's directory and levels.
+    /// The leader knows this voter's directory id and supported `kraft.version` levels.
     pub has_updated_leader: bool,
     /// When the leader may next be asked to change this replica's entry among the voters.
     pub own_entry_at_ms: i64,

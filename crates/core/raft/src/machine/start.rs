@@ -26,14 +26,14 @@ pub enum StartError {
     },
     /// The node does not support the finalized kraft.version.
     KRaftVersion {
-        /// The finalized level.
+        /// The finalized `kraft.version`.
         finalized: i16,
-        /// Lowest supported level.
+        /// The lowest supported `kraft.version`.
         min: i16,
-        /// Highest supported level.
+        /// The highest supported `kraft.version`.
         max: i16,
     },
-    /// There is no next epoch.
+    /// The leader epoch has reached its maximum value.
     EpochsExhausted,
 }
 

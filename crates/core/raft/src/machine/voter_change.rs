@@ -80,7 +80,7 @@ impl<L: RaftLog> Raft<L> {
         Ok(())
     }
 
-    /// Whether a change may begin now.
+    /// Checks that no earlier voter change can still be pending.
     pub(super) fn check_no_change_pending(&self) -> Result<(), VoterChangeError> {
         let is_pending = self.leader().is_some_and(|leader| leader.change.is_some());
         planted!(

@@ -27,7 +27,7 @@ const EPOCH_WIDTH: usize = 10;
 /// epoch, then by offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotId {
-    /// Exclusive.
+    /// The snapshot's end offset, exclusive.
     pub end_offset: Offset,
     /// Epoch of the last record.
     pub epoch: LeaderEpoch,

@@ -17,9 +17,9 @@ pub struct SnapshotOptions<'a> {
     pub id: SnapshotId,
     /// The timestamp of the last log record that the snapshot covers, in milliseconds; 0 if there is none.
     pub last_contained_log_timestamp_ms: i64,
-    /// Written only for `kraft.version` 1.
+    /// The finalized `kraft.version`; level 0 is not written to the checkpoint.
     pub kraft_version: KRaftVersion,
-    /// Written only for `kraft.version` 1.
+    /// The voter set, which is written only for `kraft.version` 1.
     pub voters: Option<&'a VoterSet>,
     /// Wall clock, which becomes the timestamp of all batches, in milliseconds.
     pub now_ms: i64,

@@ -70,7 +70,7 @@ fn disturb(world: &mut World, replaces_disk: bool) {
         14 => world.snapshot(victim),
         15 => world.upgrade(leader),
         19 if !replaces_disk => {
-            // The second change comes when the first has timed out, if it does.
+            // Request a second voter change after the first has had time to time out.
             world.change_voter(leader, any, false);
             world.run(TIMEOUTS.request_ms);
             world.change_voter(leader, other, false);

@@ -100,7 +100,7 @@ pub(crate) struct World {
 }
 
 impl World {
-    /// The first `voters` of `nodes` vote. None of them runs.
+    /// Creates a cluster of `nodes` stopped nodes, of which the first `voters` are voters.
     pub(crate) fn new(
         seed: u64,
         version: KRaftVersion,
