@@ -32,9 +32,9 @@ pub enum Step {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Fetching,
-    /// Not fetched before this time, in milliseconds.
+    /// The partition is not fetched before this time, in milliseconds.
     Paused(u64),
-    /// Not fetched until the metadata has another leader epoch.
+    /// The partition is not fetched until the metadata has another leader epoch.
     Failed,
 }
 
@@ -105,7 +105,7 @@ impl Fetcher {
             .map(|(id, (epoch, _))| (*id, *epoch))
     }
 
-    /// When the next pause ends.
+    /// The time at which the earliest partition back-off ends.
     #[must_use]
     pub fn pause_ends_ms(&self) -> Option<u64> {
         let pauses = self.followed.values().filter_map(|(_, state)| match state {

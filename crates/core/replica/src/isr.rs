@@ -46,15 +46,15 @@ pub enum Answer {
 /// The leader's next action after an AlterPartition response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// No action is needed.
+    /// The ISR proposal needs no further action.
     Settled,
     /// Wait for a metadata update with the partition's state.
     AwaitMetadata,
-    /// Send the same proposal again.
+    /// Send the same ISR proposal again.
     Retry,
 }
 
-/// A proposal whose outcome is not known.
+/// An ISR proposal whose outcome is not known.
 #[derive(Clone, Debug)]
 pub(crate) struct Pending {
     number: u64,

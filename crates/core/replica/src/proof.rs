@@ -46,9 +46,9 @@ pub struct Evidence {
 /// The conclusion about a follower's log from a fetch response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Proof {
-    /// The log is a prefix of the leader's, for the rest of this leader epoch.
+    /// The follower's log is a prefix of the leader's, for the rest of this leader epoch.
     Proven,
-    /// Not known yet: fetch the last offset of the log.
+    /// The logs may still diverge: fetch the follower's last offset to check that the leader has it.
     Probe,
     /// Truncate to the high watermark and fetch from there.
     Refetch,
