@@ -5,7 +5,7 @@ use crate::limits::{Budget, Exhausted, MAX_INCOMPATIBILITIES};
 /// Marks the place of the reading schema's role ("new" or "old") in a sentence. Users' text enters sentences only
 /// through `Quoted`, which escapes control characters, so it cannot contain a marker.
 pub(crate) const READER: &str = "\u{1}";
-/// The same for the writing schema.
+/// The placeholder for the writer schema's role ("new" or "old") in a message.
 pub(crate) const WRITER: &str = "\u{2}";
 
 /// One reason why a reader schema cannot read data of a writer schema.
@@ -17,7 +17,7 @@ pub struct Incompatibility {
     /// Where the schemas differ, in Confluent's notation for the schema type. Empty for the kinds that Confluent
     /// reports without a path.
     pub path: String,
-    /// What differs and why that matters, without a full stop.
+    /// The difference between the schemas and its effect, without a full stop.
     pub(crate) problem: String,
     /// How to make the schemas compatible, without a full stop.
     pub(crate) remedy: String,
@@ -33,12 +33,12 @@ impl Incompatibility {
         Self { kind, path: path.into(), problem: problem.into(), remedy: remedy.into() }
     }
 
-    /// The steps to charge for building and keeping it.
+    /// The cost, in work budget steps, of building and keeping this incompatibility.
     pub(crate) fn cost(&self) -> usize {
         (self.path.len() + self.problem.len() + self.remedy.len()) / 8
     }
 
-    /// What differs and why that matters. `reader` and `writer` name the roles of the schemas: "new" or "old".
+    /// The difference between the schemas and its effect. `reader` and `writer` name the roles of the schemas: "new" or "old".
     pub fn description(&self, reader: &str, writer: &str) -> String {
         with_roles(&self.problem, reader, writer)
     }

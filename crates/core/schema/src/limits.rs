@@ -55,7 +55,7 @@ impl Budget {
         Self { remaining: amount, depth: 0 }
     }
 
-    /// For trying alternatives on a record: work in proportion to the record, plus a few visits of each type.
+    /// The work budget for trying schema alternatives on a record: proportional to the record's size, plus a few visits of each type.
     pub fn for_record(record_bytes: usize, schema_nodes: usize) -> Self {
         Self::new((4096 + 4 * schema_nodes + record_bytes.saturating_mul(128)).min(MAX_RECORD_STEPS))
     }

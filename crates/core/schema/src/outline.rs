@@ -9,10 +9,11 @@ const MAX_DEPTH: usize = 32;
 /// The length at which a text of a field is cut.
 const MAX_TEXT_BYTES: usize = 2_000;
 
-/// What [`Schema::outline`](crate::Schema::outline) returns. A recursive type is expanded once, and a very large one in part.
+/// A schema's fields and an example record, from [`Schema::outline`](crate::Schema::outline). A recursive type is expanded once, and a
+/// very large one in part.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outline {
-    /// Nested fields follow their parent.
+    /// The schema's fields. Nested fields follow their parent.
     pub fields: Vec<OutlineField>,
     /// A record as JSON, with defaults or empty values. It ignores most constraints of a JSON Schema.
     pub example: String,
@@ -21,11 +22,11 @@ pub struct Outline {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OutlineField {
     pub path: Vec<String>,
-    /// Such as `string`, `null | long` or `array<Leg>`.
+    /// The field's type, such as `string`, `null | long` or `array<Leg>`.
     pub type_name: String,
     /// Avro's logical type, or JSON Schema's `format`.
     pub logical_type: Option<String>,
-    /// As JSON.
+    /// The field's default value, as JSON.
     pub default: Option<String>,
     pub doc: Option<String>,
 }

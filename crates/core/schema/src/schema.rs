@@ -56,7 +56,7 @@ pub struct Schema(Arc<Parsed>);
 #[derive(Debug)]
 struct Parsed {
     canonical: String,
-    /// Names and texts.
+    /// The names and texts of the referenced schemas.
     dependencies: Vec<(String, String)>,
     model: Model,
 }

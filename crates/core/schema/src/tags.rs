@@ -37,22 +37,23 @@ impl EntityType {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EntityTags {
     pub entity_type: EntityType,
-    /// For the field `id`: `shop.Order.id` in Avro, `Order.id` in Protobuf and `object.id` in JSON Schema.
+    /// The path of the tagged record or field. For a field `id`: `shop.Order.id` in Avro, `Order.id` in Protobuf and `object.id` in
+    /// JSON Schema.
     pub path: String,
     pub tags: Vec<String>,
 }
 
-/// A record or field that a walk has reached.
+/// A record or field of a schema, with its inline tags.
 pub(crate) struct Entity<'a> {
     pub entity_type: EntityType,
-    /// The path under which its tags are listed, if they are.
+    /// The path under which the record's or field's tags are listed; `None` if they are not listed.
     pub path: Option<&'a str>,
-    /// Other paths by which it can be edited, unless they are the `path` of another entity.
+    /// Other paths by which these tags can be edited, unless they are the `path` of another record or field.
     pub aliases: &'a [&'a str],
     pub tags: Vec<String>,
 }
 
-/// Is shown each entity, and returns its new tags if they change.
+/// Visits each record and field of a schema, and returns its new tags if they change.
 pub(crate) trait Visitor {
     fn visit(&mut self, entity: Entity<'_>) -> Option<Vec<String>>;
 }
@@ -78,7 +79,7 @@ impl<'a> Walk<'a> {
         self.visitor.visit(entity)
     }
 
-    /// Visits an entity that has its tags in an attribute.
+    /// Visits an Avro or JSON Schema record or field, whose tags are in `confluent:tags`.
     pub fn visit_object(
         &mut self,
         entity_type: EntityType,
@@ -124,7 +125,7 @@ struct Edit<'a> {
 }
 
 struct Editor<'a> {
-    /// The edits that have not found their entity yet.
+    /// The tag edits whose record or field has not been found yet.
     pending: BTreeMap<EntityType, BTreeMap<&'a str, Edit<'a>>>,
     uses_aliases: bool,
 }

@@ -45,7 +45,7 @@ impl Place<'_> {
 struct Comparison<'a> {
     reader: &'a AvroSchema,
     writer: &'a AvroSchema,
-    /// A pair that is still being compared has no findings, which ends recursion.
+    /// The incompatibilities of each compared pair of types. A pair in progress has none, which ends the recursion of recursive types.
     compared: BTreeMap<(NodeId, NodeId), Findings>,
     budget: Budget,
 }
@@ -130,7 +130,7 @@ impl<'a> Comparison<'a> {
         Ok(findings)
     }
 
-    /// Charges the budget for the memory of a finding.
+    /// Charges the comparison's work budget for the memory of an incompatibility.
     fn keep(&mut self, mut finding: Incompatibility) -> Result<Rc<Incompatibility>, Exhausted> {
         self.budget.spend(finding.cost())?;
         if finding.path.is_empty() {
@@ -215,7 +215,8 @@ impl<'a> Comparison<'a> {
         let finding = match matches[..] {
             [written] => return self.compare_below("type", field.node, written.node, place),
             [] if field.default.is_some() => return Ok(Findings::new()),
-            // Apache Avro compares such an enum with the writer's record, and so reports another kind.
+            // If the writer lacks a field whose enum has a default, Apache Avro compares the enum with the writer's record, and so
+            // reports another error type.
             [] if is_enum_with_default => {
                 let mismatch = self.compare_below("type", field.node, writer_id, place)?;
                 let path = mismatch.first().map_or_else(String::new, |it| it.path.clone());
@@ -261,7 +262,7 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// Avro's promotions.
+/// Whether the reader's primitive type is the writer's, or one that Avro promotes it to.
 pub(super) fn reads(reader: Primitive, writer: Primitive) -> bool {
     use Primitive::{Bytes, Double, Float, Int, Long, String};
     reader == writer
@@ -290,7 +291,8 @@ fn type_mismatch(reader: &Node, writer: &Node, place: Place<'_>) -> Incompatibil
     )
 }
 
-/// `cause` says why the branch with the same type and name does not fit, if there is such a branch.
+/// The incompatibility for a writer's type that no union branch can read. `cause` explains why the branch with the same type and name
+/// does not match, if there is one.
 fn missing_branch(writer: &Node, cause: Option<&Incompatibility>, place: Place<'_>) -> Incompatibility {
     const KIND: &str = "MISSING_UNION_BRANCH";
     if let Some(cause) = cause.filter(|cause| cause.kind == KIND) {

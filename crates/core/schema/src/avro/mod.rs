@@ -41,7 +41,7 @@ pub(crate) struct AvroSchema {
 #[derive(Debug)]
 struct Node {
     shape: Shape,
-    /// Present for records, enums and fixed types.
+    /// The name and aliases of a record, enum or fixed type; `None` for other types.
     naming: Option<Box<Naming>>,
     /// Attributes that Avro does not define for this type, including those of logical types.
     properties: Object,
@@ -77,7 +77,7 @@ struct Naming {
     aliases: Vec<Name>,
 }
 
-/// A full name.
+/// The full name of an Avro type, including its namespace.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Name(String);
 
@@ -95,7 +95,7 @@ struct Field {
     node: NodeId,
     doc: Option<String>,
     default: Option<Value>,
-    /// `descending` or `ignore`; `None` is ascending.
+    /// The field's sort order, `descending` or `ignore`; `None` is ascending.
     order: Option<&'static str>,
     aliases: Vec<String>,
     properties: Object,
@@ -173,7 +173,7 @@ impl Node {
         self.naming.as_ref().map_or(self.shape.type_name(), |naming| &naming.name.0)
     }
 
-    /// The type for a message: `int`, or `record 'a.B'`.
+    /// Describes the type for an error message: `int`, or `record 'a.B'`.
     fn describe(&self) -> String {
         match &self.naming {
             Some(naming) => format!("{} {}", self.shape.type_name(), Quoted(&naming.name.0)),

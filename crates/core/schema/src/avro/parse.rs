@@ -1,4 +1,5 @@
-//! From JSON to the graph. Illegal names and defaults pass here, because old registries stored them.
+//! Parses an Avro schema's JSON into a graph of types. Illegal names and defaults are accepted here, because old registries stored
+//! them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,7 +37,7 @@ pub(crate) fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<AvroS
 struct Parser {
     nodes: Vec<Node>,
     by_name: BTreeMap<Name, NodeId>,
-    /// Nodes whose name was used before any definition.
+    /// The types whose name was used before any definition.
     undefined: BTreeSet<NodeId>,
     /// The records whose first definition is being parsed.
     open: Vec<NodeId>,
@@ -172,7 +173,7 @@ impl Parser {
         Ok(id)
     }
 
-    /// Also returns the type as the subject of an error message.
+    /// Parses the name and aliases of a named type. Also returns a description of the type for error messages.
     fn naming(
         &mut self,
         kind: &str,
@@ -229,7 +230,7 @@ impl Parser {
         })
     }
 
-    /// Docs, aliases and the default of an enum may differ.
+    /// Whether two definitions of a named type agree. Docs, aliases and the default of an enum may differ.
     fn same_definition(&self, a: &Node, b: &Node) -> bool {
         let same_type = |a: &NodeId, b: &NodeId| {
             let (left, right) = (&self.nodes[*a], &self.nodes[*b]);

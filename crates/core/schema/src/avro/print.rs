@@ -1,4 +1,4 @@
-//! From the graph to text. A named type is written out where it is first used.
+//! Prints a parsed Avro schema as text. A named type is written out where it is first used.
 //!
 //! None of the forms is Avro's Parsing Canonical Form: docs, defaults, aliases and unknown attributes stay.
 
@@ -12,7 +12,7 @@ use crate::value::{Object, Value};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
-    /// What the registry stores.
+    /// The schema text that the registry stores.
     Stored,
     /// The stored form with sorted attributes and aliases, and defaults converted to the type of their field.
     Normalized,
@@ -20,7 +20,8 @@ pub(crate) enum Form {
     Resolved,
 }
 
-/// Fails if the text would be nested too deeply, which a chain of names can cause in a shallow source.
+/// Prints an Avro schema. Fails if the text would be nested too deeply, which a chain of named types can cause even in a shallow
+/// source.
 pub(crate) fn print(schema: &AvroSchema, form: Form) -> Result<String, SchemaError> {
     let written = if form == Form::Resolved { BTreeSet::new() } else { schema.referenced.clone() };
     let mut printer = Printer { schema, normalize: form == Form::Normalized, written };
@@ -81,7 +82,7 @@ impl<'a> Printer<'a> {
         Ok(Value::Object(members.into_iter().collect()))
     }
 
-    /// Returns the namespace for the types inside.
+    /// Prints the name of a named type, and returns the namespace for its nested types.
     fn naming(&self, naming: &'a Naming, enclosing: &'a str, members: &mut Members<'a>) -> &'a str {
         // Confluent's normal form cannot express the null namespace inside another one.
         let inherits = self.normalize && naming.name.namespace().is_empty();
@@ -130,7 +131,7 @@ impl<'a> Printer<'a> {
         Ok(Value::Object(members.into_iter().collect()))
     }
 
-    /// The normal form has the attributes in `first`, then the others by name.
+    /// Prints a type's extra attributes. The normalized form has those in `first`, then the others by name.
     fn properties(&self, properties: &'a Object, first: &[&str], members: &mut Members<'a>) {
         let start = members.len();
         members.extend(properties.iter().map(|(name, value)| (name, value.clone())));

@@ -1,12 +1,12 @@
-//! The entities of an Avro schema. A path is the full name of a record, then the name of a field. The namespace may
-//! be left out.
+//! Finds the records and fields of an Avro schema that can have tags. A path is the full name of a record, then the name of a field.
+//! The namespace may be left out.
 
 use super::Name;
 use crate::limits::Exhausted;
 use crate::tags::{EntityType, Walk};
 use crate::value::Value;
 
-/// `schema` is the JSON of a type that is written in `namespace`.
+/// Visits the taggable records and fields of `schema`, the JSON of an Avro type in `namespace`.
 pub(crate) fn walk_entities(
     walk: &mut Walk<'_>,
     schema: &mut Value,

@@ -88,7 +88,7 @@ impl Defaults<'_> {
         }
     }
 
-    /// As in Java, any string passes for an enum or a fixed type.
+    /// Whether a default value is valid for a type. As in Java, any string is valid for an enum or a fixed type.
     fn fits(&mut self, value: &Value, id: NodeId) -> Result<bool, Exhausted> {
         self.budget.descend()?;
         let fits = match (&self.schema.nodes[id].shape, value) {

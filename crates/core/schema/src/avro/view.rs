@@ -30,7 +30,7 @@ pub enum AvroShape<'a> {
 pub struct AvroField<'a> {
     pub name: &'a str,
     pub field_type: AvroType<'a>,
-    /// As JSON.
+    /// The field's default value, as JSON.
     pub default: Option<String>,
 }
 
@@ -45,7 +45,7 @@ impl<'a> AvroType<'a> {
         &self.schema.nodes[self.id]
     }
 
-    /// Its position in [`AvroType::all_types`].
+    /// The type's position in [`AvroType::all_types`].
     pub fn index(self) -> usize {
         self.id
     }
@@ -82,12 +82,12 @@ impl<'a> AvroType<'a> {
         }
     }
 
-    /// Only a record, an enum and a fixed type have one.
+    /// The full name of a record, enum or fixed type; `None` for other types.
     pub fn full_name(self) -> Option<&'a str> {
         self.node().naming.as_ref().map(|naming| naming.name.0.as_str())
     }
 
-    /// What identifies it in a union: its full name, or else a name such as `int` or `array`.
+    /// The name that identifies the type in a union: its full name, or else a name such as `int` or `array`.
     pub fn branch_name(self) -> &'a str {
         self.node().branch_name()
     }

@@ -6,7 +6,7 @@ use super::{DecodeError, Strictness, from_zigzag, read_varint, to_zigzag, write_
 use crate::limits::{Budget, Exhausted, MAX_DEPTH, RECORD_BASE_VALUES, RECORD_VALUES_PER_BYTE};
 use crate::record::{above_limit, stop, take};
 
-/// The callers of a lenient reader keep the values in memory, so it allows fewer for each byte.
+/// The limit on decoded values per record byte in lenient mode. It is lower, because lenient callers keep the values in memory.
 const LENIENT_VALUES_PER_BYTE: usize = 4;
 const LENIENT_BASE_VALUES: usize = 1 << 20;
 

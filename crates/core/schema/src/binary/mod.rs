@@ -7,12 +7,12 @@ pub mod protobuf;
 pub use crate::record::error::Stop as DecodeError;
 use crate::record::stop;
 
-/// What a reader does with bytes that no correct writer produces.
+/// How a decoder handles bytes that no correct encoder produces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Strictness {
     Strict,
-    /// Accepts those that still have a meaning: excess bits of a number, a boolean above 1, a string that is not UTF-8, a wrong
-    /// size of a block, and an invalid field number. It also allows a short record more values that take no bytes.
+    /// Accepts malformed input that still has a meaning: excess bits of a number, a boolean above 1, a string that is not UTF-8, a
+    /// wrong block size, and an invalid field number. It also allows a short record more values that take no bytes.
     Lenient,
 }
 

@@ -58,7 +58,7 @@ pub struct Occurrence<'a> {
 /// Reads the fields of one message, or the values of a packed field.
 pub struct Reader<'a> {
     pub(crate) rest: &'a [u8],
-    /// That of the message, which limits the groups inside it.
+    /// The message's nesting depth, which limits the nesting of groups inside it.
     pub(crate) depth: usize,
     strictness: Strictness,
 }
@@ -68,7 +68,7 @@ impl<'a> Reader<'a> {
         Self { rest: bytes, depth: 0, strictness }
     }
 
-    /// `None` at the end of the message.
+    /// Reads the next field; `None` at the end of the message.
     pub fn next_field(&mut self) -> Result<Option<Occurrence<'a>>, DecodeError> {
         if self.rest.is_empty() {
             return Ok(None);
@@ -77,7 +77,7 @@ impl<'a> Reader<'a> {
         Ok(Some(Occurrence { number, wire_type, value: self.value(number, wire_type)? }))
     }
 
-    /// `None` at the end of the packed field.
+    /// Reads the next value of a packed field; `None` at its end.
     pub fn next_packed(&mut self, wire_type: WireType) -> Result<Option<Raw<'a>>, DecodeError> {
         (!self.rest.is_empty()).then(|| self.value(0, wire_type)).transpose()
     }
@@ -104,7 +104,7 @@ impl<'a> Reader<'a> {
         Ok((number, wire_type))
     }
 
-    /// The value after a tag. That of a group is the bytes up to its end tag.
+    /// Reads the value after a field tag. A group's value is the bytes up to its end tag.
     pub(crate) fn value(&mut self, number: u64, wire_type: WireType) -> Result<Raw<'a>, DecodeError> {
         let little_endian =
             |bytes: &[u8]| bytes.iter().rev().fold(0, |bits, byte| bits << 8 | u64::from(*byte));

@@ -1,4 +1,5 @@
-//! From JSON to the graph. Subschemas go through a queue, so neither nesting nor `$ref` causes recursion.
+//! Builds the graph of a JSON Schema for compatibility checks. Subschemas go through a queue, so neither nesting nor `$ref` causes
+//! recursion.
 //!
 //! This is not validation against the meta-schema: as with Confluent, a keyword needs the right JSON type and no
 //! more, so `"maxLength": -1` passes.
@@ -61,7 +62,7 @@ impl<'a> Graph<'a> {
         id
     }
 
-    /// A text that is equal for equal values.
+    /// Serializes a JSON value with sorted members, so that equal values give equal strings.
     fn key(&mut self, value: &Value) -> Result<String, Exhausted> {
         let mut sorted = value.clone();
         sorted.sort();
@@ -93,7 +94,7 @@ impl<'a> Subschema<'_, 'a> {
         keywords.iter().any(|keyword| self.get(keyword).is_some())
     }
 
-    /// A keyword with a value that `read` refuses is a defect and counts as absent.
+    /// Reads a JSON Schema keyword. If `read` rejects its value, the error is recorded and the keyword counts as absent.
     fn read<T>(
         &mut self,
         keyword: &str,
@@ -191,7 +192,7 @@ impl<'a> Subschema<'_, 'a> {
         Shape::Combined(combinator, shapes.into_iter().map(|shape| self.graph.add(shape)).collect())
     }
 
-    /// One shape for each kind of constraint in an object.
+    /// Splits a subschema into one part for each kind of constraint.
     fn parts(&mut self) -> Result<Vec<Shape>, Exhausted> {
         let mut parts = Vec::new();
         if let Some(reference) = self.string("$ref") {
@@ -202,7 +203,7 @@ impl<'a> Subschema<'_, 'a> {
             }
         }
         if self.is_modern() {
-            // Confluent checks definitions here even if nothing refers to them.
+            // In the newer drafts Confluent checks `$defs` even if nothing refers to them.
             self.schema_map("$defs");
             if let Some(reference) = self.string("$dynamicRef").or_else(|| self.string("$recursiveRef")) {
                 parts.push(self.reference(reference)?);
@@ -246,7 +247,7 @@ impl<'a> Subschema<'_, 'a> {
         Ok(Shape::External(reference.to_owned()))
     }
 
-    /// Equal subschemas count once.
+    /// Reads `allOf`, `anyOf` or `oneOf`. Equal subschemas count once.
     fn combination(&mut self, combinator: Combinator) -> Result<Option<Shape>, Exhausted> {
         let Some(items) = self.read(combinator.keyword(), "an array of schemas", Value::as_array) else {
             return Ok(None);
@@ -260,7 +261,7 @@ impl<'a> Subschema<'_, 'a> {
         Ok(Some(Shape::Combined(combinator, ids)))
     }
 
-    /// The declared types with their keywords, then the types that only keywords imply.
+    /// Adds the constraints of a subschema's declared types, then those of types that only its keywords imply.
     fn typed_parts(&mut self, parts: &mut Vec<Shape>) {
         let names = |value: &'a Value| {
             value.as_str().map(|name| BTreeSet::from([name])).or_else(|| as_strings(value))
@@ -341,7 +342,7 @@ impl<'a> Subschema<'_, 'a> {
 
     fn number_rules(&mut self, is_integer: bool) -> NumberRules {
         let exclusive = if self.at.draft == Draft::V4 {
-            // In draft 4 these are flags, which Confluent does not compare.
+            // In draft 4, `exclusiveMinimum` and `exclusiveMaximum` are booleans, which Confluent does not compare.
             self.boolean("exclusiveMinimum");
             self.boolean("exclusiveMaximum");
             Bounds::default()

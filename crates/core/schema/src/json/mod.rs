@@ -43,10 +43,10 @@ struct Node {
 
 #[derive(Debug, Default)]
 enum Shape {
-    /// `true` or `{}`.
+    /// The schema `true` or `{}`, which accepts every value.
     #[default]
     Anything,
-    /// `false`.
+    /// The schema `false`, which accepts no value.
     Nothing,
     Null,
     Boolean,
@@ -54,7 +54,7 @@ enum Shape {
     Number(Box<NumberRules>),
     Object(Box<ObjectRules>),
     Array(Box<ArrayRules>),
-    /// Values as JSON with sorted members.
+    /// The values of `enum`, as JSON with sorted members.
     Enum(BTreeSet<String>),
     Const(String),
     Not(NodeId),
@@ -117,7 +117,7 @@ struct ArrayRules {
     is_unique: bool,
 }
 
-/// What holds for the properties or items that have no schema of their own.
+/// The constraint on properties or items that have no schema of their own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Additional {
     Allowed,
@@ -135,7 +135,7 @@ enum Draft {
 }
 
 impl JsonSchema {
-    /// Also returns the stored text.
+    /// Parses a JSON Schema, and also returns the text that the registry stores.
     pub fn parse(text: &str, dependencies: &[Dependency<'_>]) -> Result<(String, Self), SchemaError> {
         let root = parse_document(text)?;
         let schema = build::build(&root, &parse_dependencies(dependencies)?)?;

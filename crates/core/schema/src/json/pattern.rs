@@ -9,7 +9,7 @@ use regex::{Regex, RegexBuilder};
 /// The most memory of a compiled pattern, and of its cache.
 const MAX_COMPILED_BYTES: usize = 128 << 10;
 
-/// Finds the mistakes that every dialect refuses.
+/// Checks a pattern for the syntax errors that every regex dialect rejects.
 pub fn check(pattern: &str) -> Result<(), &'static str> {
     let mut open_groups = 0_usize;
     let mut in_class = false;

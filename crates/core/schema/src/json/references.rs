@@ -10,7 +10,7 @@ use crate::value::Value;
 /// The base URI of a schema without `$id`.
 const DEFAULT_BASE: &str = "schema:/";
 
-/// A value in one of the documents.
+/// A JSON value in the schema or in one of its references.
 #[derive(Clone)]
 pub struct Location<'a> {
     pub value: &'a Value,
@@ -26,7 +26,7 @@ impl<'a> Location<'a> {
         Self { value, base: base.into(), draft: declared.unwrap_or(default_draft), is_document: true }
     }
 
-    /// A value inside this one, which must have been entered.
+    /// The location of a nested value. This location must come from [`Resolver::enter`].
     pub fn child(&self, value: &'a Value) -> Self {
         Self { value, is_document: false, ..self.clone() }
     }
@@ -45,7 +45,7 @@ pub struct Resolver<'a> {
 }
 
 impl<'a> Resolver<'a> {
-    /// Also returns the location of the root.
+    /// Creates a `$ref` resolver, and also returns the location of the root schema.
     pub fn new(
         root: &'a Value,
         documents: &'a [(&'a str, Value)],
@@ -75,7 +75,7 @@ impl<'a> Resolver<'a> {
         Ok(join(base, reference))
     }
 
-    /// The location with the base URI that holds inside its value.
+    /// Applies a subschema's `$id`, and returns its location with the resulting base URI.
     pub fn enter(&mut self, location: &Location<'a>) -> Result<Location<'a>, Exhausted> {
         // Up to draft 7, all keywords beside `$ref` are ignored. Generators still name whole documents in this way.
         if location.draft <= Draft::V7 && !location.is_document && location.keyword("$ref").is_some() {
@@ -116,7 +116,7 @@ impl<'a> Resolver<'a> {
         }
     }
 
-    /// The target of a `$ref` that is written where `base` holds.
+    /// Resolves a `$ref` against the base URI `base`.
     pub fn resolve(&mut self, base: &str, reference: &str) -> Result<Option<Location<'a>>, Exhausted> {
         let (name, fragment) = split_fragment(reference);
         let uri = self.absolute(base, name)?;
@@ -133,7 +133,7 @@ impl<'a> Resolver<'a> {
             return Ok(self.by_uri.get(&format!("{base}#{fragment}")).cloned());
         }
         match (self.follow(document.clone(), &pointer)?, pointer.strip_prefix("/$defs/")) {
-            // Confluent accepts this spelling for a document that has `definitions`.
+            // Confluent resolves `$defs` in a `$ref` against a document that has `definitions` instead.
             (None, Some(rest)) => self.follow(document, &format!("/definitions/{rest}")),
             (found, _) => Ok(found),
         }

@@ -15,7 +15,7 @@ use crate::value::{Object, Value};
 enum Kind {
     Array,
     Boolean,
-    /// By the step in a path: `allof`, `anyof` or `oneof`.
+    /// A combination of subschemas, with its segment in a tag path: `allof`, `anyof` or `oneof`.
     Combined(&'static str),
     Conditional,
     Const,
@@ -29,7 +29,7 @@ enum Kind {
     String,
 }
 
-/// A path with and without the implied steps.
+/// A tag path, with and without the segments of implied `allof` and `anyof` combinations.
 #[derive(Default)]
 struct Path {
     full: String,
@@ -41,7 +41,7 @@ impl Path {
         Ok(Self { full: walk.join(&self.full, step)?, short: walk.join(&self.short, step)? })
     }
 
-    /// The path of one among several `kinds`, which implies a combination.
+    /// The tag path of one of a subschema's `kinds` of constraint. Several kinds imply a combination.
     fn among(&self, walk: &mut Walk<'_>, step: &str, kinds: &[Kind], kind: Kind) -> Result<Self, Exhausted> {
         let full = match kinds.iter().position(|it| *it == kind) {
             Some(index) if kinds.len() > 1 => walk.join(&self.full, &format!("{step}.{index}"))?,
@@ -78,7 +78,7 @@ fn present<const N: usize>(schema: &Object, keywords: [(&str, Kind); N]) -> impl
     keywords.into_iter().filter(|(keyword, _)| schema.get(keyword).is_some()).map(|(_, kind)| kind)
 }
 
-/// The one kind that the types of a subschema amount to.
+/// The kind of constraint for a subschema's list of types; several types count as an `anyof`.
 fn kind_of_types(types: &[Kind]) -> Option<Kind> {
     if types.len() > 1 { Some(Kind::Combined("anyof")) } else { types.first().copied() }
 }
@@ -99,7 +99,7 @@ fn kinds(schema: &Object) -> Vec<Kind> {
     kinds
 }
 
-/// What orders the subschemas of a combination. Those that are equal in it stay in the order written.
+/// The sort key for the subschemas of a combination. Those with equal keys stay in the order written.
 fn rank(schema: &Value) -> impl Ord + use<> {
     let empty = Object::default();
     let schema = schema.as_object().unwrap_or(&empty);

@@ -44,7 +44,7 @@ pub struct Field {
     pub field_type: FieldType,
     pub name: String,
     pub number: i32,
-    /// Includes `default` and `json_name`, which come last.
+    /// The field's options, including `default` and `json_name`, which come last.
     pub options: Vec<ProtoOption>,
 }
 
@@ -74,14 +74,14 @@ pub struct Oneof {
 pub struct Group {
     pub label: Option<Label>,
     pub number: i32,
-    /// Those of the field.
+    /// The options of the group's field.
     pub options: Vec<ProtoOption>,
     /// The type that the group declares. The field has its name in lower case.
     pub message: Message,
 }
 
 impl Message {
-    /// The types that its groups declare, except those in `extend` blocks.
+    /// The types that the message's groups declare, except those in `extend` blocks.
     pub fn group_types(&self) -> impl Iterator<Item = &Message> {
         self.groups
             .iter()
@@ -155,7 +155,7 @@ pub struct Payload {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ProtoOption {
     pub name: String,
-    /// The name is in parentheses.
+    /// Whether this is a custom option, whose name is written in parentheses.
     pub is_custom: bool,
     pub value: OptionValue,
 }
@@ -165,9 +165,9 @@ pub enum OptionValue {
     String(String),
     /// A number, a boolean or an enum value, as written.
     Word(String),
-    /// The `.b = 1` of `(a).b = 1`.
+    /// An assignment to a member of an option: the `.b = 1` of `(a).b = 1`.
     Member(Box<ProtoOption>),
-    /// Each key is there once.
+    /// An option value in braces. Its keys are unique.
     Map(Vec<(String, OptionValue)>),
     List(Vec<OptionValue>),
 }

@@ -58,7 +58,7 @@ struct Place<'a> {
     path: &'a str,
 }
 
-/// What a field type means on the wire.
+/// A field type, classified by its wire encoding.
 #[derive(Clone, Copy)]
 enum Kind<'a> {
     /// Scalars and enums with the same encoding share this name.
@@ -67,7 +67,7 @@ enum Kind<'a> {
         key: &'a str,
         value: &'a str,
     },
-    /// The name as written, and the full name and symbol if it is defined.
+    /// A message type: its name as written, and its full name and symbol if it is defined.
     Message(&'a str, Option<(&'a str, Symbol<'a>)>),
 }
 
@@ -144,7 +144,7 @@ impl<'a> Comparison<'a> {
                     ),
                     "Only an optional or repeated field can be added or removed",
                 )?,
-                // Confluent reports no path for this kind.
+                // Confluent reports no path for `REQUIRED_FIELD_REMOVED`.
                 (None, Some(field)) if field.label == Some(Label::Required) => self.report(
                     "REQUIRED_FIELD_REMOVED",
                     "",

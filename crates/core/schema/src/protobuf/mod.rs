@@ -44,7 +44,7 @@ impl ProtobufSchema {
         print::print(&self.file)
     }
 
-    /// Fails if a type is not defined.
+    /// The normalized schema text. Fails if a type is not defined.
     pub fn normalized(&self) -> Result<String, SchemaError> {
         print::print(&normalize::normalize(self.file.clone(), &Symbols::of(self)?)?)
     }
@@ -62,7 +62,7 @@ impl ProtobufSchema {
         crate::tags::list(|walk| tags::walk_entities(walk, &mut self.file.messages.clone(), ""))
     }
 
-    /// The text with the tags edited.
+    /// The schema text with inline tags added and removed.
     pub fn with_tags(&self, add: &[EntityTags], remove: &[EntityTags]) -> Result<String, SchemaError> {
         let mut file = self.file.clone();
         crate::tags::edit(add, remove, |walk| tags::walk_entities(walk, &mut file.messages, ""))?;
@@ -77,7 +77,7 @@ impl ProtobufSchema {
 
 fn parse_file(text: &str) -> Result<File, SchemaError> {
     parse::parse(text).or_else(|text_error| match descriptor::decode(text) {
-        // Through the text, so that a descriptor gives exactly the schema that its stored text will give.
+        // Print and reparse the descriptor, so that it gives exactly the schema that its stored text will give.
         Some(file) => parse::parse(&print::print(&file?)?),
         None => Err(text_error),
     })

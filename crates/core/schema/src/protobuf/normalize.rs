@@ -83,7 +83,7 @@ impl<'a> Normalizer<'a> {
         message.oneofs.sort_by_key(|oneof| oneof.fields[0].number);
         for Extensions { ranges, mut options } in take(&mut message.extensions) {
             self.options(scope, &mut options)?;
-            // Every range gets a copy of the options.
+            // Every extension range gets a copy of the options, so charge the work budget for each.
             self.budget.spend(
                 ranges.len()
                     * options.iter().map(|option| option.name.len() + size(&option.value)).sum::<usize>(),
@@ -145,7 +145,7 @@ impl<'a> Normalizer<'a> {
             }
             if let FieldType::Map { value, .. } = &mut field.field_type {
                 field.label = None;
-                // Confluent accepts an undefined type here.
+                // Confluent accepts an undefined type as a map's value.
                 if let Some((full_name, _)) = self.symbols.find_type(scope, value, &mut self.budget)? {
                     *value = format!(".{full_name}");
                 }
@@ -296,7 +296,7 @@ fn shortest(range: Range) -> Range {
     Range::inclusive(range.first, range.last())
 }
 
-/// One statement for each range or name, numbers first.
+/// Splits and sorts `reserved` statements: one for each range or name, numbers first.
 fn sort_reserved(statements: &mut Vec<Vec<Reserved>>) {
     let single = |item| match item {
         Reserved::Numbers(range) => vec![Reserved::Numbers(shortest(range))],

@@ -50,7 +50,7 @@ fn option(scanner: &mut Scanner<'_>) -> Parsed<ProtoOption> {
     Ok(ProtoOption { name: name.to_owned(), is_custom, value: members_and_value(scanner)? })
 }
 
-/// What follows a name: `= 1`, or `.b.(c).d = 1`.
+/// Parses the part after an option's name: `= 1`, or `.b.(c).d = 1`.
 fn members_and_value(scanner: &mut Scanner<'_>) -> Parsed<OptionValue> {
     let mut members = Vec::new();
     loop {

@@ -36,7 +36,7 @@ impl Printer {
         self.text.len() > MAX_SCHEMA_BYTES
     }
 
-    /// Only the last character of `piece` may be a line break.
+    /// Appends text with indentation. Only the last character of `piece` may be a line break.
     fn put(&mut self, piece: impl Display) {
         if self.is_full() {
             return;
@@ -244,7 +244,7 @@ impl Printer {
         }
     }
 
-    /// A list that stays on the line if it has one item.
+    /// Prints a list, on the current line if it has only one item.
     fn compact_list<T>(&mut self, items: &[T], print: impl Fn(&mut Self, &T)) {
         if let [only] = items {
             self.put('[');

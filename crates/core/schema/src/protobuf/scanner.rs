@@ -77,7 +77,7 @@ impl<'a> Scanner<'a> {
         Ok(found)
     }
 
-    /// `expected` describes the word for the error message.
+    /// Reads a name or number. `expected` describes it for the error message.
     pub fn word(&mut self, expected: &str) -> Parsed<&'a str> {
         let word = self.peek_word()?;
         self.position += word.len();

@@ -10,7 +10,7 @@ use crate::error::Quoted;
 use crate::limits::{Budget, Exhausted, MAX_NAME_BYTES};
 
 pub struct Symbols<'a> {
-    /// By full name, without a leading dot.
+    /// The types by full name, without a leading dot.
     types: BTreeMap<String, Symbol<'a>>,
     /// Whether each extension field is repeated, by full name.
     extensions: BTreeMap<String, bool>,
@@ -21,7 +21,7 @@ pub struct Symbol<'a> {
     pub definition: Definition<'a>,
     /// The length of the package and its dot in the full name.
     pub package_bytes: usize,
-    /// Defined in the schema itself, not in a reference.
+    /// Whether the type is defined in the schema itself, not in a reference.
     pub is_own: bool,
 }
 

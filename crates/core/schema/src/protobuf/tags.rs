@@ -28,7 +28,8 @@ pub fn walk_entities(walk: &mut Walk<'_>, messages: &mut [Message], scope: &str)
     Ok(())
 }
 
-/// The option can be written in several parts. An edit replaces them with one, in the position of the first.
+/// Visits the tags of a message or field. Their option can be written in several parts; an edit replaces them with one, in the position
+/// of the first.
 fn visit(
     walk: &mut Walk<'_>,
     entity_type: EntityType,

@@ -4,7 +4,7 @@
 pub struct WellKnownFile {
     /// The import path without `.proto`. Its directory is also the package.
     pub path: &'static str,
-    /// Names relative to the package, separated by spaces.
+    /// The file's message names relative to the package, separated by spaces.
     pub messages: &'static str,
     pub enums: &'static str,
 }

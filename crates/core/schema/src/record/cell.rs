@@ -18,14 +18,14 @@ const SPREADSHEET_EPOCH_DAYS: i128 = 25_569;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DecimalSeparator {
-    /// `1234.5`. `15.000` is refused for an integer.
+    /// A decimal point is assumed, as in `1234.5`. `15.000` is rejected for an integer.
     #[default]
     AssumedPoint,
-    /// `1234.5` or `1234,5`. `2.500` and `2,500` are refused.
+    /// Either decimal separator is accepted: `1234.5` or `1234,5`. `2.500` and `2,500` are rejected as ambiguous.
     Unknown,
-    /// `1234.5` or `1,234.5`.
+    /// The decimal separator is a point: `1234.5` or `1,234.5`.
     Point,
-    /// `1234,5` or `1.234,5`.
+    /// The decimal separator is a comma: `1234,5` or `1.234,5`.
     Comma,
 }
 
@@ -33,7 +33,7 @@ pub enum DecimalSeparator {
 pub(crate) enum TimeField {
     Date,
     Time,
-    /// `unit` is in nanoseconds.
+    /// A timestamp field, whose `unit` is given in nanoseconds.
     Timestamp {
         unit: i128,
     },
@@ -125,7 +125,7 @@ fn read_number(text: &str, types: Types, separator: DecimalSeparator) -> Walked<
     Ok(number)
 }
 
-/// `None` unless the text is a number with these separators. Thousands separators must precede groups of three digits.
+/// Normalizes a number written with these separators; `None` for other text. Thousands separators must precede groups of three digits.
 fn normalize(text: &str, decimal: char, thousands: char) -> Option<String> {
     let (whole, fraction) = text.split_once(decimal).unwrap_or((text, ""));
     let is_digits = |group: &str| group.bytes().all(|byte| byte.is_ascii_digit());
@@ -141,9 +141,9 @@ fn normalize(text: &str, decimal: char, thousands: char) -> Option<String> {
 }
 
 impl TimeField {
-    /// Fails unless a bare number can only be in the field's own unit.
+    /// Rejects a plain number in a date or time field, unless it can only be in the field's own unit.
     fn check_number(self, text: &str) -> Walked {
-        // The encoder refuses a fraction.
+        // Only integers need this check: the encoder rejects a fractional date or time.
         let Some(number) = Decimal::parse_integer::<i64>(text).map(i128::from) else { return Ok(()) };
         let problem = match self {
             Self::Date => {

@@ -10,11 +10,11 @@ use crate::value::Value;
 /// A record does not fit its schema or is above a limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordError {
-    /// The value that does not fit, such as `lines[2].count`. Empty for the record as a whole.
+    /// The path of the invalid value, such as `lines[2].count`. Empty for the record as a whole.
     pub field: String,
     /// The offset in a binary record at which reading stopped.
     pub offset: Option<usize>,
-    /// `None` if the schema is not known yet.
+    /// The schema type; `None` if the schema is not known yet.
     kind: Option<SchemaType>,
     problem: String,
     is_limit: bool,
@@ -47,7 +47,7 @@ impl fmt::Display for RecordError {
 
 impl std::error::Error for RecordError {}
 
-/// An error on its way out of a walk, which collects the path.
+/// An error in decoding or encoding a record. It collects the path of the invalid value as it propagates.
 #[derive(Debug)]
 pub struct Stop(Box<Details>);
 
@@ -68,7 +68,7 @@ impl From<Stop> for String {
 #[derive(Debug)]
 struct Details {
     problem: String,
-    /// From the innermost value outward.
+    /// The path segments of the invalid value, innermost first.
     path: Vec<String>,
     offset: Option<usize>,
     cause: Cause,
@@ -90,7 +90,7 @@ impl Stop {
         self
     }
 
-    /// In an item of an array, or in the value of a map's key.
+    /// Adds an array index or a map key to the error's path.
     #[cold]
     pub(crate) fn in_item(mut self, index: impl fmt::Display) -> Self {
         self.0.path.push(format!("[{index:.200}]"));
@@ -111,7 +111,7 @@ impl Stop {
         self.0.cause == Cause::Mismatch
     }
 
-    /// The levels between the value that does not fit and the value that the walk has returned to.
+    /// The number of path segments that the error has collected so far.
     pub(crate) fn depth(&self) -> usize {
         self.0.path.len()
     }
@@ -141,7 +141,7 @@ pub(crate) fn above_limit(problem: impl fmt::Display) -> Stop {
     stop
 }
 
-/// For input that has two readings.
+/// The error for input that can be interpreted in two ways.
 #[cold]
 pub(crate) fn ambiguous(problem: impl fmt::Display) -> Stop {
     let mut stop = stop(problem);
@@ -171,7 +171,7 @@ pub(crate) fn unknown_field(name: &str, owner: &str) -> Stop {
     stop(format_args!("{} has no such field", Quoted(owner))).in_field(name)
 }
 
-/// A value in a message, in bounded length and time.
+/// Formats a value for an error message, in bounded length and time.
 pub(crate) struct Found<'a>(pub &'a Value);
 
 impl fmt::Display for Found<'_> {

@@ -13,9 +13,9 @@ use super::{
 use crate::limits::MAX_DEPTH;
 use crate::protobuf::records::{MessageId, Messages};
 
-/// The header that has the prefix of a record's key.
+/// The record header with the schema id of the key.
 pub const KEY_ID_HEADER: &str = "__key_schema_id";
-/// The header that has the prefix of a record's value.
+/// The record header with the schema id of the value.
 pub const VALUE_ID_HEADER: &str = "__value_schema_id";
 
 const MAGIC_ID: u8 = 0;
@@ -28,7 +28,7 @@ pub enum SchemaId {
     Guid([u8; 16]),
 }
 
-/// An id as a number, a GUID as a UUID.
+/// Formats a schema id as a number, and a GUID as a UUID.
 impl fmt::Display for SchemaId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -46,7 +46,7 @@ impl fmt::Display for SchemaId {
 pub struct Frame<'a> {
     pub id: SchemaId,
     after_id: &'a [u8],
-    /// The record, if the prefix is in a header.
+    /// The payload, if the schema id is in a record header.
     separate_record: Option<&'a [u8]>,
 }
 
@@ -77,7 +77,7 @@ impl<'a> Frame<'a> {
 }
 
 impl RecordCodec {
-    /// The bytes in front of each record of this codec, or the value of its header.
+    /// The schema id prefix for this codec's records, which goes before the payload or into a record header.
     pub fn prefix(&self, id: SchemaId) -> Vec<u8> {
         let mut prefix = match id {
             SchemaId::Id(id) => [&[MAGIC_ID][..], &id.to_be_bytes()].concat(),

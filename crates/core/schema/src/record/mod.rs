@@ -206,7 +206,7 @@ impl RecordCodec {
         result.inspect_err(|_| out.truncate(start)).map_err(|stop| stop.finish(writer.kind()))
     }
 
-    /// `text_bytes` is the size of the text that `value` came from, which bounds the work.
+    /// Encodes a JSON value as a record. `text_bytes` is the size of the value's source text, which bounds the work.
     fn encode(&self, value: &Value, text_bytes: usize, out: &mut Vec<u8>) -> Walked {
         let start = out.len();
         let result = match &self.model {

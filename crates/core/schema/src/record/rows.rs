@@ -56,10 +56,10 @@ impl BitOr for Types {
     }
 }
 
-/// What a row needs to know about a schema. An owner is a record, message or object, by its position in the schema.
+/// The schema lookups for mapping columns to fields. An owner is a record, message or object, by its position in the schema.
 pub(crate) trait Fields {
     fn names(&self, owner: usize) -> Vec<&str>;
-    /// `None` if the owner cannot have a field of this name.
+    /// Looks up a field of a record, message or object; `None` if it cannot have a field of this name.
     fn field(&self, owner: usize, name: &str) -> Option<FieldInfo>;
 }
 
@@ -67,7 +67,7 @@ pub(crate) trait Fields {
 pub(crate) struct FieldInfo {
     pub types: Types,
     pub is_required: bool,
-    /// Where the fields of its value are, if it has any.
+    /// The position in the schema of the field's type, if that type has nested fields.
     pub owner: Option<usize>,
     /// Set if a number in this field is a date or a time.
     pub time: Option<TimeField>,
@@ -86,7 +86,7 @@ pub struct RowEncoder {
 struct Target {
     name: String,
     field: FieldInfo,
-    /// `None` if the value is made of `nested`.
+    /// The column that supplies the field; `None` if its value is built from the `nested` fields.
     column: Option<usize>,
     nested: Vec<Target>,
 }
@@ -218,7 +218,7 @@ impl RowEncoder {
     }
 }
 
-/// Leaves the cells that it uses empty.
+/// Builds a JSON object from a row, and clears the cells that it uses.
 fn take_object(targets: &[Target], cells: &mut [&str], separator: DecimalSeparator) -> Walked<Value> {
     let mut members = Vec::new();
     for target in targets {
@@ -237,7 +237,7 @@ impl Target {
         }
     }
 
-    /// `None` leaves the field out.
+    /// Builds a field's value from a row; `None` omits the field.
     fn take_value(&self, cells: &mut [&str], separator: DecimalSeparator) -> Walked<Option<Value>> {
         let FieldInfo { types, is_required, .. } = self.field;
         if self.is_empty(cells) {

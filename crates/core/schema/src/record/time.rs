@@ -15,7 +15,7 @@ fn month_lengths(year: i128) -> [i128; 12] {
     [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 }
 
-/// `None` outside the years 1 to 9999.
+/// Formats days since 1970 as a date; `None` outside the years 1 to 9999.
 pub fn print_date(days: i128) -> Option<String> {
     if !(days_before_year(1)..days_before_year(10_000)).contains(&days) {
         return None;
@@ -32,12 +32,12 @@ pub fn print_date(days: i128) -> Option<String> {
     None
 }
 
-/// Nothing for whole seconds, else a point and three, six or nine digits.
+/// Formats fractional seconds as a point and three, six or nine digits; empty for whole seconds.
 pub fn print_fraction(nanos: i128) -> String {
     format!(".{:09}", nanos % SECOND).trim_end_matches("000").trim_end_matches('.').to_owned()
 }
 
-/// `None` outside one day.
+/// Formats a time of day; `None` if `nanos` is outside one day.
 pub fn print_time(nanos: i128) -> Option<String> {
     let seconds = (0..DAY).contains(&nanos).then_some(nanos / SECOND)?;
     Some(format!(
@@ -49,7 +49,7 @@ pub fn print_time(nanos: i128) -> Option<String> {
     ))
 }
 
-/// Without a time zone.
+/// Formats a date and time without a time zone.
 pub fn print_date_time(nanos: i128) -> Option<String> {
     Some(format!("{}T{}", print_date(nanos.div_euclid(DAY))?, print_time(nanos.rem_euclid(DAY))?))
 }
@@ -60,7 +60,7 @@ fn digits(text: &str, length: usize, end: i128) -> Option<i128> {
     text.parse().ok().filter(|number| is_digits && *number < end)
 }
 
-/// Returns days.
+/// Parses a date into days since 1970.
 pub fn parse_date(text: &str) -> Option<i128> {
     let (year, rest) = text.split_once('-')?;
     let (month, day) = rest.split_once('-')?;
@@ -77,7 +77,7 @@ pub fn split_fraction(text: &str) -> Option<(&str, i128)> {
     Some((whole, digits(fraction, fraction.len(), SECOND)? * 10_i128.pow(missing as u32)))
 }
 
-/// The seconds may be left out.
+/// Parses a time of day. The seconds are optional.
 pub fn parse_time(text: &str) -> Option<i128> {
     let (hours, rest) = text.split_once(':')?;
     let (minutes, seconds) = rest.split_once(':').unwrap_or((rest, "00"));

@@ -7,13 +7,13 @@ use std::fmt;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decimal {
     pub is_negative: bool,
-    /// Without leading and trailing zeros, so zero has none.
+    /// The significant digits, without leading and trailing zeros; empty for zero.
     pub digits: String,
     pub exponent: i64,
 }
 
 impl Decimal {
-    /// Accepts JSON's grammar, and also `+1`, `007`, `1.` and `.5`. An exponent beyond 32 bits is clamped.
+    /// Parses a JSON number, or a form such as `+1`, `007`, `1.` and `.5`. An exponent beyond 32 bits is clamped.
     pub fn parse(text: &str) -> Option<Self> {
         let unsigned = |text| str::strip_prefix(text, ['+', '-']).unwrap_or(text);
         let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
@@ -50,7 +50,7 @@ impl Decimal {
         text.parse().ok().or_else(in_other_notation)?.try_into().ok()
     }
 
-    /// `None` if the divisor is zero or has more than 37 significant digits.
+    /// Whether this number is a multiple of `divisor`; `None` if the divisor is zero or has more than 37 significant digits.
     pub fn is_multiple_of(&self, divisor: &Self) -> Option<bool> {
         let modulus: u128 = divisor.digits.parse().ok().filter(|_| divisor.digits.len() <= 37)?;
         // The last digit is not zero, so a multiple cannot end further right than its divisor.
@@ -83,7 +83,7 @@ impl PartialOrd for Decimal {
     }
 }
 
-/// A text that is equal for equal numbers.
+/// Formats the number canonically, so that equal numbers give equal strings.
 impl fmt::Display for Decimal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}0{}e{}", if self.is_negative { "-" } else { "" }, self.digits, self.exponent)

@@ -45,7 +45,7 @@ impl Value {
         if let Self::Number(digits) = self { digits.parse().ok() } else { None }
     }
 
-    /// The levels of arrays and objects.
+    /// The nesting depth of arrays and objects.
     pub fn depth(&self) -> usize {
         match self {
             Self::Array(items) => 1 + items.iter().map(Self::depth).max().unwrap_or(0),
@@ -63,7 +63,7 @@ impl Value {
         }
     }
 
-    /// Replaces every number.
+    /// Replaces every number in the JSON value with the result of `replace`.
     pub fn map_numbers(&mut self, replace: &impl Fn(&str) -> Value) {
         match self {
             Self::Number(digits) => *self = replace(digits),
@@ -145,7 +145,7 @@ impl Object {
     }
 }
 
-/// The order of members does not matter.
+/// JSON objects are equal regardless of the order of their members.
 impl PartialEq for Object {
     fn eq(&self, other: &Self) -> bool {
         self.iter_sorted().eq(other.iter_sorted())

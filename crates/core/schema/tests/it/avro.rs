@@ -1,4 +1,4 @@
-//! Avro beyond the recordings: references, messages and limits.
+//! Avro tests that the recorded Confluent responses do not cover: references, messages and limits.
 
 use headwater_schema::{Schema, SchemaType};
 

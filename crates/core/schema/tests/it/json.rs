@@ -1,4 +1,4 @@
-//! JSON Schema beyond the recordings: references, recursion, combinations and messages.
+//! JSON Schema tests that the recorded Confluent responses do not cover: references, recursion, combinations and messages.
 
 use headwater_schema::{Policy, Schema, SchemaType};
 use serde_json::{Value, json};
@@ -81,7 +81,8 @@ fn a_failed_alternative_leaves_no_false_result_for_a_recursive_type() {
 #[test]
 fn alternatives_are_matched_one_to_one_in_any_order() {
     let short = |length: u32| json!({"type": "string", "maxLength": length});
-    // The first old alternative fits both new ones, and must leave the first to the second.
+    // The first old `oneOf` alternative is compatible with both new ones. It must take the second, because the other old one needs the
+    // first.
     assert_eq!(
         backward(&json!({"oneOf": [short(1), short(5)]}), &json!({"oneOf": [short(9), short(2)]})),
         ""

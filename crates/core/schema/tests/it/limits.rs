@@ -47,7 +47,8 @@ fn a_long_text_is_refused() {
 
 #[test]
 fn the_deepest_nesting_works_and_deeper_nesting_is_refused() {
-    // An opening, two different centers, a closing, and the levels of an opening.
+    // Each case nests a schema: the opening text, two different innermost types, the closing text, and the levels that one opening
+    // adds.
     let cases = [
         (Avro, r#"{"type":"array","items":"#, [r#""int""#, r#""null""#], "}", 1),
         (Avro, r#"[{"type":"map","values":"#, [r#""int""#, r#""null""#], "}]", 2),

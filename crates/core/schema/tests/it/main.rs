@@ -1,4 +1,4 @@
-//! The crate through its public API.
+//! Integration tests of the schema crate's public API.
 
 mod apache_avro;
 mod avro;
@@ -12,7 +12,7 @@ mod tags;
 
 use headwater_schema::{Dependency, Schema, SchemaError, SchemaType};
 
-/// What a registry does with a new schema. `references` are names and texts.
+/// Parses and validates a new schema as a registry does. `references` are names and texts.
 fn register(kind: SchemaType, text: &str, references: &[(&str, &str)]) -> Result<Schema, SchemaError> {
     let dependencies: Vec<_> = references.iter().map(|(name, text)| Dependency { name, text }).collect();
     let schema = Schema::parse(kind, text, &dependencies)?;
@@ -20,7 +20,7 @@ fn register(kind: SchemaType, text: &str, references: &[(&str, &str)]) -> Result
     Ok(schema)
 }
 
-/// Kinds and paths as the recordings have them.
+/// The error types and paths of the incompatibilities, in the format of the recorded Confluent responses.
 fn reasons(reader: &Schema, writer: &Schema) -> String {
     let found = reader.incompatibilities(writer);
     found

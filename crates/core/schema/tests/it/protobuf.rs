@@ -1,4 +1,4 @@
-//! Protobuf beyond the recordings: references, descriptors, options and messages.
+//! Protobuf tests that the recorded Confluent responses do not cover: references, descriptors, options and messages.
 
 use headwater_schema::{Schema, SchemaType};
 

@@ -12,7 +12,7 @@ pub fn recorded_schemas(kind: SchemaType) -> Vec<Value> {
     rows.lines().map(|row| serde_json::from_str(row).expect("a row is JSON")).collect()
 }
 
-/// Compares the texts and returns the accepted schemas by number.
+/// Compares our schema texts with Confluent's recorded ones, and returns the accepted schemas by number.
 fn check_schemas(kind: SchemaType, differences: &mut Vec<String>) -> BTreeMap<String, Schema> {
     let mut schemas = BTreeMap::new();
     for row in recorded_schemas(kind) {

@@ -35,7 +35,7 @@ fn for_each_seed(case: impl Fn(&mut Random) -> bool + std::panic::RefUnwindSafe)
     assert!((seeds / 5..seeds * 9).contains(&accepted), "{accepted} of {} inputs were accepted", seeds * 10);
 }
 
-/// Words and single other characters.
+/// Splits text into words and single other characters.
 fn tokens(text: &str) -> Vec<&str> {
     let is_word = |c: char| c.is_alphanumeric() || c == '_';
     let mut rest = text;
@@ -50,7 +50,7 @@ fn tokens(text: &str) -> Vec<&str> {
     .collect()
 }
 
-/// What must hold for every JSON text of a record. Returns whether it is accepted.
+/// Checks the properties that must hold for any JSON input of a codec. Returns whether the input is accepted.
 fn check_json_laws(codec: &RecordCodec, text: &str) -> bool {
     let Ok(record) = from_json(codec, text) else { return false };
     let json = to_json(codec, &record).unwrap_or_else(|error| panic!("{error}: {text}"));
@@ -59,7 +59,7 @@ fn check_json_laws(codec: &RecordCodec, text: &str) -> bool {
     true
 }
 
-/// What must hold for every text. Returns whether it parses.
+/// Checks the properties that must hold for any schema text. Returns whether the text parses.
 fn check_laws(kind: SchemaType, text: &str, original: &str) -> bool {
     let Ok(schema) = Schema::parse(kind, text, &[]) else { return false };
     let tags = schema.tags().unwrap_or_else(|error| panic!("{error}: {text}"));

@@ -20,7 +20,7 @@ pub fn check_branches(schema: &AvroSchema, id: NodeId, old: &Value, new: &Value,
         (Shape::Map(values), Value::Object(old), ..) => {
             old.iter().try_for_each(|(key, _)| check_member(*values, key))
         }
-        // Positions identify items only if none was added or removed.
+        // Array items can be matched by position only if the edit added or removed none.
         (Shape::Array(items), Value::Array(old), Value::Array(new), Value::Array(written))
             if old.len() == new.len() =>
         {

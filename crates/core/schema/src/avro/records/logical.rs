@@ -7,7 +7,7 @@ use crate::value::decimal::Decimal;
 /// Converting a decimal takes quadratic time, so one with more digits or bytes than this is treated as plain bytes.
 const MAX_DECIMAL_LENGTH: usize = 128;
 
-/// A `unit` is in nanoseconds.
+/// An Avro logical type. A `unit` is in nanoseconds.
 #[derive(Clone, Copy, Debug)]
 pub enum Logical {
     Decimal { precision: usize, scale: usize },
@@ -43,7 +43,7 @@ impl Logical {
         }
     }
 
-    /// What a value must be, for a message.
+    /// Describes the valid values of this logical type, for an error message.
     pub fn describe(self) -> String {
         let precision = |unit: i128| format!("with at most {} decimals", 9 - unit.ilog10());
         match self {
@@ -62,7 +62,7 @@ impl Logical {
         }
     }
 
-    /// `None` if the number is outside the range that the text can express.
+    /// Formats a date, time or timestamp; `None` if the number is outside the range that the text can express.
     pub fn print_time(self, number: i64) -> Option<String> {
         let number = i128::from(number);
         match self {
@@ -75,7 +75,7 @@ impl Logical {
         }
     }
 
-    /// Never rounds. A timestamp without an offset is in UTC.
+    /// Parses a date, time or timestamp without rounding. A timestamp without an offset is in UTC.
     pub fn parse_time(self, text: &str) -> Option<i64> {
         let (amount, unit) = match self {
             Self::Date => (time::parse_date(text)?, 1),

@@ -38,7 +38,7 @@ impl AvroSchema {
 }
 
 impl Node {
-    /// The JSON types that the text of a cell is converted to.
+    /// The JSON types to which a CSV cell is converted for this Avro type.
     fn cell_types(&self) -> Types {
         match self.shape {
             _ if Logical::of(self).is_some() => Types::NUMBER,

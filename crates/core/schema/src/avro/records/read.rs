@@ -24,9 +24,9 @@ pub fn to_json(schema: &AvroSchema, record: &[u8], style: AvroStyle, writer: Jso
 }
 
 pub(super) trait Output {
-    /// `text` is not called if the output is discarded.
+    /// Appends JSON text. `text` is not called if the output is discarded.
     fn put<T: fmt::Display>(&mut self, text: impl FnOnce() -> T) -> Walked;
-    /// `None` if the output is discarded.
+    /// The JSON style of the output; `None` if the output is discarded.
     fn style(&self) -> Option<AvroStyle>;
 
     /// The bytes of output so far.
@@ -61,7 +61,8 @@ impl Output for Discard {
 struct Json<'a> {
     writer: JsonWriter<'a>,
     style: AvroStyle,
-    /// For finding out which branches need no name. After it has run out, all that might need one get it.
+    /// The work budget for finding the union values that can be printed without their branch name. Once it is spent, every value that
+    /// might need the name gets it.
     naming_budget: Budget,
 }
 
@@ -200,7 +201,7 @@ impl<'a, O: Output> Walker<'a, O> {
         self.output.put(|| '}')
     }
 
-    /// The items of an array or a map.
+    /// Reads the items of an Avro array or map.
     fn blocks(&mut self, [open, close]: [char; 2], item: impl Fn(&mut Self, u64) -> Walked) -> Walked {
         self.output.put(|| open)?;
         let mut index = 0;

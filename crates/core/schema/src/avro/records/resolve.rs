@@ -38,7 +38,7 @@ fn unreadable(reader: &Node, writer: &Node) -> Stop {
     stop(format_args!("the writer's {} cannot be read as {}", writer.describe(), reader.describe()))
 }
 
-/// Whether the reader's type can stand for the writer's, judging by the outermost level.
+/// Whether the reader's type matches the writer's, ignoring nested types.
 fn matches(reader: &Node, writer: &Node) -> bool {
     let names_match = || match (&reader.naming, &writer.naming) {
         (Some(ours), Some(theirs)) => {
@@ -149,7 +149,7 @@ impl Resolver<'_, '_> {
         loop {
             let count = self.input.reader.long()?;
             if count < 0 {
-                // The size of the block, which changes.
+                // Skip the array or map block's size in bytes, which schema resolution changes.
                 self.input.reader.long()?;
             }
             self.long(count.wrapping_abs());

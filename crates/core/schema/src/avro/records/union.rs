@@ -6,7 +6,8 @@ use crate::avro::{AvroSchema, Node, NodeId, Primitive, Shape};
 use crate::record::rows::Types;
 
 impl Node {
-    /// Lower ranks are tried first. Branches that could round a number or take any text come after those that keep the value.
+    /// The order in which union branches are tried, lowest first. Branches that could round a number or take any text come after those
+    /// that keep the value.
     pub(super) fn rank(&self) -> u8 {
         match self.shape {
             Shape::Primitive(Primitive::Double) => 2,
@@ -21,7 +22,7 @@ impl Node {
         self.naming.is_some() && std::mem::discriminant(&self.shape) == std::mem::discriminant(&other.shape)
     }
 
-    /// Whether its JSON can be a number, a string or both.
+    /// Whether a value of this Avro type can be a JSON number, a string or both.
     fn scalar_types(&self) -> Types {
         match self.shape {
             _ if Logical::of(self).is_some() => Types::NUMBER | Types::STRING,

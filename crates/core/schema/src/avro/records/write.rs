@@ -15,7 +15,7 @@ use crate::value::decimal::Decimal;
 use crate::value::number::as_float;
 use crate::value::{Object, Value};
 
-/// The steps that building the error of a failed attempt is worth.
+/// The cost, in work budget steps, of building the error for a union branch that does not match.
 const STEPS_PER_FAILURE: usize = 32;
 
 pub fn encode(
@@ -65,7 +65,8 @@ struct Encoder<'a> {
     /// Where the record starts in `out`.
     start: usize,
     style: AvroStyle,
-    /// A default has bare union values, which take the first branch that fits, and no logical types.
+    /// Whether a field's default is being encoded. A default has no logical types, and its union values take the first branch that
+    /// fits.
     is_in_default: bool,
     budget: &'a mut Budget,
 }
@@ -211,7 +212,7 @@ impl Encoder<'_> {
             Some((exact.or_else(|| (0..branches.len()).find(has_simple_name))?, inner))
         });
         let bare = bare.into_iter().map(|index| (index, value));
-        // A name that the printer can write always selects its branch.
+        // A branch name in the form that the JSON printer writes always selects that union branch.
         let is_printed_name = wrapped.zip(value.only_member()).is_some_and(|((index, _), (name, _))| {
             node(&index).branch_name() == name && self.schema.may_need_name(branches, index)
         });
@@ -222,7 +223,7 @@ impl Encoder<'_> {
         }
     }
 
-    /// Returns the attempt that fits. If none does, the error is that of the attempt that came furthest.
+    /// Encodes a union value and returns the matching branch. If none matches, returns the error of the branch that got furthest.
     fn union<'v>(&mut self, branches: &[NodeId], value: &'v Value) -> Walked<(usize, &'v Value)> {
         let name_bytes = value.as_object().and_then(|it| it.iter().next()).map_or(0, |(name, _)| name.len());
         self.budget.spend(branches.len() * (1 + name_bytes / 32) / 4).map_err(too_complex)?;
@@ -314,7 +315,7 @@ fn integer(node: &Node, value: &Value) -> Option<i64> {
     }
 }
 
-/// Whether the JSON type of a value is one that the node can take.
+/// Whether the Avro type accepts values of this JSON type.
 fn has_form_of(node: &Node, value: &Value) -> bool {
     use Primitive::{Boolean, Bytes, Double, Float, Int, Long, Null};
     match (&node.shape, value) {

@@ -75,7 +75,7 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// A matching of the shorter list (rows) into the other (columns). Pairs are compared only when they are needed, so
+/// A bipartite matching of the shorter list of subschemas (rows) into the other (columns). Pairs are compared only when needed, so
 /// lists in the same order take linear time.
 struct Matching<'a> {
     rows: &'a [NodeId],
@@ -122,7 +122,7 @@ impl<'a> Matching<'a> {
         Ok(outcome)
     }
 
-    /// Finds a partner for `start`, and moves other rows to other partners if that is needed.
+    /// Matches the subschema `start` with a compatible one of the other schema, and reassigns earlier matches if needed.
     fn add(&mut self, start: usize, comparison: &mut Comparison<'_>) -> Result<bool, Exhausted> {
         // The row through which the breadth-first search reached each column.
         let mut reached_from = BTreeMap::new();
@@ -153,7 +153,7 @@ impl<'a> Matching<'a> {
         Ok(false)
     }
 
-    /// Tries the free columns, starting after the partner of the previous row.
+    /// Looks for a compatible unmatched subschema for `row`, starting after the previous row's match.
     fn free_partner(
         &mut self,
         row: usize,
@@ -171,7 +171,8 @@ impl<'a> Matching<'a> {
         Ok(None)
     }
 
-    /// Why the first free column of the same type does not fit a row, which is likely the change that was made.
+    /// The incompatibilities between subschema `row` and the first unmatched subschema of the same type, which likely show the user's
+    /// change.
     fn closest(&mut self, row: usize, comparison: &mut Comparison<'_>) -> Result<Outcome, Exhausted> {
         for column in self.free_columns.clone() {
             let ids = comparison.resolve(self.ids(row, column))?;

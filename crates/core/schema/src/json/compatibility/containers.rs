@@ -1,4 +1,4 @@
-//! The rules for objects and arrays.
+//! The JSON Schema compatibility rules for objects and arrays.
 //!
 //! A content model is *open* if it allows any undeclared property or item, *closed* if it allows none, and
 //! *partially open* if a schema or a pattern says which.
@@ -11,12 +11,12 @@ use crate::incompatibility::Pair;
 use crate::json::{Additional, ArrayRules, NodeId, ObjectRules, Shape, pattern};
 use crate::limits::Exhausted;
 
-/// The steps that compiling a pattern counts as. It bounds the compiled patterns of one comparison to 200.
+/// The cost of compiling a pattern, in work budget steps. It limits one comparison to 200 compiled patterns.
 const PATTERN_STEPS: usize = 20_000;
 
-/// What an object allows under a name that it does not declare.
+/// An object schema's constraints on a property that it does not declare.
 struct Undeclared {
-    /// The schemas that apply or may apply.
+    /// The subschemas that apply or may apply to the undeclared property.
     schemas: Vec<NodeId>,
     may_be_forbidden: bool,
 }

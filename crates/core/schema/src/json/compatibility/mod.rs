@@ -39,14 +39,14 @@ pub(crate) fn incompatibilities(
     outcome.map_or(Ok(Vec::new()), |list| report::flatten(&comparison.lists, list))
 }
 
-/// The findings for a pair of nodes; `None` if they are compatible.
+/// The incompatibilities of a pair of subschemas; `None` if they are compatible.
 type Outcome = Option<ListId>;
 type Entries<'a> = Vec<Entry<'a>>;
 /// A pair of nodes, and whether it is inside an odd number of `not`.
 type Key = (Pair<NodeId>, bool);
 
 struct Comparison<'a> {
-    /// Swapped inside `not`.
+    /// The reader and writer schemas, which are swapped inside `not`.
     schemas: Pair<&'a JsonSchema>,
     policy: Policy,
     is_negated: bool,
@@ -59,7 +59,7 @@ struct Comparison<'a> {
 }
 
 enum State {
-    /// `is_assumed`: a recursive comparison reached the pair again and took it as compatible.
+    /// The pair of subschemas is being compared. `is_assumed`: recursion reached the pair again and assumed it to be compatible.
     InProgress {
         is_assumed: bool,
     },
@@ -106,7 +106,7 @@ impl<'a> Comparison<'a> {
         if outcome.is_none() {
             self.provisional.push(key);
         } else if matches!(before, Some(State::InProgress { is_assumed: true })) {
-            // The assumption was wrong, so what was concluded from it must be compared again.
+            // A recursive pair of subschemas was wrongly assumed compatible, so discard the results that may depend on it.
             self.provisional.drain(start..).for_each(|key| _ = self.compared.remove(&key));
         }
         Ok(outcome)
@@ -131,7 +131,7 @@ impl<'a> Comparison<'a> {
         Ok(Some(self.lists.len() - 1))
     }
 
-    /// Compares a pair below `step`, and returns whether it is compatible.
+    /// Compares a pair of subschemas under the path segment `step`, and returns whether they are compatible.
     fn compare_below(
         &mut self,
         step: Step<'a>,
@@ -167,7 +167,7 @@ impl<'a> Comparison<'a> {
         Ok(())
     }
 
-    /// The reader may exclude only what the writer excludes, so the roles change.
+    /// Compares two `not` subschemas. The reader may exclude only what the writer excludes, so their roles are swapped.
     fn negations(&mut self, ids: Pair<NodeId>, found: &mut Entries<'a>) -> Result<(), Exhausted> {
         (self.schemas, self.is_negated) = (self.schemas.swapped(), !self.is_negated);
         let outcome = self.compare(ids.swapped())?;
@@ -179,8 +179,8 @@ impl<'a> Comparison<'a> {
     }
 }
 
-/// The findings that exist only because a record may have properties that its schema does not declare, or because
-/// the reader refuses those.
+/// Whether the lenient policy ignores an error type: one that arises only because a record may have undeclared properties, or because
+/// the reader rejects those.
 fn is_lenient_about(kind: &str) -> bool {
     kind.starts_with("ADDITIONAL_PROPERTIES_")
         || kind.starts_with("PROPERTY_")

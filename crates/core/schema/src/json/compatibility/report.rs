@@ -1,5 +1,5 @@
-//! Findings as data, and their sentences. Most findings are made while trying partners in a combination and are
-//! never shown, so the sentences are built last.
+//! JSON Schema incompatibilities and their messages. Most arise while matching the subschemas of a combination and are never shown, so
+//! the messages are built last.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use crate::error::Quoted;
 use crate::incompatibility::{Findings, Pair, READER, WRITER};
 use crate::limits::{Budget, Exhausted, MAX_INCOMPATIBILITIES, MAX_STEPS};
 
-/// A position in the lists of findings. A list is not empty, and it refers only to earlier lists.
+/// The index of a list of incompatibilities. A list is not empty, and it refers only to earlier lists.
 pub type ListId = usize;
 
 pub enum Entry<'a> {
@@ -16,7 +16,7 @@ pub enum Entry<'a> {
     Below(Step<'a>, ListId),
 }
 
-/// A part of a path.
+/// A segment of the path to a subschema.
 #[derive(Clone, Copy)]
 pub enum Step<'a> {
     Here,
@@ -37,16 +37,16 @@ pub enum Problem<'a> {
     },
     /// A keyword is new or stricter.
     Stricter(&'static str),
-    /// A value of an enum or a constant, as JSON.
+    /// The reader lacks this `enum` or `const` value, given as JSON.
     ValueMissing(&'a str),
     Required,
-    /// With the keyword that closes the content model.
+    /// A property or item was added to an open content model. Holds the keyword that would close the model.
     AddedToOpen(&'static str),
     AddedNotCovered,
     Removed,
-    /// The combinators and the numbers of subschemas.
+    /// Two combinations, such as `oneOf`, are incompatible. Holds the keyword and the number of subschemas of each.
     Combination(Pair<(&'static str, usize)>),
-    /// With the findings for the most similar subschema.
+    /// A subschema has no compatible counterpart. Holds the incompatibilities with the most similar one.
     NoPartner(Option<ListId>),
 }
 
@@ -60,7 +60,7 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// The first findings below a list, with their full paths.
+/// Collects the first incompatibilities under `root`, with their full paths.
 pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibility>, Exhausted> {
     let (mut findings, mut budget) = (Findings::default(), Budget::new(MAX_STEPS));
     let mut stack = vec![(Step::Here, lists[root].iter())];
@@ -77,7 +77,7 @@ pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibi
                     path.push_str(&step);
                 }
                 let path = match *kind {
-                    // Confluent reports no path for this kind.
+                    // Confluent reports no path for `SCHEMA_ADDED`.
                     "SCHEMA_ADDED" => "",
                     _ if path == "#" => "#/",
                     _ => &path,
@@ -90,7 +90,7 @@ pub fn flatten(lists: &[Vec<Entry<'_>>], root: ListId) -> Result<Vec<Incompatibi
     Ok(findings.into_vec())
 }
 
-/// The description and the remedy. For a combination they continue with the innermost cause.
+/// The description and remedy of an incompatibility. For a combination such as `oneOf`, they include the innermost cause.
 fn explain<'a>(
     lists: &[Vec<Entry<'a>>],
     mut steps: Vec<Step<'a>>,

@@ -1,4 +1,4 @@
-//! The rules for strings, numbers, enums and constants.
+//! The JSON Schema compatibility rules for strings, numbers, enums and constants.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use crate::incompatibility::Pair;
 use crate::json::{Bounds, NumberRules, Shape, StringRules};
 use crate::limits::{Budget, Exhausted};
 
-/// For the upper and then the lower bound: its keyword, the kind if it is new, and the kind if it is stricter.
+/// For an upper and then a lower bound: its JSON Schema keyword, and the error types for adding and for tightening it.
 pub struct BoundNames([[&'static str; 3]; 2]);
 
 const LENGTH: BoundNames = BoundNames([
@@ -52,7 +52,7 @@ pub fn bounds(names: &BoundNames, bounds: Pair<Bounds>, found: &mut Entries<'_>)
     }
 }
 
-/// Compares two shapes of the same kind that have no subschemas.
+/// Compares two JSON Schema constraints of the same kind that have no subschemas.
 pub fn compare<'a>(
     shapes: Pair<&'a Shape>,
     budget: &mut Budget,
@@ -119,7 +119,8 @@ fn numbers(reader: &NumberRules, writer: &NumberRules, found: &mut Entries<'_>) 
     }
 }
 
-/// Confluent compares the integer parts, and fails if the writer's is 0. Then the exact values decide.
+/// Compares two `multipleOf` values by their integer parts, as Confluent does. If the writer's is 0, where Confluent fails, the exact
+/// values are compared.
 fn multiples(reader: f64, writer: f64) -> Option<&'static str> {
     if reader == writer {
         return None;

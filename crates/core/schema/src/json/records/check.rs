@@ -7,9 +7,9 @@ use crate::record::{Found, Stop, Walked, mismatch, stop, too_complex};
 use crate::value::Value;
 
 pub enum Failure {
-    /// The value does not fit. There is no explanation while a subschema is only being tried.
+    /// The value violates the schema. The error is omitted while a subschema is only being tried.
     Invalid(Option<Stop>),
-    /// No verdict is possible, which `not` and `anyOf` must not turn into a success.
+    /// Validation could not finish, which `not` and `anyOf` must not turn into a success.
     Undecided(Stop),
 }
 
@@ -34,7 +34,7 @@ impl Failure {
 }
 
 impl Validator {
-    /// `text_bytes` is the size of the value's text, which bounds the work.
+    /// Validates a JSON value against the schema. `text_bytes` is the size of the value's text, which bounds the work.
     pub fn check(&self, value: &Value, text_bytes: usize) -> Walked {
         let budget = Budget::for_record(text_bytes, self.nodes.len());
         let mut checker =

@@ -1,5 +1,5 @@
-//! From JSON to rules. Subschemas go through a queue, so neither nesting nor `$ref` causes recursion. A keyword with
-//! a value of the wrong type is ignored; [`crate::Schema::validate`] reports it.
+//! Compiles a JSON Schema into validation rules. Subschemas go through a queue, so neither nesting nor `$ref` causes recursion. A
+//! keyword with a value of the wrong type is ignored; [`crate::Schema::validate`] reports it.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -68,7 +68,7 @@ fn has_dynamic_anchor(schema: &Value, anchor: &str) -> bool {
 struct Compiler<'a> {
     resolver: Resolver<'a>,
     nodes: Vec<Node>,
-    /// It is only used for lookups, so addresses do not affect results.
+    /// The compiled subschemas by the address of their JSON. The map is only used for lookups, so addresses do not affect results.
     by_address: BTreeMap<*const Value, NodeId>,
     queue: Vec<(NodeId, Location<'a>)>,
     resources: BTreeMap<Rc<str>, usize>,
@@ -206,7 +206,7 @@ impl<'a> Keywords<'_, 'a> {
                 types: list.iter().fold(Types::default(), |types, value| types | Types::of(value)),
                 description: format!("{before}{}{after}", first.join(", ")),
             };
-            // A `$ref` can lead into a value, so the same text can be part of many lists.
+            // Charge for the size of the `enum` values: a `$ref` can point into a value, so the same text can be part of many lists.
             self.compiler
                 .budget
                 .spend(values.strings.iter().chain(&values.others).map(String::len).sum::<usize>() / 8)?;
@@ -239,7 +239,7 @@ impl<'a> Keywords<'_, 'a> {
 
     fn count(&self, keyword: &str) -> Option<usize> {
         let Value::Number(digits) = self.get(keyword)? else { return None };
-        // The conversion saturates.
+        // A count above `usize::MAX` saturates.
         digits.parse::<f64>().ok().map(|count| count as usize)
     }
 
@@ -249,7 +249,7 @@ impl<'a> Keywords<'_, 'a> {
         self.rules.extend(min.or(max).map(|_| Rule::Count(types, range)));
     }
 
-    /// A pattern that does not compile becomes a rule that says so.
+    /// Compiles a pattern. An invalid one becomes a rule that rejects records with the reason.
     fn regex(&mut self, pattern: &str) -> Result<Option<Regex>, Exhausted> {
         let compiled = Regex::new(pattern, &mut self.compiler.budget)?;
         let unusable =

@@ -1,4 +1,4 @@
-//! The keywords of arrays and objects.
+//! Validates the JSON Schema keywords of arrays and objects.
 
 use std::collections::BTreeMap;
 

@@ -31,7 +31,7 @@ const MAX_SUBSCHEMAS_PER_COLUMN: usize = 1024;
 
 #[derive(Debug)]
 pub(crate) struct Validator {
-    /// The first is the root.
+    /// The compiled subschemas; the first is the root.
     nodes: Vec<Node>,
     /// The targets of dynamic references, by resource and anchor. `$recursiveAnchor` is the empty anchor.
     dynamic_anchors: BTreeMap<(usize, usize), NodeId>,
@@ -42,9 +42,9 @@ pub(crate) struct Validator {
 
 #[derive(Debug, Default)]
 struct Node {
-    /// The number of its base URI.
+    /// The index of the subschema's base URI.
     resource: usize,
-    /// The type comes first and `Unevaluated` last.
+    /// The subschema's validation rules, with the type first and `Unevaluated` last.
     rules: Vec<Rule>,
 }
 
@@ -58,7 +58,7 @@ enum Rule {
     /// `enum` or `const`.
     Values(Box<Values>),
     Number(Box<NumberRule>),
-    /// Of the characters of a string, the items of an array or the members of an object.
+    /// Bounds on the number of characters of a string, items of an array or members of an object.
     Count(Types, CountRange),
     Pattern(Box<Regex>),
     Items {
@@ -73,14 +73,14 @@ enum Rule {
     UniqueItems,
     Properties(Box<Properties>),
     PropertyNames(NodeId),
-    /// With `when`, only if the object has that member.
+    /// Required properties. With `when`, they are required only if the object has that member.
     Required {
         when: Option<String>,
         names: Vec<String>,
     },
     DependentSchema(String, NodeId),
     Ref(NodeId),
-    /// The anchor, and the target if no resource in the dynamic scope has that anchor.
+    /// A dynamic reference: its anchor, and the target if no resource in the dynamic scope has that anchor.
     DynamicRef(usize, NodeId),
     Combined(Combinator, Vec<NodeId>),
     Not(NodeId),
@@ -89,17 +89,17 @@ enum Rule {
         then: Option<NodeId>,
         otherwise: Option<NodeId>,
     },
-    /// For the items of an array or the members of an object.
+    /// The keyword `unevaluatedItems` or `unevaluatedProperties`.
     Unevaluated(Types, NodeId),
 }
 
 #[derive(Debug)]
 struct Values {
     strings: BTreeSet<String>,
-    /// The [`key`]s of the other values.
+    /// The allowed values that are not strings, each in the canonical form of [`key`].
     others: BTreeSet<String>,
     types: Types,
-    /// For messages.
+    /// The allowed values as shown in error messages.
     description: String,
 }
 
@@ -203,7 +203,8 @@ impl Fields for Validator {
         names.into_iter().map(String::as_str).collect()
     }
 
-    /// Any name passes here, because validation decides on additional properties. A value without a type is text.
+    /// Looks up the property for a column. Any name is accepted, because validation checks additional properties. A property without a
+    /// type is text.
     fn field(&self, owner: NodeId, name: &str) -> Option<FieldInfo> {
         let mut schemas: Vec<NodeId> =
             self.properties(owner).filter_map(|it| it.named.get(name).copied()).collect();

@@ -1,4 +1,4 @@
-//! The keywords that have no subschemas.
+//! Validates the JSON Schema keywords that have no subschemas.
 
 use std::fmt;
 
@@ -28,7 +28,8 @@ impl Checker<'_> {
             Rule::Values(values) => {
                 let is_listed = self.is_listed(values, value)?;
                 self.require(is_listed, || mismatch(&values.description, value))?;
-                // A constant usually tells the alternatives apart, so it outweighs the types that they share.
+                // When ranking failed alternatives for the error message, a matching constant outweighs matching types: it usually
+                // identifies the intended one.
                 self.types_matched += 16;
                 Ok(())
             }

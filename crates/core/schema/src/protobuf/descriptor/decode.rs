@@ -21,7 +21,7 @@ impl From<Malformed> for SchemaError {
     }
 }
 
-/// `None` if the text is not a Protobuf message in base64.
+/// Decodes a `FileDescriptorProto`; `None` if the text is not a Protobuf message in base64.
 pub fn decode(text: &str) -> Option<Result<File, SchemaError>> {
     let bytes =
         STANDARD_NO_PAD.decode(text.trim().trim_end_matches('=')).ok().filter(|bytes| !bytes.is_empty())?;
@@ -95,7 +95,7 @@ fn message_without_nested_messages(descriptor: &Fields<'_>, is_proto3: bool) -> 
     Ok(message)
 }
 
-/// The ranges are in the field `number`, the names in the next one.
+/// Decodes `reserved` statements. The ranges are in the descriptor field `number`, the names in the next one.
 fn reserved(
     descriptor: &Fields<'_>,
     number: u64,
@@ -133,7 +133,7 @@ fn field(descriptor: &Fields<'_>, is_proto3: bool) -> Result<Field, Malformed> {
     })
 }
 
-/// One block for each extended message.
+/// Decodes extensions into one `extend` block for each extended message.
 fn extends(descriptor: &Fields<'_>, number: u64, is_proto3: bool) -> Result<Vec<Extend>, Malformed> {
     let mut extends: Vec<Extend> = Vec::new();
     let mut positions = BTreeMap::new();

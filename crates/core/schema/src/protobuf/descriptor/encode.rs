@@ -112,7 +112,7 @@ impl Encoder<'_> {
         Ok(())
     }
 
-    /// Returns the field, and adds the entry type of a map to `owner`.
+    /// Encodes a field's descriptor. For a map field, also adds the entry type to the message `owner`.
     fn field(
         &mut self,
         scope: &str,
@@ -219,7 +219,7 @@ fn nested_type_field(name: &str, number: i32, label: Label, field_type: u64, typ
     writer
 }
 
-/// `UserTagsEntry` for `user_tags`. The C++ runtime refuses any other name.
+/// The name of a map field's entry type: `UserTagsEntry` for `user_tags`. The C++ runtime rejects any other name.
 fn map_entry_name(field_name: &str) -> String {
     let capitalized = |word: &str| {
         let (first, rest) = word.split_at_checked(1).unwrap_or_default();
@@ -228,7 +228,7 @@ fn map_entry_name(field_name: &str) -> String {
     field_name.split('_').map(capitalized).collect::<String>() + "Entry"
 }
 
-/// `end_offset` is 1 where the end is exclusive (messages) and 0 where it is inclusive (enums).
+/// Encodes a range of numbers. `end_offset` is 1 where the end is exclusive (messages) and 0 where it is inclusive (enums).
 fn range(range: Range, end_offset: i32) -> Writer {
     let mut writer = Writer::default();
     writer.int32(1, range.first);
@@ -236,7 +236,7 @@ fn range(range: Range, end_offset: i32) -> Writer {
     writer
 }
 
-/// The ranges go into the field `number`, the names into the next one.
+/// Encodes `reserved` statements. The ranges go into the descriptor field `number`, the names into the next one.
 fn reserved(statements: &[Vec<Reserved>], number: u64, end_offset: i32, writer: &mut Writer) {
     for item in statements.iter().flatten() {
         match item {

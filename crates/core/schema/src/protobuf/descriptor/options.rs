@@ -5,7 +5,7 @@ use crate::protobuf::ast::{OptionValue, ProtoOption, standard_option};
 
 /// The options of one kind of declaration.
 pub struct Table {
-    /// In the order in which Confluent prints them.
+    /// The name, field number and type of each standard option, in the order in which Confluent prints them.
     standard: &'static [(&'static str, u64, Type)],
     /// The name of the option with Confluent's `Meta`.
     meta: Option<&'static str>,
@@ -14,7 +14,7 @@ pub struct Table {
 enum Type {
     String,
     Bool,
-    /// The number of the first value, and the names.
+    /// An enum option: the number of its first value, and the value names.
     Enum(u64, &'static [&'static str]),
     RepeatedEnum(&'static [&'static str]),
 }

@@ -76,7 +76,7 @@ impl<'a> Fields<'a> {
         self.strings(number).next_back()
     }
 
-    /// An absent message has no fields.
+    /// Reads a nested message. An absent message is read as one without fields.
     pub fn message(&self, number: u64) -> Result<Self, Malformed> {
         Self::read(self.slices(number).next_back().unwrap_or_default())
     }
@@ -127,7 +127,7 @@ impl Writer {
         self.field(number, 2, text.len() as u64, text.as_bytes());
     }
 
-    /// Writes nothing for a message without fields.
+    /// Writes a nested message, unless it has no fields.
     pub fn message(&mut self, number: u64, message: Self) {
         if !message.0.is_empty() {
             let bytes = message.finish();

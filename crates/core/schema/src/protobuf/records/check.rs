@@ -68,7 +68,7 @@ fn check_value(
     }
 }
 
-/// Adds the field to the path. Its index is counted only now, in the valid bytes `before` it.
+/// Adds a field to an error's path. The index in a repeated field is computed only now, from the valid bytes `before` it.
 #[cold]
 fn in_occurrence(stop: Stop, field: &Field, mut before: &[u8]) -> Stop {
     let has_index = matches!(field.cardinality, Cardinality::Repeated { .. } | Cardinality::Map);

@@ -19,7 +19,7 @@ const WELL_KNOWN: [&str; 5] = [
     include_str!("well_known/google_type.proto"),
 ];
 
-/// Also returns the first message.
+/// Compiles the messages of a Protobuf schema, and also returns the id of the first.
 pub fn compile(schema: &ProtobufSchema) -> Result<(Messages, MessageId), SchemaError> {
     let well_known = WELL_KNOWN.map(|text| parse::parse(text).expect("the well-known files parse"));
     let mut index =
@@ -91,7 +91,7 @@ enum Definition<'a> {
 /// All declarations by full name.
 struct Index<'a> {
     types: BTreeMap<String, Declared<'a>>,
-    /// Each with its scope, and whether its file is proto3.
+    /// The `extend` blocks, each with its scope and whether its file is proto3.
     extends: Vec<(String, &'a ast::Extend, bool)>,
     name_bytes: Budget,
 }
@@ -149,7 +149,7 @@ impl<'a> Index<'a> {
 
 struct Compiler<'a> {
     types: &'a BTreeMap<String, Declared<'a>>,
-    /// By the full name of the extended message.
+    /// The `extend` blocks by the full name of the extended message.
     extensions: BTreeMap<&'a str, Vec<(&'a str, &'a ast::Extend, bool)>>,
     result: Messages,
     enum_ids: BTreeMap<&'a str, usize>,
@@ -158,7 +158,7 @@ struct Compiler<'a> {
 }
 
 impl<'a> Compiler<'a> {
-    /// A message is compiled later if it is new.
+    /// The field type for a declared enum or message. A new message is queued for compilation.
     fn kind_of(&mut self, name: &'a str, declared: Declared<'a>) -> Kind {
         if let Definition::Enum(definition) = declared.definition {
             return Kind::Enum(*self.enum_ids.entry(name).or_insert_with(|| {
@@ -380,7 +380,7 @@ fn scalar(type_name: &str, is_proto3: bool) -> Option<Kind> {
     Some(Kind::Integer(Integer { is_signed, is_64_bits: type_name.ends_with("64"), encoding }))
 }
 
-/// `userId` for `user_id`.
+/// Converts a field name to its JSON name: `userId` for `user_id`.
 pub fn camel_case(name: &str) -> String {
     let mut words = name.split('_');
     let mut result = words.next().unwrap_or_default().to_owned();

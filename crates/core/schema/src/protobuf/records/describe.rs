@@ -6,7 +6,7 @@ use crate::protobuf::ast::{OptionValue, ProtoOption};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProtobufMessage {
     pub full_name: String,
-    /// Sorted by number.
+    /// The message's fields, sorted by number.
     pub fields: Vec<ProtobufField>,
 }
 
@@ -16,9 +16,9 @@ pub struct ProtobufField {
     pub number: u64,
     pub label: ProtobufLabel,
     pub field_type: ProtobufType,
-    /// The position and the name of its oneof.
+    /// The position and name of the field's oneof.
     pub oneof: Option<(usize, String)>,
-    /// The `params` of its option `confluent.field_meta`, such as the precision and scale of a decimal.
+    /// The `params` of the field's option `confluent.field_meta`, such as the precision and scale of a decimal.
     pub parameters: Vec<(String, String)>,
 }
 
@@ -26,10 +26,10 @@ pub struct ProtobufField {
 pub enum ProtobufLabel {
     /// The default value cannot be told from an absent field.
     Implicit,
-    /// Also a required field, a member of a oneof, and a message.
+    /// A field with explicit presence: optional, required, a member of a oneof, or a message.
     Optional,
     Repeated,
-    /// The type is a message with the key as its first field and the value as its second.
+    /// A map field. Its type is a message with the key as its first field and the value as its second.
     Map,
 }
 
@@ -51,7 +51,7 @@ pub enum ProtobufType {
     Bool,
     String,
     Bytes,
-    /// The first name of each number.
+    /// An enum, with the first declared name of each number.
     Enum(Vec<(i32, String)>),
     /// A message or a group: a position among the messages.
     Message(usize),

@@ -77,7 +77,7 @@ impl Encoder<'_> {
         Ok(())
     }
 
-    /// For all other fields, `null` means that they are absent.
+    /// Whether JSON `null` is a value of this field. For all other fields, `null` means absent.
     fn has_null_value(self, field: &Field) -> bool {
         match field.kind {
             _ if matches!(field.cardinality, Cardinality::Repeated { .. }) => false,
@@ -218,7 +218,7 @@ fn write_bytes(out: &mut Vec<u8>, number: u64, bytes: &[u8]) -> Walked {
     })
 }
 
-/// Both alphabets, with or without padding.
+/// Decodes standard or URL-safe base64, with or without padding.
 fn base64(value: &Value) -> Walked<Vec<u8>> {
     let standard = value.as_str().map(|text| text.trim_end_matches('=').replace('-', "+").replace('_', "/"));
     standard

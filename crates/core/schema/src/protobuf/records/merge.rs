@@ -18,13 +18,13 @@ pub struct Versions<T> {
     pub edited: T,
 }
 
-/// One tag with its value.
+/// One occurrence of a Protobuf field: its tag and value.
 #[derive(Clone, Copy, PartialEq)]
 struct Occurrence<'a> {
     number: u64,
     wire_type: WireType,
     bytes: &'a [u8],
-    /// Without the tag and the length.
+    /// The field's bytes without the tag and the length.
     content: &'a [u8],
 }
 
@@ -48,7 +48,7 @@ impl<'a> ByNumber<'a> {
     }
 }
 
-/// The recursion is as deep as the edited message, which the encoder has limited.
+/// Merges an edit into a message's original bytes. The recursion is as deep as the edited message, which the encoder has limited.
 pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> Walked<Vec<u8>> {
     if versions.edited == versions.unedited {
         return Ok(versions.original.to_vec());
@@ -76,7 +76,7 @@ pub fn merge(messages: &Messages, id: MessageId, versions: Versions<&[u8]>) -> W
         let is_repeated = matches!(field.cardinality, Cardinality::Repeated { .. } | Cardinality::Map);
         let merged = match (&field.kind, type_in_any) {
             (Kind::Bytes, Some(id)) => merge_nested(messages, id, values, &mut out),
-            // Also a member of a oneof that a later one had replaced.
+            // Drop a field that the edited message lacks, including a oneof member that a later one had replaced.
             _ if values.edited.is_empty() => Ok(()),
             _ if values.edited == values.unedited => {
                 copy(values.original, &mut out);

@@ -49,7 +49,7 @@ pub(crate) struct Messages {
 #[derive(Debug, Default)]
 struct Message {
     full_name: String,
-    /// Sorted by number.
+    /// The message's fields, sorted by number.
     fields: Vec<Field>,
     /// Positions in `fields`, by declared name and by JSON name.
     by_name: BTreeMap<String, usize>,
@@ -74,9 +74,9 @@ struct Field {
     number: u64,
     kind: Kind,
     cardinality: Cardinality,
-    /// The position of its oneof in the message.
+    /// The position of the field's oneof in the message.
     oneof: Option<usize>,
-    /// The `params` of its option `confluent.field_meta`.
+    /// The `params` of the field's option `confluent.field_meta`.
     parameters: Vec<(String, String)>,
 }
 
@@ -89,7 +89,7 @@ enum Cardinality {
     Repeated {
         is_packed: bool,
     },
-    /// The kind is the entry type, with the key as its first field and the value as its second.
+    /// A map field. Its type is the entry message, with the key as its first field and the value as its second.
     Map,
 }
 
@@ -128,7 +128,7 @@ enum Encoding {
 #[derive(Debug)]
 struct Enum {
     full_name: String,
-    /// The first name of each number.
+    /// The first declared name of each enum number.
     names: BTreeMap<i32, String>,
     numbers: BTreeMap<String, i32>,
     /// The enums of proto2 have no values but the declared ones.
@@ -181,7 +181,7 @@ impl Messages {
         indexes
     }
 
-    /// Follows one message index.
+    /// Resolves one message index of Confluent's framing within `parent`, or at the top level.
     pub fn declared_in(&self, parent: Option<MessageId>, index: usize) -> Walked<MessageId> {
         let declared = parent.map_or(&self.top_level, |parent| &self.messages[parent].nested);
         declared.get(index).copied().ok_or_else(|| {
@@ -199,7 +199,7 @@ impl Messages {
         self.by_name.get(url.rsplit_once('/')?.1).copied()
     }
 
-    /// The JSON types that the text of a cell is converted to. Numbers are also read from strings.
+    /// The JSON types to which a CSV cell is converted for a field type. Numbers are also read from strings.
     fn cell_types(&self, kind: &Kind) -> Types {
         match kind {
             Kind::Bool => Types::BOOLEAN,

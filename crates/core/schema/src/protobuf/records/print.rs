@@ -1,4 +1,4 @@
-//! From a record to JSON.
+//! Converts a Protobuf record to JSON.
 //!
 //! A field can occur anywhere in a message and more than once, so the occurrences are sorted before they are printed:
 //! those of a repeated field are concatenated, those of a message are merged, and otherwise the last one counts.
@@ -137,7 +137,7 @@ impl Printer<'_> {
         }
     }
 
-    /// A key that occurs again keeps its position and gets the later value.
+    /// Prints a map field. A repeated key keeps its position and gets the later value.
     fn map(&mut self, entry: &Message, entries: &[Raw<'_>], depth: usize) -> Walked {
         let (mut members, mut positions) = (Vec::new(), BTreeMap::new());
         for bytes in entries {
@@ -171,7 +171,7 @@ impl Printer<'_> {
 
     fn scalar(&mut self, kind: &Kind, Raw { bits, bytes }: Raw<'_>) -> Walked {
         match kind {
-            // In quotes, because JavaScript would round them.
+            // 64-bit integers are quoted, because JavaScript would round them.
             Kind::Integer(integer) if integer.is_64_bits => {
                 self.out.put(format_args!("\"{}\"", integer.decode(bits)))
             }
@@ -192,7 +192,8 @@ impl Printer<'_> {
         }
     }
 
-    /// The mapping has no form for a type that the schema does not know. Its bytes appear as `value`, in base64.
+    /// Prints an `Any`. The JSON mapping has no form for a type that the schema does not know, so its bytes appear as `value`, in
+    /// base64.
     fn any(&mut self, url: &[u8], content: Raw<'_>, depth: usize) -> Walked {
         if url.is_empty() && content.bytes.is_empty() {
             return self.out.put("{}");

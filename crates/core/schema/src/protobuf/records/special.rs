@@ -3,7 +3,7 @@
 use super::compile::camel_case;
 use crate::record::time::{self, SECOND};
 
-/// About 10,000 years.
+/// The largest Protobuf `Duration`: about 10,000 years.
 const MAX_DURATION_SECONDS: i128 = 315_576_000_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,7 +38,7 @@ pub fn print_timestamp(seconds: i128, nanos: i128) -> Option<String> {
         .map(|text| text + "Z")
 }
 
-/// Returns seconds and nanoseconds. A time without an offset is in UTC.
+/// Parses a timestamp into seconds and nanoseconds. A time without an offset is in UTC.
 pub fn parse_timestamp(text: &str) -> Option<(i128, i128)> {
     let (written, offset) = time::parse_date_time(text)?;
     let nanos = written - offset.unwrap_or(0);
@@ -59,7 +59,7 @@ pub fn parse_duration(text: &str) -> Option<(i128, i128)> {
     (seconds <= MAX_DURATION_SECONDS).then_some((sign * seconds, sign * nanos))
 }
 
-/// `None` if the JSON form of a path would be read as another path.
+/// Converts a `FieldMask` path to its JSON form; `None` if that would be read back as another path.
 pub fn print_mask_path(path: &str) -> Option<String> {
     Some(camel_case(path)).filter(|printed| !path.contains(',') && parse_mask_path(printed) == path)
 }

@@ -36,7 +36,7 @@ impl Integer {
         }
     }
 
-    /// `None` if the number is outside the type.
+    /// Encodes an integer for the wire; `None` if it is outside the type's range.
     pub fn encode(self, number: i128) -> Option<u64> {
         let bits = if self.encoding == Encoding::Zigzag { to_zigzag(number as i64) } else { number as u64 };
         (self.decode(bits) == number).then_some(bits)

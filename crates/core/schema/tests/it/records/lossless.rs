@@ -151,7 +151,7 @@ const PROTOBUF_FIELDS: [&str; 6] = [
     "google.protobuf.Any any = 7;",
 ];
 
-/// Also collects the JSON pointers of the fields `n`.
+/// Generates a random message as JSON, and collects the JSON pointers of its fields named `n`.
 fn random_message(random: &mut Random, path: &str, depth: usize, pointers: &mut Vec<String>) -> Value {
     pointers.push(format!("{path}/n"));
     let mut message =

@@ -22,7 +22,7 @@ pub fn in_style(codec: &RecordCodec, avro_style: AvroStyle) -> RecordCodec {
     codec.clone().with_options(JsonOptions { avro_style, ..JsonOptions::default() })
 }
 
-/// Also checks that the output is appended, and that an error leaves none.
+/// Converts a record to JSON, and checks that the output is appended and that an error leaves none.
 pub fn to_json(codec: &RecordCodec, record: &[u8]) -> Result<String, RecordError> {
     let mut out = "[".to_owned();
     let result = codec.to_json(record, &mut out);
@@ -30,7 +30,7 @@ pub fn to_json(codec: &RecordCodec, record: &[u8]) -> Result<String, RecordError
     result.map(|()| out.split_off(1))
 }
 
-/// Also checks that the output is appended and valid, and that an error leaves none.
+/// Encodes JSON as a record, and checks that the output is appended and valid and that an error leaves none.
 pub fn from_json(codec: &RecordCodec, text: &str) -> Result<Vec<u8>, RecordError> {
     let mut out = vec![7];
     let result = codec.from_json(text, &mut out);

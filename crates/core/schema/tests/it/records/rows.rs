@@ -1,4 +1,4 @@
-//! Rows of text cells.
+//! Tests of encoding rows of text cells, such as CSV, as records.
 
 use headwater_schema::SchemaType::{Avro, Json, Protobuf};
 use headwater_schema::{DecimalSeparator, RecordCodec};

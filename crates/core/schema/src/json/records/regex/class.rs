@@ -10,7 +10,7 @@ impl Class {
         Self(ClassUnicode::new(ranges.into_iter().map(|(first, last)| ClassUnicodeRange::new(first, last))))
     }
 
-    /// Everything but line terminators.
+    /// The character class of `.`: everything but line terminators.
     pub fn dot() -> Self {
         Self::of([('\n', '\n'), ('\r', '\r'), ('\u{2028}', '\u{2029}')]).negated_if(true)
     }

@@ -30,7 +30,8 @@ impl Matcher<'_> {
                     Instruction::Run { min, max, .. } => {
                         let is_first = entries[at].is_empty();
                         active_runs.extend(is_first.then_some(at));
-                        // Without a maximum, the first path can do all that later ones can.
+                        // In a repetition without a maximum, the earliest path matches everything that later ones can, so only it is
+                        // kept.
                         entries[at].extend((is_first || max != usize::MAX).then_some(index));
                         reached.extend((min == 0).then_some(at + 1));
                     }

@@ -25,7 +25,7 @@ pub struct Regex {
     has_backreference: bool,
 }
 
-/// Jumps are relative, so that a piece of a program can be copied.
+/// An instruction of a compiled regex. Jumps are relative, so that part of a program can be copied.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Instruction {
     /// From `min` to `max` characters of a class, as many as possible.
@@ -34,21 +34,21 @@ enum Instruction {
         min: usize,
         max: usize,
     },
-    /// Tries the first target, then the second.
+    /// Tries the first jump target, and the second on backtracking.
     Split(isize, isize),
     Jump(isize),
-    /// Stores the position in a slot.
+    /// Saves the current text position in a slot.
     Save(usize),
     /// Fails if the position is the one in a slot, which ends a loop over an empty match.
     Progress(usize),
-    /// The text between the positions in this slot and the next.
+    /// Matches a captured group again: the text between the positions in this slot and the next.
     Backreference(usize),
     Start,
     End,
     /// Java's `\Z`: the end, or before a line terminator at the end.
     EndOfLastLine,
     WordBoundary(bool),
-    /// Its program follows, and `length` leads past it.
+    /// A lookahead or lookbehind. Its instructions follow, and a jump by `length` skips them.
     Look {
         is_behind: bool,
         is_negated: bool,
@@ -58,7 +58,7 @@ enum Instruction {
 }
 
 impl Regex {
-    /// The inner error says what is wrong with the pattern.
+    /// Compiles a pattern. The inner error describes a syntax error.
     pub fn new(pattern: &str, budget: &mut Budget) -> Result<Result<Self, &'static str>, Exhausted> {
         parse::parse(pattern, budget)
     }
@@ -85,7 +85,7 @@ impl Regex {
     }
 }
 
-/// What to do when the current path fails.
+/// An entry of the backtracking stack, applied when the current match attempt fails.
 enum Pending {
     /// Continue at an instruction from `position`, and after that from each position back to `last`.
     Retry {
@@ -160,14 +160,15 @@ impl Matcher<'_> {
         None
     }
 
-    /// Notes that a run which ends at `position` can give back a character, unless that is its `last` possible end.
+    /// Adds a backtracking point that shortens the repetition ending at `position` by one character, unless that is its `last` possible
+    /// end.
     fn retry_shorter(&mut self, at: usize, position: usize, last: usize, is_backward: bool) {
         if let Some((_, position)) = self.step(position, !is_backward).filter(|_| position != last) {
             self.pending.push(Pending::Retry { at, position, last });
         }
     }
 
-    /// The next instruction and position, or `None` if this path fails.
+    /// Executes one regex instruction. Returns the next instruction and text position, or `None` if it does not match.
     fn execute(
         &mut self,
         at: usize,
@@ -219,7 +220,7 @@ impl Matcher<'_> {
         })
     }
 
-    /// Executes a `Run`, and returns where it ends.
+    /// Matches a repeated character class, and returns the end position.
     fn characters(
         &mut self,
         next: usize,

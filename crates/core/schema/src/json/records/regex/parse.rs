@@ -8,7 +8,7 @@ use super::{Instruction, Regex};
 use crate::limits::{Budget, Exhausted};
 
 const MAX_NESTING: usize = 32;
-/// The steps that looking up a Unicode property is worth.
+/// The cost of looking up a Unicode property, in work budget steps.
 const STEPS_PER_PROPERTY: usize = 1000;
 
 type Program = Vec<Instruction>;
@@ -86,7 +86,7 @@ impl<'a> Parser<'a> {
         Ok(text)
     }
 
-    /// Saturates.
+    /// Parses a decimal number, saturating on overflow.
     fn number(&mut self) -> Option<usize> {
         let (digits, rest) = self.rest.split_at(self.rest.bytes().take_while(u8::is_ascii_digit).count());
         self.rest = rest;
@@ -181,7 +181,7 @@ impl<'a> Parser<'a> {
         if self.eat(")") { Ok(program) } else { Err("a '(' is not closed".into()) }
     }
 
-    /// `{2}`, `{2,}` or `{2,5}`.
+    /// Parses a repetition count: `{2}`, `{2,}` or `{2,5}`.
     fn counts(&mut self) -> Option<(usize, usize)> {
         let min = self.eat("{").then(|| self.number())??;
         let max = if self.eat(",") { self.number().unwrap_or(usize::MAX) } else { min };
