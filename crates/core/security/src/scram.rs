@@ -132,7 +132,7 @@ pub fn salt(random: &[u8]) -> Vec<u8> {
     random.iter().map(|byte| b"0123456789abcdefghijklmnopqrstuvwxyz"[usize::from(*byte) % 36]).collect()
 }
 
-/// `n,[a=AUTHORIZED],[m=…,]n=USER,r=NONCE[,extensions]`
+/// The SCRAM client-first message: `n,[a=AUTHORIZED],[m=…,]n=USER,r=NONCE[,extensions]`.
 struct ClientFirst<'a> {
     authorized: &'a str,
     user: &'a str,

@@ -35,7 +35,7 @@ pub fn command(
     }
 }
 
-/// The option that names a resource.
+/// The `kafka-acls` option that selects a resource.
 fn about(kind: AclResourceType, name: &str) -> String {
     let option = match kind {
         AclResourceType::Topic => "topic",

@@ -19,7 +19,7 @@ pub fn group(name: &str) -> Principal {
     Principal { kind: GROUP.into(), name: name.to_owned().into() }
 }
 
-/// What ACLs and `super.users` are matched against.
+/// A client's identity, against which ACLs and `super.users` are matched.
 pub trait Identity: Copy {
     /// Whether this is one of the client's principals.
     fn is(self, principal: &Principal) -> bool;

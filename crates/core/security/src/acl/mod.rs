@@ -46,7 +46,7 @@ pub struct StandardAuthorizer(pub AuthorizerConfig);
 pub enum Rule<'a> {
     /// The principal is a super user.
     SuperUser,
-    /// This ACL decided.
+    /// This ACL allowed or denied the request.
     Acl(&'a AclBinding),
     /// The resource has ACLs, but none matches the request.
     NoMatchingAcl,
@@ -113,7 +113,7 @@ impl StandardAuthorizer {
             }
             match acl.entry.permission_type {
                 AclPermissionType::Allow => allowing = allowing.or(Some(acl)),
-                // Every other permission denies, as in Kafka.
+                // Every permission type other than ALLOW denies, as in Kafka.
                 _ => return Rule::Acl(acl),
             }
         }

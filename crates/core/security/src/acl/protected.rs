@@ -17,7 +17,7 @@ use super::{Identity, Rule, StandardAuthorizer, matching};
 pub struct NameList(Vec<String>);
 
 impl NameList {
-    /// Reads entries that are separated by commas.
+    /// Parses a comma-separated list of resource names and prefixes.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         Self(text.split(',').map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect())
@@ -35,21 +35,21 @@ impl NameList {
 pub struct ProtectedResources(Vec<(AclResourceType, NameList)>);
 
 impl ProtectedResources {
-    /// The setting for each resource type.
+    /// The setting that lists the protected resources of each resource type.
     pub const SETTINGS: [(AclResourceType, &str); 3] = [
         (AclResourceType::Topic, "headwater.acl.protected.topics"),
         (AclResourceType::Group, "headwater.acl.protected.groups"),
         (AclResourceType::TransactionalId, "headwater.acl.protected.transactional.ids"),
     ];
 
-    /// Reads the settings through a function that returns the value of one.
+    /// Reads the `headwater.acl.protected.*` settings through the lookup function `value`.
     #[must_use]
     pub fn read<'a>(value: impl Fn(&str) -> Option<&'a str>) -> Self {
         let list = |(kind, setting)| Some((kind, NameList::parse(value(setting)?)));
         Self(Self::SETTINGS.into_iter().filter_map(list).collect())
     }
 
-    /// Reads the settings of a node.
+    /// Reads the protected resources from a node's configuration.
     #[must_use]
     pub fn of_node(config: &NodeConfig) -> Self {
         Self::read(|setting| config.file_texts().get(setting).map(String::as_str))
