@@ -21,7 +21,7 @@ pub struct SessionKey {
     pub member: Arc<str>,
 }
 
-/// What a ShareFetch request says about its session.
+/// The share session fields of a ShareFetch request.
 #[derive(Clone, Copy, Debug)]
 pub struct SessionFetch<'a> {
     pub key: &'a SessionKey,
@@ -37,7 +37,7 @@ pub struct SessionFetch<'a> {
 struct Session {
     next_epoch: i32,
     connection: u64,
-    /// Each with whether the next response must list it even without records.
+    /// The session's partitions, each with whether the next response must list it even without records.
     partitions: BTreeMap<TopicIdPartition, bool>,
 }
 

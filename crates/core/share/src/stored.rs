@@ -12,7 +12,7 @@ use headwater_protocol::share::{share_snapshot_value, share_update_value};
 pub mod delivery_state {
     pub const AVAILABLE: i8 = 0;
     pub const ACKNOWLEDGED: i8 = 2;
-    /// Kafka 4.4 stores it while it writes a dead letter. It is read, but never written: 4.3 cannot get past it.
+    /// The state that Kafka 4.4 stores while it writes a dead letter. It is read, but never written: Kafka 4.3 cannot advance past it.
     pub const ARCHIVING: i8 = 3;
     pub const ARCHIVED: i8 = 4;
 }
@@ -54,17 +54,18 @@ macro_rules! convert {
 
 convert!(read_response, write_request, share_snapshot_value, share_update_value);
 
-/// What a share partition stores with one WriteShareGroupState.
+/// The state that a share partition stores with one WriteShareGroupState.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateWrite {
-    /// −1 keeps the stored one.
+    /// The new start offset; −1 keeps the stored one.
     pub start_offset: Offset,
     /// Finished offsets at or above the start offset, including those of this write; −1 if unknown.
     pub delivery_complete_count: i32,
     pub batches: Vec<StateBatch>,
 }
 
-/// Of two overlapping batches the greater rank wins, whichever was written first.
+/// The precedence of a state batch: by delivery count, then state. Of two overlapping batches the greater wins, whichever was written
+/// first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     delivery_count: i16,

@@ -29,15 +29,15 @@ const fn invalid_state(message: &'static str) -> ShareError {
     ShareError::new(ErrorCode::InvalidRecordState, message)
 }
 
-/// What a consumer says about an offset.
+/// A share consumer's acknowledgement of an offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AcknowledgeType {
-    /// It has no record: a transaction marker, or removed by compaction.
+    /// The offset has no data record: it is a transaction marker, or was removed by compaction.
     Gap = 0,
     Accept = 1,
     Release = 2,
     Reject = 3,
-    /// Extends the lock, and stores nothing.
+    /// Extends the acquisition lock without writing share state.
     Renew = 4,
 }
 
@@ -73,7 +73,7 @@ macro_rules! convert {
 convert!(share_fetch_request, share_acknowledge_request);
 
 impl Acknowledgement {
-    /// Runs of offsets with the same type. The acknowledgement is valid, and ends below the end offset.
+    /// Splits an acknowledgement into ranges of offsets with the same type. It must be valid, and end below the end offset.
     fn runs(&self) -> impl Iterator<Item = (Span, AcknowledgeType)> {
         let mut first = self.first_offset.0;
         self.types.chunk_by(|a, b| a == b).map(move |run| {
@@ -87,7 +87,7 @@ impl Acknowledgement {
 /// Checks the form of one partition's acknowledgements. `supports_renew` follows from the request's version.
 ///
 /// # Errors
-/// `InvalidRequest`, for that partition.
+/// `InvalidRequest`, as a partition-level error.
 pub fn validate_acknowledgements(
     acknowledgements: &[Acknowledgement],
     supports_renew: bool,

@@ -1,4 +1,4 @@
-//! Fetches: reading the log into the window, and locking records for a member.
+//! Share fetches: tracking new offsets of the log, and acquiring records for a member.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ pub enum AcquireMode {
 }
 
 impl AcquireMode {
-    /// From the field `ShareAcquireMode`.
+    /// Parses the request field `ShareAcquireMode`.
     #[must_use]
     pub fn from_id(id: i8) -> Option<Self> {
         match id {
@@ -31,7 +31,7 @@ impl AcquireMode {
     }
 }
 
-/// What a ShareFetch request asks of one partition.
+/// The parameters of a ShareFetch request for one partition.
 #[derive(Clone, Debug)]
 pub struct AcquireRequest {
     pub member: Arc<str>,
@@ -41,11 +41,11 @@ pub struct AcquireRequest {
     pub batch_size: i32,
 }
 
-/// What one fetch takes of one in-flight batch.
+/// The records that one fetch acquires from one in-flight batch.
 struct Selection {
     /// Offsets, with their delivery count before this delivery.
     spans: Vec<(Span, i16)>,
-    /// They have failed often, and are delivered without other records.
+    /// Whether the selected records have failed often, and so are delivered without other records.
     throttled: bool,
 }
 
@@ -147,7 +147,7 @@ impl SharePartition {
         }
     }
 
-    /// Takes the offsets `span` of a batch into the window, and returns how far they may be acquired.
+    /// Starts tracking the offsets `span` of a record batch, and returns the offset up to which they may be acquired.
     fn read_batch(&mut self, now: Now, span: Span, batch: &LogBatch) -> i64 {
         // Kafka's window is rounded up to the end of a batch. The limit on unfinished records is exact: it bounds the stored state.
         let end = match self.window_space() {
@@ -168,7 +168,7 @@ impl SharePartition {
                 self.ranges.push(end, Phase::Available, 0);
                 self.inspect(now, from.max(span.start)..end, records);
             }
-            // The configuration changed after the log was read.
+            // Keys or delivery times are needed but were not read: the group's configuration changed after the log read.
             (Some(from), None) => return from,
         }
         end

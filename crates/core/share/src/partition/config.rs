@@ -18,7 +18,7 @@ impl Backoff {
     }
 }
 
-/// The default is Apache Kafka's, without extensions.
+/// The settings of a share partition. The defaults are Apache Kafka's, without extensions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartitionConfig {
     /// `share.record.lock.duration.ms`.
@@ -37,7 +37,8 @@ pub struct PartitionConfig {
     pub deliver_at: bool,
     /// Rejected and exhausted records go to a dead-letter topic before they are archived.
     pub dead_letters: bool,
-    /// If records can wait: how many may be waiting or in flight. At this limit no further record is read from the log.
+    /// With back-off, key ordering or delivery times: the limit on waiting and in-flight records. At this limit no further record is
+    /// read from the log.
     pub max_unfinished_records: u32,
 }
 

@@ -1,4 +1,4 @@
-//! What a share partition learns from the log of its topic partition.
+//! The batch and record metadata that a share partition needs from the log of its topic partition.
 
 use headwater_base::Offset;
 
@@ -18,24 +18,24 @@ pub struct FetchPosition {
 pub struct LogBatch {
     pub base_offset: Offset,
     pub last_offset: Offset,
-    /// It belongs to an aborted transaction, and the group reads with `read_committed`.
+    /// Whether the batch belongs to an aborted transaction and the group reads with `read_committed`.
     pub aborted: bool,
-    /// Its data records in ascending order, where [`FetchPosition::inspect_from`] asks for them. Offsets that are not listed, such as
-    /// that of a transaction marker, are archived without a delivery.
+    /// The batch's data records in ascending order, if [`FetchPosition::inspect_from`] requires them. Offsets that are not listed, such
+    /// as that of a transaction marker, are archived without a delivery.
     pub records: Option<Vec<RecordInfo>>,
 }
 
-/// What decides when a record may be delivered.
+/// The key hash and delivery time of a record, which determine when it may be delivered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecordInfo {
     pub offset: Offset,
-    /// From [`key_hash`]; `None` for a null key.
+    /// The record's [`key_hash`]; `None` for a null key.
     pub key_hash: Option<u64>,
-    /// From [`parse_deliver_at`].
+    /// The record's earliest delivery time, from [`parse_deliver_at`].
     pub deliver_at_ms: Option<i64>,
 }
 
-/// FNV-1a. The hash is never stored, and a collision only makes one key wait for another.
+/// Hashes a record key with FNV-1a. The hash is never stored, and a collision only makes one key wait for another.
 #[must_use]
 pub fn key_hash(key: &[u8]) -> u64 {
     key.iter()

@@ -31,27 +31,27 @@ use crate::stored::{MergedBatches, StateBatch, delivery_state};
 /// While a record waits for its delivery time, the wall clock is checked at least this often: it may be set forward.
 const WALL_CLOCK_CHECK_MS: i64 = 1_000;
 
-/// The time of a step.
+/// The clock readings for one operation on a share partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Now {
-    /// For locks and back-off.
+    /// The monotonic time, for acquisition locks and back-off.
     pub monotonic_ms: i64,
-    /// For delivery times.
+    /// The wall-clock time, for scheduled deliveries.
     pub wall_ms: i64,
 }
 
-/// Values for metrics. The last three only grow.
+/// The metrics of a share partition. The last three fields are counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PartitionStats {
     pub start_offset: Offset,
     /// The first offset that has not been read from the log.
     pub end_offset: Offset,
-    /// Acquired, or with an acknowledgement that is being stored.
+    /// The number of records that are acquired, or whose acknowledgement is being stored.
     pub locked_records: i64,
-    /// Read from the log and waiting for a consumer, a time, or an earlier record of their key.
+    /// The number of records read from the log that wait for a consumer, a time, or an earlier record of their key.
     pub waiting_records: i64,
     pub dead_letters_due: i64,
-    /// Accepted or archived above the start offset.
+    /// The number of accepted or archived records above the start offset.
     pub finished_records: i64,
     /// No further record is read from the log until one is finished.
     pub window_full: bool,
@@ -117,7 +117,8 @@ impl SharePartition {
         partition
     }
 
-    /// What the next [`Self::load`] on this broker needs in order not to start back-offs again; `None` if it would start none.
+    /// The running redelivery back-offs, so that the next [`Self::load`] on this broker need not restart them; `None` if it would start
+    /// none.
     #[must_use]
     pub fn backoffs(&self) -> Option<Backoffs> {
         let mut ranges = self.ranges.overlapping(self.ranges.start()..self.ranges.end());
@@ -253,7 +254,7 @@ impl SharePartition {
     }
 }
 
-/// The phase of a record whose release is stored.
+/// The delivery state of a record once its release is stored.
 fn released_phase(config: &PartitionConfig, now: Now, delivery_count: i16) -> Phase {
     match config.backoff.filter(|_| delivery_count > 0) {
         Some(backoff) => {

@@ -15,7 +15,7 @@ pub(super) struct Lock {
     pub deadline_ms: i64,
 }
 
-/// What a record becomes when its write is committed.
+/// The state that a record enters when its share state write is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     Released,
@@ -25,24 +25,25 @@ pub(super) enum Outcome {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// It can be acquired, unless an earlier record has the same key.
+    /// The record can be acquired, unless an earlier record has the same key.
     Available,
-    /// Released, and available at this monotonic time.
+    /// The record was released, and becomes available at this monotonic time.
     BackingOff {
         until_ms: i64,
     },
-    /// Available at this time of the wall clock.
+    /// The record becomes available at this wall-clock time.
     Scheduled {
         wall_ms: i64,
     },
     Acquired(Lock),
-    /// Neither free nor done until its write is committed. If the write fails, it returns to its lock; without one it is written again.
+    /// The record's new state is being written. If the write fails, the record returns to its acquisition lock; without a lock the
+    /// write is retried.
     Storing {
         outcome: Outcome,
         lock: Option<Lock>,
     },
     DeadLetterDue(DeadLetterCause),
-    /// Accepted or archived.
+    /// The record was accepted or archived.
     Finished,
 }
 
@@ -53,27 +54,28 @@ pub(super) struct OffsetRange {
     pub delivery_count: i16,
     /// The offsets that were first acquired together with these (Kafka's `InFlightBatch`). Redeliveries are throttled within it.
     pub in_flight_batch: Span,
-    /// With ordering by key; the range then has one offset.
+    /// The hash of the record's key, with ordering by key. The range then has one offset.
     pub key_hash: Option<u64>,
 }
 
-/// Numbers of offsets, by phase.
+/// The numbers of offsets by delivery state.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Counts {
-    /// Acquired, or with an acknowledgement that is being stored.
+    /// The number of offsets that are acquired, or whose acknowledgement is being stored.
     pub locked: i64,
     pub dead_letters_due: i64,
     pub finished: i64,
 }
 
-/// The ranges are contiguous, and the first is never finished. The indexes name a range by its first offset.
+/// A share partition's offset ranges. They are contiguous, and the first is never finished. The indexes identify a range by its first
+/// offset.
 #[derive(Debug, Default)]
 pub(super) struct Ranges {
     start: i64,
     end: i64,
     ranges: BTreeMap<i64, OffsetRange>,
     counts: Counts,
-    /// Available, and not preceded by an unfinished record of the same key.
+    /// The offset ranges that are available, and not preceded by an unfinished record of the same key.
     deliverable: BTreeSet<i64>,
     /// Ends of locks and back-offs, in monotonic time.
     deadlines: BTreeSet<(i64, i64)>,
@@ -157,7 +159,7 @@ impl Ranges {
     pub(super) fn update(&mut self, span: Span, mut change: impl FnMut(Span, &mut OffsetRange)) {
         let mut offset = span.start;
         loop {
-            // Finished ranges are joined and removed on the way, so each step starts afresh.
+            // Finished offset ranges are merged and removed during the loop, so each iteration looks its range up again.
             offset = offset.max(self.start);
             if offset >= span.end.min(self.end) {
                 return;
@@ -285,7 +287,7 @@ impl Ranges {
         self.ranges.insert(first, range);
     }
 
-    /// The range keeps its place among the records of its key.
+    /// Removes an offset range, but keeps its position in the delivery order of its key.
     fn remove(&mut self, first: i64) -> OffsetRange {
         let range = self.ranges.remove(&first).expect("a range starts here");
         match range.phase {

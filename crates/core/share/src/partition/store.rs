@@ -1,4 +1,4 @@
-//! What a share partition writes: dead letters first, then its state.
+//! The writes of a share partition: dead letters first, then its state.
 //!
 //! One state write is in flight at a time, and all changes that arrive meanwhile share the next one. So writes cannot overtake each
 //! other, the stored count of finished records is exact, and many consumers cost few records in `__share_group_state`.
@@ -19,7 +19,7 @@ const RETRY_DELAY_MS: i64 = 1_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AckTicket(u64);
 
-/// What the driver does for a share partition.
+/// The I/O that the broker performs for a share partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     /// Send WriteShareGroupState, then call [`SharePartition::write_completed`].
@@ -56,7 +56,7 @@ impl DeadLetterCause {
     }
 }
 
-/// Changes that are stored together. Retention may remove their offsets at any time.
+/// Record state changes that are stored together. Retention may remove their offsets at any time.
 #[derive(Debug, Default)]
 pub(super) struct Transition {
     pub ticket: Option<AckTicket>,
@@ -66,12 +66,12 @@ pub(super) struct Transition {
     pub dead_letters: Vec<Span>,
 }
 
-/// Transitions that wait for one kind of write.
+/// The record state changes that wait for a dead-letter write or for a share state write.
 #[derive(Debug, Default)]
 struct Queue {
     waiting: Vec<Transition>,
     in_flight: Option<Vec<Transition>>,
-    /// Set after a failure.
+    /// The time at which a failed write is retried.
     retry_at_ms: Option<i64>,
 }
 
@@ -88,7 +88,8 @@ pub(super) struct Outbox {
 }
 
 impl Outbox {
-    /// While dead letters cannot be written, the rest of a transition and its response do not wait for them.
+    /// Queues record state changes for writing. While dead letters cannot be written, the other changes and the response do not wait
+    /// for them.
     pub(super) fn submit(&mut self, mut transition: Transition) {
         if transition.dead_letters.is_empty() {
             return self.submit_state(transition);
@@ -118,7 +119,7 @@ impl Outbox {
         ticket
     }
 
-    /// Adds a change to the next write.
+    /// Adds a delivery state change to the next share state write.
     pub(super) fn note(&mut self, span: Span, delivery_state: i8, delivery_count: i16) {
         self.noted.merge(state_batch(span, delivery_state, delivery_count));
         self.submit_state(Transition::default());
@@ -157,7 +158,7 @@ impl Queue {
 }
 
 impl SharePartition {
-    /// The next thing to do, if any.
+    /// The next write or response for the broker to perform, if any.
     pub fn next_action(&mut self) -> Option<Action> {
         self.outbox.responses.pop_front().or_else(|| self.start_dead_letters()).or_else(|| self.start_write())
     }

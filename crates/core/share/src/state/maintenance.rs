@@ -32,7 +32,7 @@ impl Shard {
                 decision.records = self.cold_snapshots(context);
                 Some(context.config.cold_snapshot_interval_ms)
             }
-            // The effect starts when all records so far are committed, so no snapshot that it relies on can be lost.
+            // Pruning starts when all records so far are committed, so no snapshot that it relies on can be lost.
             Timer::Prune => {
                 let needed =
                     self.entries.values().map(|entry| entry.snapshot_offset).min().or(self.last_offset);

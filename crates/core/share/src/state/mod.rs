@@ -42,14 +42,14 @@ impl Default for CoordinatorConfig {
     }
 }
 
-/// Work outside of the coordinator.
+/// An action that the broker performs for the share coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Advance the log start offset of this partition of `__share_group_state`.
     DeleteRecordsBefore(Offset),
 }
 
-/// For the node's log.
+/// A share coordinator event to be logged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// The state of share partitions was deleted because their topics were.
@@ -62,7 +62,7 @@ struct Entry {
     state: Snapshot,
     snapshot_offset: Offset,
     updates: u32,
-    /// The highest that was stored. It outlives an initialization, which resets the one in `state`.
+    /// The highest stored leader epoch, used for fencing. It survives InitializeShareGroupState, which resets the epoch in `state`.
     fencing_leader_epoch: LeaderEpoch,
 }
 
@@ -120,7 +120,7 @@ impl Machine for Shard {
                     Entry { state: state.clone(), snapshot_offset: offset, updates: 0, fencing_leader_epoch };
                 self.entries.insert(record.key.clone(), entry);
             }
-            // Without an entry its snapshot was pruned, so a later snapshot or a tombstone follows.
+            // Ignore an update of an unknown share partition: its snapshot was pruned, so a later snapshot or a tombstone follows.
             Change::Update(update) => {
                 if let Some(entry) = self.entries.get_mut(&record.key) {
                     entry.state.apply(update);

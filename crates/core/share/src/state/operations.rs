@@ -28,7 +28,7 @@ const WRITE_UNINITIALIZED: ShareError = ShareError::new(
 pub struct InitializeState {
     pub key: SharePartitionKey,
     pub state_epoch: i32,
-    /// −1 leaves it to the first fetch.
+    /// The share partition's start offset; with −1 the first fetch determines it.
     pub start_offset: Offset,
 }
 
@@ -132,7 +132,8 @@ impl Shard {
         entry.check_leader_epoch(request.leader_epoch)?;
         check_exists(context, &request.key)?;
         let Snapshot { state_epoch, start_offset, delivery_complete_count, .. } = entry.state;
-        // After an initialization the stored epoch is below the fencing one, which a pruned log would no longer show.
+        // Store the leader epoch again after an initialization has reset it. Otherwise pruning the log would lose the epoch that fences
+        // old leaders.
         let change = (request.leader_epoch > entry.state.leader_epoch).then(|| {
             let write = StateWrite { start_offset, delivery_complete_count, batches: Vec::new() };
             entry.change(context, request.leader_epoch, write)
@@ -197,7 +198,7 @@ impl Entry {
         }
     }
 
-    /// An update, or a snapshot that includes it once there are enough updates.
+    /// The record for a state write: a ShareUpdate, or a ShareSnapshot once there are enough updates.
     fn change(&self, context: &Context<'_>, leader_epoch: LeaderEpoch, write: StateWrite) -> Change {
         let update = Update { snapshot_epoch: self.state.snapshot_epoch, leader_epoch, write };
         if self.updates < context.config.updates_per_snapshot {

@@ -33,7 +33,7 @@ pub(super) struct Snapshot {
     pub start_offset: Offset,
     pub delivery_complete_count: i32,
     pub create_ms: i64,
-    /// Differs from `create_ms` in a snapshot that was rewritten because it was old.
+    /// The snapshot's write time. It differs from `create_ms` if the snapshot was rewritten because it was old.
     pub write_ms: i64,
     pub batches: MergedBatches,
 }

@@ -22,7 +22,7 @@ struct Model {
     records: BTreeMap<i64, RecordInfo>,
     aborted: BTreeSet<i64>,
     log_start: i64,
-    /// Owner and deadline, until an acknowledgement is sent.
+    /// The member and deadline of each acquired offset, until an acknowledgement is sent.
     locks: BTreeMap<i64, (&'static str, i64)>,
     waiting: BTreeMap<AckTicket, Vec<(i64, AcknowledgeType)>>,
     accept_sent: BTreeSet<i64>,

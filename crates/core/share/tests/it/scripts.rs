@@ -23,7 +23,7 @@ use crate::world::World;
 
 struct Player {
     world: World,
-    /// How writes complete; `None` holds them.
+    /// Whether share state writes succeed; `None` leaves them pending.
     writes: Option<bool>,
     letters: Option<bool>,
     held_write: Option<StateWrite>,

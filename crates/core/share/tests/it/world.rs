@@ -77,7 +77,7 @@ impl World {
         self.coordinator.read("g", -1).unwrap()
     }
 
-    /// As `kafka-share-groups` shows it.
+    /// The share group's lag, as `kafka-share-groups` shows it.
     pub fn lag(&mut self) -> i64 {
         let summary = self.coordinator.run(ReadStateSummary { key: key("g") }).unwrap();
         self.log_end - summary.start_offset.0 - i64::from(summary.delivery_complete_count)
