@@ -40,7 +40,7 @@ pub enum Statement {
         name: Name,
         if_exists: bool,
     },
-    /// `None` is ALL, here and in the next two.
+    /// TERMINATE with a query id. `None` means ALL, as it does for PAUSE and RESUME.
     Terminate(Option<String>),
     Pause(Option<String>),
     Resume(Option<String>),
@@ -68,7 +68,7 @@ pub enum Statement {
         interval: Option<u64>,
         limit: Option<u64>,
     },
-    /// The names of the settings keep their case.
+    /// CREATE CONNECTOR. The names of the connector's settings keep their case.
     CreateConnector {
         name: Name,
         is_source: bool,
@@ -105,7 +105,6 @@ pub enum Statement {
     },
 }
 
-/// What SHOW or LIST lists.
 impl Statement {
     /// The streams, tables and topics whose columns the statement refers to.
     pub fn relations(&self) -> Vec<&Name> {
@@ -192,7 +191,7 @@ pub struct Query {
 }
 
 impl Query {
-    /// Its relations, and those inside its subqueries.
+    /// The relations in the query's FROM and JOIN clauses, including those of its subqueries.
     pub fn relations(&self) -> Vec<&Relation> {
         let own = [&self.from].into_iter().chain(self.joins.iter().map(|join| &join.relation));
         let inner = own
@@ -206,9 +205,9 @@ impl Query {
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum SelectItem {
-    /// `*` or `source.*`.
+    /// Selects all columns: `*` or `source.*`.
     All(Option<Name>),
-    /// `expression->*`.
+    /// Selects all fields of a struct: `expression->*`.
     Fields(Expr),
     Expr(Expr, Option<Name>),
 }
@@ -217,9 +216,9 @@ pub enum SelectItem {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Relation {
     pub name: Name,
-    /// The name in the case in which it was written, as that of a topic needs.
+    /// The name in its original case, which is needed to look up a topic.
     pub spelling: String,
-    /// The queries whose rows it has, one after the other. Without any it is the one empty row of a SELECT without FROM.
+    /// For a subquery, the queries whose rows are concatenated. An empty list gives the single empty row of a SELECT without FROM.
     pub subquery: Option<std::sync::Arc<[Query]>>,
     pub alias: Option<Name>,
 }
@@ -246,7 +245,7 @@ pub enum JoinKind {
     Full,
 }
 
-/// How much earlier or later than the left record the right one may be.
+/// The WITHIN clause of a stream-stream join: how much earlier or later than the left record the right one may be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Within {
     pub before_ms: i64,
@@ -270,7 +269,7 @@ pub enum WindowShape {
 }
 
 impl WindowShape {
-    /// The size, or the gap.
+    /// The window size, or the inactivity gap of a session window.
     pub fn length_ms(self) -> i64 {
         match self {
             WindowShape::Tumbling { size_ms } | WindowShape::Hopping { size_ms, .. } => size_ms,
@@ -299,13 +298,13 @@ pub enum Literal {
     Integer(i32),
     BigInt(i64),
     Double(f64),
-    /// Its digits, with a point.
+    /// A decimal literal as text, with its decimal point.
     Decimal(String),
     String(String),
 }
 
 impl Literal {
-    /// Without quotes.
+    /// The literal's text without quotes.
     pub fn text(&self) -> String {
         match self {
             Literal::Null => "NULL".to_owned(),
@@ -326,7 +325,7 @@ pub struct Expr {
     pub position: Position,
 }
 
-/// What an [`Expr`] does with its arguments.
+/// The operation that an [`Expr`] applies to its arguments.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ExprKind {
     Literal(Literal),
@@ -334,9 +333,9 @@ pub enum ExprKind {
         source: Option<String>,
         name: String,
     },
-    /// `struct->name`.
+    /// Struct field access: `struct->name`.
     Field(String),
-    /// `collection[index]`.
+    /// Array or map access: `collection[index]`.
     Subscript,
     Negate,
     Arithmetic(Arithmetic),
@@ -345,30 +344,30 @@ pub enum ExprKind {
     And,
     Or,
     IsNull,
-    /// The value, the lower bound and the upper bound.
+    /// BETWEEN, whose arguments are the value, the lower bound and the upper bound.
     Between,
-    /// The value, then the list.
+    /// IN, whose arguments are the value and then the list items.
     In,
     Like {
         escape: Option<char>,
     },
-    /// The operand if there is one, pairs of WHEN and THEN, and the ELSE, which defaults to NULL.
+    /// CASE, whose arguments are the optional operand, pairs of WHEN and THEN, and the ELSE, which defaults to NULL.
     Case {
         has_operand: bool,
     },
     Cast(Type),
     Array,
-    /// Keys and values in turn.
+    /// A MAP constructor, whose arguments alternate between keys and values.
     Map,
     Struct(Vec<String>),
-    /// The name is in upper case. `f(*)` has no arguments.
+    /// A function call, with the name in upper case. `f(*)` has no arguments.
     Call(String),
     /// An INTERVAL literal, which can only be added to a time or subtracted from it.
     Interval {
         months: i64,
         milliseconds: i64,
     },
-    /// The parameters; the argument is the body.
+    /// A lambda with its parameter names. Its only argument is the body.
     Lambda(Vec<String>),
 }
 

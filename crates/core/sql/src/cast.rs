@@ -72,7 +72,7 @@ pub fn cast(value: &Value, from: &Type, to: &Type) -> Outcome {
     })
 }
 
-/// The value of a text, which may have spaces around it.
+/// Parses a string as a value of type `to`, ignoring surrounding spaces.
 pub(crate) fn parse(text: &str, to: &Type) -> Outcome {
     let trimmed = text.trim();
     let whole =
@@ -107,7 +107,7 @@ pub(crate) fn invalid(text: &str, ty: &Type) -> String {
     format!("'{}' is not a valid {ty}{example}.", &text[..text.floor_char_boundary(MAX_QUOTED_BYTES)])
 }
 
-/// `true`, `yes`, `false`, `no`, or the beginning of one of them.
+/// Parses a boolean: `true`, `yes`, `false`, `no`, or a prefix of one of them.
 pub(crate) fn parse_boolean(text: &str) -> Option<bool> {
     let begins = |word: &str| {
         !text.is_empty() && word.get(..text.len()).is_some_and(|it| it.eq_ignore_ascii_case(text))
@@ -115,7 +115,7 @@ pub(crate) fn parse_boolean(text: &str) -> Option<bool> {
     (begins("true") || begins("yes")).then_some(true).or((begins("false") || begins("no")).then_some(false))
 }
 
-/// `None` also if the number is so long, or its exponent so large, that no decimal type has it.
+/// Parses a decimal; `None` if it is invalid, or its length or exponent exceeds every DECIMAL type.
 pub(crate) fn parse_decimal(text: &str) -> Option<BigDecimal> {
     const MAX_DIGITS: usize = 4 * MAX_PRECISION as usize;
     let number: BigDecimal =

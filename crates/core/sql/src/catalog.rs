@@ -18,7 +18,7 @@ pub enum SourceKind {
     Table,
 }
 
-/// In lower case.
+/// Formats as `stream` or `table`.
 impl fmt::Display for SourceKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(if *self == SourceKind::Stream { "stream" } else { "table" })
@@ -37,7 +37,7 @@ pub struct Source {
     pub window: Option<KeyWindow>,
     pub timestamp: Option<TimestampColumn>,
     pub read_only: bool,
-    /// The statement that created it.
+    /// The statement that created the stream or table.
     pub statement: String,
 }
 
@@ -53,13 +53,13 @@ pub struct Column {
 pub enum ColumnRole {
     Value,
     Key,
-    /// All headers.
+    /// The column holds all record headers.
     Headers,
-    /// The last header of a name.
+    /// The column holds the last record header with this name.
     Header(String),
 }
 
-/// The window that follows the columns in each key.
+/// The window type of a windowed key, whose window bounds follow the key columns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeyWindow {
     Tumbling { size_ms: i64 },
@@ -76,7 +76,7 @@ impl KeyWindow {
         }
     }
 
-    /// `None` for sessions.
+    /// The window size; `None` for session windows.
     pub fn size_ms(self) -> Option<i64> {
         if let KeyWindow::Tumbling { size_ms } | KeyWindow::Hopping { size_ms } = self {
             Some(size_ms)
@@ -90,7 +90,7 @@ impl KeyWindow {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TimestampColumn {
     pub column: String,
-    /// For a string, in the notation of Java's `DateTimeFormatter`.
+    /// The format of a STRING timestamp column, in the notation of Java's `DateTimeFormatter`.
     pub pattern: Option<String>,
 }
 
@@ -111,7 +111,7 @@ impl Source {
         }
     }
 
-    /// Whether it is a JSON topic whose columns were inferred for one query.
+    /// Whether the source is a JSON topic whose columns were inferred for one query.
     pub fn is_inferred(&self) -> bool {
         self.statement.is_empty() && self.value_format.sampled
     }
@@ -155,25 +155,25 @@ impl Source {
 pub struct PersistentQuery {
     pub id: String,
     pub statement: String,
-    /// The properties that were set when it was created.
+    /// The properties that were set when the query was created.
     pub properties: BTreeMap<String, String>,
     pub paused: bool,
     pub plan: Plan,
-    /// The stream or table that it was created with; `None` for INSERT INTO.
+    /// The stream or table that the query was created with; `None` for INSERT INTO.
     pub owner: Option<String>,
-    /// Its guarantee, unless a property or a setting of the server names one.
+    /// Whether the query runs exactly-once, unless a property or a server setting specifies the processing guarantee.
     #[serde(default)]
     pub exactly_once: bool,
-    /// Its source and sink topics when it was created. Empty in plan format 1.
+    /// The state of the source and sink topics when the query was created. Empty in plan format 1.
     #[serde(default)]
     pub topics: BTreeMap<String, TopicState>,
 }
 
-/// A topic at one time.
+/// A topic's id and end offsets at one point in time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TopicState {
     pub id: String,
-    /// By partition.
+    /// The end offset of each partition.
     pub end_offsets: Vec<i64>,
 }
 
@@ -186,18 +186,18 @@ pub struct Command {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Change {
-    /// Also ALTER, as a replacement.
+    /// Creates or replaces a stream or table. ALTER is stored as a replacement.
     Create {
         source: Box<Source>,
         query: Option<Box<PersistentQuery>>,
         replace: bool,
     },
     Insert(Box<PersistentQuery>),
-    /// Also terminates the query that the source was created with.
+    /// Drops a stream or table, and terminates the query that it was created with.
     Drop(String),
     CreateType(String, Type),
     DropType(String),
-    /// Without an id, all queries but those of SOURCE tables, here and in the next.
+    /// Terminates a query. Without an id this applies, like `SetPaused`, to all queries but those of SOURCE tables.
     Terminate(Option<String>),
     SetPaused(Option<String>, bool),
 }
@@ -211,7 +211,7 @@ impl Command {
         }
     }
 
-    /// The query that it starts.
+    /// The persistent query that the command starts.
     pub fn query(&self) -> Option<&PersistentQuery> {
         match &self.change {
             Change::Create { query, .. } => query.as_deref(),
@@ -221,7 +221,7 @@ impl Command {
     }
 }
 
-/// What the commands so far have created. Cloning shares the entries.
+/// The streams, tables, types and queries that the applied commands have created. Cloning shares the entries.
 #[derive(Clone, Debug, Default)]
 pub struct Catalog {
     sources: BTreeMap<String, Arc<Source>>,
@@ -240,7 +240,7 @@ impl Catalog {
         self.sources.values().map(|source| &**source)
     }
 
-    /// By its id, in any case.
+    /// Looks up a persistent query by its id, ignoring case.
     pub fn query(&self, id: &str) -> Option<&PersistentQuery> {
         self.queries
             .get(id)
@@ -280,7 +280,7 @@ impl Catalog {
         self.queries().find(|query| query.owner.as_deref() == Some(name))
     }
 
-    /// As [`Catalog::source`], with a refusal that suggests a name.
+    /// As [`Catalog::source`], but an unknown name gives an error that suggests a similar one.
     pub fn require(&self, name: &str) -> Result<&Source> {
         self.source(name).ok_or_else(|| {
             let hint = suggestion(name, self.sources.keys().map(String::as_str));

@@ -11,7 +11,7 @@ pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 pub struct Position {
     pub line: u32,
     pub column: u32,
-    /// The characters of the word.
+    /// The length of the token, in characters.
     pub length: u32,
 }
 
@@ -21,7 +21,7 @@ impl PartialEq for Position {
     }
 }
 
-/// A refusal, in sentences for the user. `Display` puts the line and column first.
+/// A statement error with a message for the user. `Display` puts the line and column first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     pub kind: ErrorKind,
@@ -29,7 +29,7 @@ pub struct Error {
     pub position: Option<Position>,
 }
 
-/// Whose problem an [`Error`] is.
+/// The category of an [`Error`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
     /// The statement is wrong, or above a limit.
@@ -53,7 +53,7 @@ impl Error {
         Error { kind: ErrorKind::Unavailable, ..Error::new(message) }
     }
 
-    /// Sets the position, unless there is one.
+    /// Sets the error's position in the statement, unless it has one.
     pub(crate) fn or_at(self, position: Position) -> Error {
         Error { position: self.position.or(Some(position).filter(|it| it.line > 0)), ..self }
     }

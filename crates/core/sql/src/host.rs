@@ -1,4 +1,4 @@
-//! What the engine needs from the program that runs it. Calls may block.
+//! The interfaces that the SQL engine needs from the program that runs it. Calls may block.
 
 use std::io;
 use std::ops::ControlFlow;
@@ -11,7 +11,7 @@ use crate::format::WriterSchema;
 
 /// The topics of the cluster, as the planner sees them. An error is a sentence for the user.
 pub trait Topics {
-    /// `None` if the topic does not exist.
+    /// A topic's partition and replica counts; `None` if it does not exist.
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, String>;
 
     /// The names of the topics that the user may see.
@@ -30,15 +30,15 @@ pub trait Topics {
 /// Whether a topic's keys are in the partitions in which joins and stores look for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyPlacement {
-    /// They are where Kafka's default partitioner puts them.
+    /// The sampled keys are in the partitions that Kafka's default partitioner chooses.
     Murmur2,
-    /// Some are not, as with librdkafka's default partitioner or after partitions were added.
+    /// Some keys are not in their murmur2 partition, as with librdkafka's default partitioner or after partitions were added.
     Other,
-    /// There are too few keys to tell.
+    /// The sample has too few keys to identify the partitioner.
     Unknown,
 }
 
-/// The size of a topic.
+/// The partition count and replication factor of a topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct TopicInfo {
     pub partitions: i32,
@@ -47,8 +47,8 @@ pub struct TopicInfo {
 
 /// The schema registry, the clock, random numbers and the processing log. An error is a sentence for the user.
 pub trait Host: Send + Sync {
-    /// `None` if the registry has no such schema. This is called for each record that names a schema, so the host caches the
-    /// result. After an error the record is tried again. The subject decides in which context of the registry an id is.
+    /// Looks up a schema by id; `None` if the registry lacks it. This is called for each record with a schema id, so the host caches
+    /// the result. After an error the record is retried. The subject determines the registry context of the id.
     fn schema(&self, subject: &str, id: SchemaId) -> Result<Option<Arc<WriterSchema>>, String>;
 
     /// The last version of a subject with its id; `None` if there is no such subject.
@@ -57,7 +57,7 @@ pub trait Host: Send + Sync {
     /// Registers a schema, unless the subject has it already, and returns its id.
     fn register_schema(&self, subject: &str, schema: &Schema) -> Result<i32, String>;
 
-    /// Milliseconds since 1970.
+    /// The current time in milliseconds since 1970.
     fn now_ms(&self) -> i64;
 
     /// 64 random bits.
@@ -117,7 +117,7 @@ impl From<&UnusableRecord> for ProcessingError {
 /// The step in which a record failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProcessingErrorKind {
-    /// The record is skipped.
+    /// A record cannot be deserialized and is skipped.
     Deserialization,
     /// A record is late or overflows a sum, or an expression failed: its column is NULL, or its condition is false.
     Processing,

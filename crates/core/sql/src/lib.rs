@@ -10,7 +10,8 @@
 //! the names of its state. What becomes of a record that cannot be used is the decision of [`Host::unusable`]. Every statement
 //! is handled within the [`limits`] on a stack of 2 MiB.
 //!
-//! The crate knows no broker, HTTP, user or clock; [`Topics`] and [`Host`] stand for them. `docs/process/sql-reference.md` has the language.
+//! The crate has no access to brokers, HTTP, users or clocks except through [`Topics`] and [`Host`]. `docs/process/sql-reference.md`
+//! describes the language.
 
 pub mod ast;
 mod cast;

@@ -14,28 +14,29 @@ use crate::expr::{Expr, joined};
 use crate::format::FormatSpec;
 use crate::types::Field;
 
-/// Rises when a release writes commands that an earlier one could read but would misunderstand.
+/// The version of stored commands. It increases when a release writes commands that an earlier one could read but would misinterpret.
 pub const PLAN_VERSION: u32 = 1;
 
 /// The plan of a persistent query. `Display` explains it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Plan {
-    /// Its last row has the columns of the sink's value.
+    /// The query's source and steps. The last step produces the value columns of the sink.
     ///
-    /// Format 2 stores it under another name, so that a server that does not know [`Options`] refuses the plan.
+    /// Plan format 2 stores this field under a new name, so that a server that does not know [`Options`] rejects the plan.
     #[serde(rename = "pipeline_v2", alias = "pipeline")]
     pub(crate) pipeline: Pipeline,
-    /// `None` for the query that keeps a SOURCE table.
+    /// The stream or table that the query writes; `None` for the query that materializes a SOURCE table.
     pub sink: Option<Source>,
     #[serde(default)]
     pub(crate) options: Options,
 }
 
-/// What a replacement of the query has to keep, because its internal topics depend on it. The default is plan format 1.
+/// The options that a replacement of the query must keep, because its internal topics depend on them. The defaults are those of plan
+/// format 1.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Options {
     pub watermarks: bool,
-    /// Of the repartition topics, so that the sources can get more.
+    /// The partition count of the repartition topics. It is fixed, so that partitions can be added to the source topics.
     pub partitions: Option<i32>,
     /// The source topics whose keys may be in any partition.
     pub unhashed_topics: BTreeSet<String>,
@@ -71,11 +72,11 @@ pub(crate) enum Step {
     },
     /// Keeps the last row of each key.
     ToTable,
-    /// The same, but a row that fails the condition deletes its key.
+    /// Keeps the last row of each key, but a row that fails the condition deletes its key.
     ToFilteredTable(Expr),
-    /// The left row, the right row and the key of the join.
+    /// A join. Its output row is the left row, the right row and the join key.
     Join(Box<Join>),
-    /// The keys, the results, and the start and end of the window.
+    /// An aggregation. Its output row is the group keys, the aggregate results, and the window's start and end.
     Aggregate(Box<Aggregate>),
     Project(Vec<Expr>),
 }
@@ -83,7 +84,7 @@ pub(crate) enum Step {
 /// The bytes of a key in stores and repartition topics. Their hash is the partition, so both sides of a join need the same.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct KeyEncoding {
-    /// The format of a topic, or else the internal one.
+    /// The key format and columns of a topic; `None` for the internal format.
     pub format: Option<(FormatSpec, Vec<Field>)>,
     pub window: Option<KeyWindow>,
 }
@@ -94,7 +95,7 @@ pub(crate) struct Join {
     pub method: JoinMethod,
     pub right: Pipeline,
     pub left_width: usize,
-    /// Each over its own row. A continuous query has one of each.
+    /// The join key expressions of each side, evaluated on that side's row. A continuous query has one for each side.
     pub left_keys: Vec<Expr>,
     pub right_keys: Vec<Expr>,
 }
@@ -105,7 +106,7 @@ pub(crate) enum JoinMethod {
     StreamTable,
     Tables,
     ForeignKey,
-    /// In a history query. The condition is over the joined row.
+    /// The in-memory join of a history query. The condition is evaluated on the joined row.
     InMemory {
         within: Option<Within>,
         condition: Option<Expr>,
@@ -123,7 +124,7 @@ pub(crate) struct Aggregate {
 }
 
 impl Plan {
-    /// False for a query that was first created with plan format 1.
+    /// Whether the query uses event-time watermarks; false if it was first created with plan format 1.
     pub fn uses_watermarks(&self) -> bool {
         self.options.watermarks
     }
@@ -145,7 +146,7 @@ impl Plan {
         }
     }
 
-    /// Whether it has a store.
+    /// Whether the query has a state store.
     pub fn is_stateful(&self) -> bool {
         self.pipeline.steps.iter().any(|step| {
             matches!(step, Step::ToTable | Step::ToFilteredTable(_) | Step::Join(_) | Step::Aggregate(_))
@@ -166,7 +167,8 @@ impl Plan {
 
     /// The source topics whose keys have to be in the partitions that murmur2 gives.
     pub fn hashed_topics(&self) -> Vec<&str> {
-        // Plan format 1 did not examine its sources. Any partitioner suits it, unless their keys meet those that it has hashed itself.
+        // Plan format 1 did not check how its sources are partitioned. Any partitioner works, unless their keys are joined with keys
+        // that the query has repartitioned.
         let is_foreign =
             |step: &Step| matches!(step, Step::Join(join) if join.method == JoinMethod::ForeignKey);
         let hashes = self.pipeline.all().any(Pipeline::starts_with_repartition)
@@ -178,7 +180,7 @@ impl Plan {
             .collect()
     }
 
-    /// What it reads, from left to right.
+    /// The streams and tables that the query reads, from left to right.
     pub fn sources(&self) -> Vec<&Source> {
         self.pipeline.all().map(|pipeline| &pipeline.source).collect()
     }
@@ -204,7 +206,7 @@ impl Pipeline {
         keyed.map(|it| &it.source).filter(|source| source.window.is_none())
     }
 
-    /// This one and the right sides of its joins, which have no joins themselves.
+    /// This pipeline and those of the right sides of its joins, which have no joins themselves.
     pub fn all(&self) -> impl Iterator<Item = &Pipeline> {
         let joined = self
             .steps

@@ -45,7 +45,7 @@ pub(crate) fn write_date(f: &mut fmt::Formatter<'_>, days: i64) -> fmt::Result {
     write!(f, "{year:04}-{month:02}-{day:02}")
 }
 
-/// As Java's `LocalTime`: without the seconds and their fraction if they are zero.
+/// Formats a time like Java's `LocalTime`: without the seconds and their fraction if they are zero.
 pub(crate) fn write_time(f: &mut fmt::Formatter<'_>, ms: i32) -> fmt::Result {
     write!(f, "{:02}:{:02}", ms / 3_600_000, ms / 60_000 % 60)?;
     match (ms / 1_000 % 60, ms % 1_000) {
@@ -65,7 +65,7 @@ fn number(text: &str, digits: usize) -> Option<i64> {
     text.parse().ok().filter(|_| text.len() == digits && text.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
-/// `2024-01-31`, `2024-01` or `2024`.
+/// Parses a date such as `2024-01-31`, `2024-01` or `2024`.
 pub(crate) fn parse_date(text: &str) -> Option<i32> {
     let mut parts = text.splitn(3, '-');
     let year = number(parts.next()?, 4)?;
@@ -73,12 +73,12 @@ pub(crate) fn parse_date(text: &str) -> Option<i32> {
     days(year, next()?, next()?)
 }
 
-/// `23:59:59.999`, or a part of it from the left. Digits after the milliseconds are dropped.
+/// Parses a time such as `23:59:59.999`, whose trailing fields are optional. Digits after the milliseconds are dropped.
 pub(crate) fn parse_time(text: &str) -> Option<i32> {
     parse_time_of_day(text).map(|ms| (ms % DAY_MS) as i32)
 }
 
-/// `24:00` is the end of the day.
+/// Parses a time into milliseconds since midnight; `24:00` is the end of the day.
 fn parse_time_of_day(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let mut parts = whole.splitn(3, ':');

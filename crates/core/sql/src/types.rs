@@ -65,7 +65,7 @@ impl Type {
         matches!(self, Type::Date | Type::Time | Type::Timestamp)
     }
 
-    /// Whether it is an array, a map or a struct.
+    /// Whether the type is an array, a map or a struct.
     pub fn is_nested(&self) -> bool {
         matches!(self, Type::Array(_) | Type::Map(..) | Type::Struct(_))
     }
@@ -131,7 +131,7 @@ impl Type {
         }
     }
 
-    /// The levels of arrays, maps and structs.
+    /// The nesting depth of arrays, maps and structs.
     fn depth(&self) -> usize {
         match self {
             Type::Array(item) => 1 + item.depth(),
@@ -169,7 +169,7 @@ impl Type {
     }
 }
 
-/// As it is written in a statement, with the names of fields in backquotes.
+/// Formats the type in SQL syntax, with field names in backquotes.
 impl fmt::Display for Type {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.base_name())?;

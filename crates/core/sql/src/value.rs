@@ -38,7 +38,7 @@ pub enum Value {
     Timestamp(i64),
     Array(Arc<Vec<Value>>),
     Map(Arc<BTreeMap<Value, Value>>),
-    /// In the order of its type's fields.
+    /// A struct's values, in the order of its type's fields.
     Struct(Arc<Vec<Value>>),
 }
 
@@ -47,7 +47,7 @@ impl Value {
         Value::Array(Arc::new(items.into_iter().collect()))
     }
 
-    /// Of equal keys the last one counts.
+    /// Creates a map value. For duplicate keys the last entry wins.
     pub fn map(entries: impl IntoIterator<Item = (Value, Value)>) -> Value {
         Value::Map(Arc::new(entries.into_iter().collect()))
     }
@@ -73,13 +73,13 @@ impl Value {
         }
     }
 
-    /// Any number.
+    /// The value as a double, if it has a numeric type.
     pub fn as_f64(&self) -> Option<f64> {
         match self {
             Value::Integer(number) => Some(f64::from(*number)),
             Value::BigInt(number) => Some(*number as f64),
             Value::Double(number) => Some(*number),
-            // Through the text, which rounds correctly.
+            // Convert a decimal to a double through its text, which rounds correctly.
             Value::Decimal(number) => {
                 number.to_scientific_notation().parse().ok().or_else(|| number.to_f64())
             }
@@ -153,7 +153,7 @@ impl Value {
         }
     }
 
-    /// An estimate of the memory that it occupies.
+    /// An estimate of the memory that the value occupies.
     #[inline]
     pub fn byte_size(&self) -> usize {
         size_of::<Value>() + if self.is_null() { 0 } else { self.heap_size() }
@@ -229,7 +229,7 @@ impl Hash for Value {
             Value::BigInt(number) | Value::Timestamp(number) => number.hash(state),
             // All NaNs are equal, and so are both zeros.
             Value::Double(number) if number.is_nan() || *number == 0.0 => {}
-            // Round numbers differ only in their high bits.
+            // Swap the bytes before hashing, because round doubles differ only in their high bits.
             Value::Double(number) => number.to_bits().swap_bytes().hash(state),
             Value::Decimal(number) => number.hash(state),
             Value::String(text) => text.hash(state),

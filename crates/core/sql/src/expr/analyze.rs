@@ -21,7 +21,7 @@ pub(crate) struct Analyzer<'a> {
     pub widens_sums: bool,
     /// The columns of the result, for names in HAVING and ORDER BY that the scope lacks.
     pub aliases: Vec<(String, Expr)>,
-    /// The nodes that aliases have added, each of which copies an expression.
+    /// The number of expression nodes copied so far by expanding column aliases.
     copied_nodes: usize,
     /// The parameters of the enclosing lambdas.
     pub(super) variables: Vec<(String, Type)>,
@@ -119,7 +119,8 @@ fn interval_arguments(operator: Arithmetic, args: &[ast::Expr]) -> Option<Vec<as
     Some(vec![time.clone(), number(months), number(milliseconds)])
 }
 
-/// As [`operator`], but a field may have the spelling of its records, and text compares as a time with a literal that is one.
+/// As [`operator`], for inferred columns: a struct field may be spelled as in the records, and a string is compared as a time with a
+/// time literal.
 fn inferred_operator(kind: &ExprKind, mut args: Vec<Expr>) -> Typed {
     let is_time = |arg: &Expr| matches!(&arg.op, Op::Literal(Literal::String(text)) if temporal::parse_date_with_time(text).is_some());
     match kind {

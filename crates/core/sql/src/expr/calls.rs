@@ -71,7 +71,7 @@ impl Analyzer<'_> {
                 result_type(&Call { types: &types, constants: &constants, result: &result, host: self.host })
                     .map_err(failed)?;
         }
-        // Preparing it now finds an invalid pattern or limit before the query starts.
+        // Preparing the function during analysis finds an invalid pattern or limit before the query starts.
         let call = Call { types: &types, constants: &constants, result: &result, host: self.host };
         match function.body {
             Body::Prepared(prepare) => drop(prepare(&call).map_err(failed)?),

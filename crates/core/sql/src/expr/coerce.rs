@@ -80,7 +80,7 @@ fn is_assignable(expr: &Expr, target: &Type) -> bool {
                 fields.iter().any(|field| field.name == given.name && is_assignable(arg, &field.ty))
             })
         }
-        // Whether the number fits shows when it is converted.
+        // Whether the number fits the DECIMAL is checked during the conversion.
         (_, from, Type::Decimal { .. }) if from.is_numeric() => true,
         (Op::Literal(_), from, Type::String) => matches!(from, Type::String | Type::Null),
         _ => merge(target, expr).as_ref() == Some(target),

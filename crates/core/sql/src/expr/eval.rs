@@ -22,7 +22,7 @@ pub(crate) struct Program {
     root: Node,
     text: String,
     host: Arc<dyn Host>,
-    /// Cleared after its warning.
+    /// Whether to warn if NULL handling gives another result than standard SQL would. Cleared after the first warning.
     checks_null_rules: AtomicBool,
 }
 
@@ -41,7 +41,7 @@ enum Kind {
     Arithmetic(Arithmetic, Type),
     Compare(Comparison),
     Not,
-    /// OR for true, AND for false: the value that decides it.
+    /// OR (`true`) or AND (`false`), identified by the operand value that determines the result.
     Junction(bool),
     IsNull,
     Between,
@@ -72,12 +72,12 @@ enum Kind {
 struct Frame {
     variables: Vec<Value>,
     lambda_calls: usize,
-    /// Of the values that functions have made.
+    /// The total size of the values that functions have produced.
     bytes: usize,
     failure: Option<String>,
     /// Whether an operator has had an operand for which standard SQL gives NULL.
     has_met_null: bool,
-    /// Whether such an operator gives NULL.
+    /// Whether operators follow the NULL rules of standard SQL.
     is_standard: bool,
 }
 
@@ -98,7 +98,7 @@ impl Program {
         exprs.iter().map(|expr| Program::new(expr, host)).collect()
     }
 
-    /// The value, or the first failure.
+    /// Evaluates the expression on a row, and returns its value or the first error.
     pub fn try_eval(&self, row: &[Value]) -> Outcome {
         let mut frame = Frame::default();
         let value = self.root.eval(row, &mut frame);
@@ -112,7 +112,7 @@ impl Program {
         self.eval_checked(row, Value::eq)
     }
 
-    /// `is_same` compares the result with that of standard SQL.
+    /// Evaluates the expression. `is_same` compares the result with that under standard SQL's NULL rules, for a warning.
     fn eval_checked(&self, row: &[Value], is_same: fn(&Value, &Value) -> bool) -> Value {
         let mut frame = Frame::default();
         let value = self.root.eval(row, &mut frame);
@@ -183,7 +183,7 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node, String> {
     {
         let mut frame = Frame::default();
         let value = node.eval(&[], &mut frame);
-        // A large value is computed for each row, where it counts against the limit.
+        // A large constant is not folded but computed for each row, where it counts against the expression size limit.
         if frame.failure.is_none()
             && !(frame.has_met_null && host.warns_of_null_rules())
             && value.byte_size() <= MAX_STATEMENT_BYTES
@@ -194,7 +194,7 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node, String> {
     Ok(node)
 }
 
-/// Also returns whether the result depends on the arguments alone.
+/// Compiles an expression's operator, and returns whether its result depends on the arguments alone.
 fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind, bool), String> {
     let kind = match &expr.op {
         Op::Literal(literal) => Kind::Constant(match literal {
@@ -287,7 +287,7 @@ impl Frame {
         is_exhausted
     }
 
-    /// Counts a new value. Parts that it shares count each time, as they would once it is written.
+    /// Counts a new value against the expression size limit. Shared parts count each time, as they would once serialized.
     fn charge(&mut self, value: Value) -> Value {
         self.bytes += value.byte_size();
         if self.is_exhausted() { Value::Null } else { value }
@@ -313,7 +313,7 @@ impl Frame {
     }
 }
 
-/// OR if `decisive` is true, otherwise AND.
+/// Evaluates OR if `decisive` is true, otherwise AND.
 fn junction(decisive: bool, operands: impl Iterator<Item = Option<bool>>) -> Option<bool> {
     let mut result = Some(!decisive);
     for operand in operands {
@@ -394,7 +394,7 @@ impl Node {
             }
             Kind::In => junction(true, rest.iter().map(|item| holds(Comparison::Equal, item))),
             Kind::InSet(set) if !first.is_null() && set.binary_search(&first).is_ok() => Some(true),
-            // NULL sorts first.
+            // If the sorted IN list contains NULL, that is its first element.
             Kind::InSet(set) if first.is_null() || set.first().is_some_and(Value::is_null) => frame.unknown(),
             Kind::InSet(_) => Some(false),
             Kind::Like(escape) => {

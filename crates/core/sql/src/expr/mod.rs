@@ -16,7 +16,7 @@ use crate::types::Type;
 
 /// An expression whose names are positions and whose conversions are explicit.
 ///
-/// It is serialized as a flat list in postfix order, because JSON parsers limit nesting.
+/// An expression is serialized as a flat list in postfix order, because JSON parsers limit nesting.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(into = "Vec<(Op, Type, usize)>", try_from = "Vec<(Op, Type, usize)>")]
 pub(crate) struct Expr {
@@ -28,7 +28,7 @@ pub(crate) struct Expr {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Op {
     Literal(Literal),
-    /// A position in the row, and the name for EXPLAIN.
+    /// A column: its position in the row, and its name for EXPLAIN.
     Column(usize, String),
     /// A position among the parameters of the enclosing lambdas, the outermost first.
     Variable(usize),
@@ -41,13 +41,13 @@ pub(crate) enum Op {
     And,
     Or,
     IsNull,
-    /// The value, the lower bound and the upper bound.
+    /// BETWEEN, whose arguments are the value, the lower bound and the upper bound.
     Between,
     In,
     Like {
         escape: Option<char>,
     },
-    /// The operand if there is one, pairs of WHEN and THEN, and the ELSE.
+    /// CASE, whose arguments are the optional operand, pairs of WHEN and THEN, and the ELSE.
     Case {
         has_operand: bool,
     },
@@ -55,7 +55,7 @@ pub(crate) enum Op {
     Array,
     Map,
     Struct,
-    /// Of any kind of function. The argument for a lambda is its body.
+    /// A call of any kind of function. A lambda argument is represented by its body.
     Call(String),
 }
 
@@ -91,7 +91,7 @@ impl Expr {
         self.find(&|it| matches!(&it.op, Op::Call(name) if VOLATILE.contains(&name.as_str()))).is_some()
     }
 
-    /// The positions of the columns that it reads.
+    /// The positions of the columns that the expression reads.
     pub fn columns(&self) -> Vec<usize> {
         self.as_column().into_iter().chain(self.args.iter().flat_map(Expr::columns)).collect()
     }
@@ -154,7 +154,7 @@ pub(crate) fn joined<'a>(exprs: impl IntoIterator<Item = &'a Expr>, separator: &
     exprs.into_iter().map(Expr::to_string).collect::<Vec<_>>().join(separator)
 }
 
-/// Close to SQL, for EXPLAIN and for messages.
+/// Formats the expression in SQL-like syntax, for EXPLAIN and error messages.
 impl fmt::Display for Expr {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let args = &self.args;

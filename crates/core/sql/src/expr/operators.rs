@@ -12,7 +12,7 @@ use crate::value::Value;
 
 const DIVISION_BY_ZERO: &str = "Division by zero.";
 
-/// Integers wrap around, as in Java.
+/// Applies an arithmetic operator. Integers wrap around, as in Java.
 pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: &Type) -> Outcome {
     macro_rules! integers {
         ($a:ident, $b:ident) => {
@@ -93,7 +93,7 @@ pub(super) fn compare(operator: Comparison, left: &Value, right: &Value) -> bool
     }
 }
 
-/// Arrays count from 1, or from −1 at their end.
+/// Looks up an array element or a map value. Array indexes start at 1, or at −1 from the end.
 pub(super) fn subscript(collection: &Value, index: &Value) -> Value {
     let found = match (collection, index) {
         (Value::Array(items), Value::BigInt(index)) => {
@@ -106,7 +106,7 @@ pub(super) fn subscript(collection: &Value, index: &Value) -> Value {
     found.cloned().unwrap_or_default()
 }
 
-/// Only the last `%` is ever tried again, so the time is at most the product of the lengths.
+/// Matches a LIKE pattern. It backtracks only to the last `%`, so the time is at most the product of the lengths.
 pub(super) fn like(text: &str, pattern: &str, escape: Option<char>) -> bool {
     let (mut text, mut pattern) = (text.chars(), pattern.chars());
     let mut retry = None;

@@ -26,7 +26,7 @@ pub(crate) enum Origin {
     Key,
     /// A column of the value, or a header.
     Value,
-    /// The time, partition or offset.
+    /// A pseudo column with the record's timestamp, partition or offset.
     Record,
     /// A bound of a source's window.
     Window,
@@ -38,7 +38,7 @@ pub(crate) enum Origin {
 
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
-    /// The alias of its source; empty if it has none.
+    /// The alias of the column's stream or table; empty if it has none.
     pub source: String,
     pub name: String,
     pub origin: Origin,
@@ -50,7 +50,7 @@ pub(crate) struct Scope {
     pub entries: Vec<Entry>,
     /// The aliases of the sources.
     pub sources: Vec<String>,
-    /// The columns of USING, which a name without a source means. A later one hides an earlier one.
+    /// The columns of JOIN … USING, to which an unqualified name resolves. A later one hides an earlier one.
     pub merged: Vec<Entry>,
     /// Inferred names are in upper case whatever their spelling in the records, and inferred times are text.
     pub has_inferred_columns: bool,
@@ -89,7 +89,7 @@ impl Scope {
                 } else {
                     hint
                 };
-                // A name in lower case was in quotes, which are easily mistaken for those of a text.
+                // A lower-case name must have been a quoted identifier, which users easily confuse with a string literal.
                 let quotes = if name == name.to_uppercase() { "" } else { " A text needs single quotes." };
                 Err(Error::new(format!("There is no column {name}.{hint}{quotes}")))
             }
@@ -114,7 +114,7 @@ impl Scope {
         }))
     }
 
-    /// The entry of an expression that is just a column.
+    /// The column that an expression refers to, if it is a plain column reference.
     pub fn entry(&self, expr: &Expr) -> Option<&Entry> {
         let index = expr.as_column()?;
         self.entries.iter().find(|entry| entry.expr.as_column() == Some(index))

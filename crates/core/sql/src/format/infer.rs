@@ -31,7 +31,7 @@ pub(crate) fn columns(ty: Type, unwrapped: bool, sole_name: &str) -> Result<Vec<
     }
 }
 
-/// With the names in upper case, so that they need no quotes. A name that would then collide keeps its case.
+/// Converts a type's field names to upper case, so that they need no quotes. A name that would then collide keeps its case.
 pub(crate) fn upper_case(ty: &Type) -> Type {
     match ty {
         Type::Array(item) => Type::array(upper_case(item)),
@@ -133,7 +133,7 @@ impl TypeSurvey {
     }
 }
 
-/// Makes a type also have the value of `tree`, and returns whether it has changed. STRING has any JSON.
+/// Widens an inferred type to hold the JSON value `tree`, and returns whether it changed. STRING holds any JSON.
 fn widen(ty: &mut Type, tree: &Tree, depth: usize) -> bool {
     // The parser has only a double for an integer above BIGINT, such as an unsigned 64-bit id.
     let is_long_integer = |number: f64| (i64::MAX as f64..1e38).contains(&number.abs());
@@ -171,7 +171,7 @@ fn widen(ty: &mut Type, tree: &Tree, depth: usize) -> bool {
     std::mem::replace(ty, wider) != *ty
 }
 
-/// `None` if there are too many fields.
+/// Widens inferred struct fields to hold an object's members. Returns whether they changed; `None` if there are too many fields.
 fn widen_fields(fields: &mut Vec<Field>, members: &[(String, Tree)], depth: usize) -> Option<bool> {
     let mut has_changed = false;
     for (name, member) in members.iter().filter(|(name, _)| !name.is_empty()) {
@@ -187,7 +187,7 @@ fn widen_fields(fields: &mut Vec<Field>, members: &[(String, Tree)], depth: usiz
     Some(has_changed)
 }
 
-/// Makes STRING of what the sample left unknown.
+/// Replaces the types that could not be inferred from the sampled records with STRING.
 fn settle(ty: Type) -> Type {
     match ty {
         Type::Array(item) => Type::array(settle(*item)),

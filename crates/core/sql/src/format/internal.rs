@@ -27,7 +27,7 @@ pub(crate) fn read_row(bytes: &[u8]) -> Result<Row, String> {
     Input(bytes).list(0)
 }
 
-/// An upper bound of the bytes of some values.
+/// An upper bound on the serialized size of the values.
 pub(crate) fn max_size(values: &[Value]) -> usize {
     const TAG_AND_LENGTH: usize = 6;
     let size = |value: &Value| match value {
@@ -90,11 +90,11 @@ pub(crate) fn write_value(value: &Value, out: &mut Vec<u8>) {
     }
 }
 
-/// Bytes that are read from the front.
+/// A cursor over serialized bytes.
 pub(crate) struct Input<'a>(pub &'a [u8]);
 
 impl<'a> Input<'a> {
-    /// Deeper than any type, with room for a recursive schema.
+    /// The nesting limit for decoding: deeper than any SQL type, with room for a recursive schema.
     pub const MAX_DEPTH: usize = 100;
 
     pub fn take(&mut self, length: usize) -> Result<&'a [u8], String> {
@@ -161,7 +161,7 @@ pub(crate) fn text(bytes: &[u8]) -> Value {
     std::str::from_utf8(bytes).map_or_else(|_| (*String::from_utf8_lossy(bytes)).into(), Value::from)
 }
 
-/// From the two's complement of its digits.
+/// Decodes a decimal from its unscaled value in two's complement.
 pub(crate) fn decimal(digits: &[u8], scale: i64) -> Result<Value, String> {
     const MAX: usize = 4 * crate::limits::MAX_PRECISION as usize;
     if digits.len() > MAX || scale.unsigned_abs() > MAX as u64 {
@@ -174,7 +174,7 @@ pub(crate) fn decimal(digits: &[u8], scale: i64) -> Result<Value, String> {
 mod tests {
     use super::*;
 
-    /// These bytes are in the changelogs of running queries.
+    /// The row encoding must not change, because it is in the changelogs of running queries.
     #[test]
     fn the_bytes_of_every_type_are_fixed() {
         let price: BigDecimal = "-1.50".parse().expect("a decimal");

@@ -21,9 +21,9 @@ use crate::value::{JavaDouble, Row, Value};
 /// How dates and times are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JsonStyle {
-    /// As numbers, like in topics.
+    /// Dates and times are numbers, as in topics.
     Record,
-    /// As text, like in the results of queries.
+    /// Dates and times are strings, as in query results.
     Result,
 }
 
@@ -51,7 +51,7 @@ pub(super) enum Fit {
     Declared,
     /// The types are inferred: a fraction in an integer is an error, and fields that are not used are not examined.
     Sampled,
-    /// In addition, any value or member is an error that would have changed the inferred types.
+    /// As `Sampled`, and any value or member that would have changed the inferred types is also an error.
     Strict,
 }
 
@@ -187,7 +187,7 @@ impl<'de> Visitor<'de> for Seed<'_> {
 #[derive(Clone, Copy)]
 pub(super) struct Fields<'a> {
     pub fields: &'a [Field],
-    /// A string whose entry is false is skipped; no JSON is invalid for it. Empty if all are wanted.
+    /// Whether the query uses each field; empty if it uses all. An unused STRING field is skipped, since any JSON is valid for it.
     pub wanted: &'a [bool],
     pub capacity: usize,
     pub fit: Fit,
@@ -200,7 +200,8 @@ impl Fields<'_> {
             && (self.fit != Fit::Declared || self.fields[index].ty == Type::String)
     }
 
-    /// A query that reads all fields may be `SELECT *`.
+    /// Whether an unknown JSON member is an error: with strictly checked inferred types, if the query reads all fields and so may be
+    /// `SELECT *`.
     pub fn refuses_unknown(&self) -> bool {
         self.fit == Fit::Strict && self.wanted.iter().take(self.fields.len()).all(|it| *it)
     }

@@ -21,7 +21,7 @@ pub(super) struct ObjectReader {
 }
 
 struct Member {
-    /// The name in quotes, in little-endian words, each with the mask of the bits that have to match.
+    /// The quoted member name as little-endian 64-bit words, each with the mask of the bits that must match.
     pattern: Vec<(u64, u64)>,
     length: usize,
     is_skipped: bool,
@@ -39,7 +39,7 @@ impl Member {
         Member { pattern: quoted.as_bytes().chunks(8).map(word).collect(), length: quoted.len(), is_skipped }
     }
 
-    /// Whether the bytes begin with the name in any case. This can be false within the last word of a record.
+    /// Whether the bytes begin with the member's name, ignoring case. A match within the record's last 8 bytes can be missed.
     fn is_at(&self, bytes: &[u8]) -> bool {
         let (words, _) = bytes.as_chunks();
         words.len() >= self.pattern.len()
@@ -57,7 +57,7 @@ fn is_special(byte: u8) -> bool {
 }
 
 impl ObjectReader {
-    /// `None` if a nested field is needed, a name needs escapes, or two names differ only in their case.
+    /// Creates the fast JSON reader; `None` if a nested field is needed, a name needs escapes, or two names differ only in case.
     pub fn new(object: &Fields<'_>) -> Option<ObjectReader> {
         let mut names = std::collections::BTreeSet::new();
         let members = object.fields.iter().enumerate().map(|(index, field)| {
@@ -72,7 +72,7 @@ impl ObjectReader {
         })
     }
 
-    /// `object` is the one that was given to [`ObjectReader::new`].
+    /// Reads a JSON object into a row. `object` must be the one passed to [`ObjectReader::new`].
     pub fn read(&self, object: &Fields<'_>, text: &str) -> Option<Row> {
         let mut row = Row::with_capacity(object.capacity);
         row.resize_with(self.members.len(), Value::default);
@@ -94,7 +94,7 @@ impl ObjectReader {
                 None if self.refuses_unknown => return None,
                 None => {}
                 Some(index) if self.members[index].is_skipped => expected = index + 1,
-                // The object has the name twice.
+                // A duplicate member name is left to the general JSON reader.
                 Some(index) if !row[index].is_null() => return None,
                 Some(index) => {
                     row[index] = token.convert(&object.fields[index].ty, object.fit)?;

@@ -6,7 +6,8 @@ use crate::types::{Field, Type};
 
 const CONNECT_TYPES: &str = "org.apache.kafka.connect.data.";
 
-/// What has no single type, such as a union or a reference to another schema, is a STRING that holds the JSON.
+/// Converts a JSON Schema to a SQL type. A schema without a single type, such as a union or an external reference, becomes a STRING
+/// that holds the JSON.
 pub(super) fn to_type(root: &Tree, schema: &Tree, expansion: &mut Expansion) -> Option<Type> {
     expansion.expand(std::ptr::from_ref(schema).addr(), |expansion| {
         if let Some(path) = schema.get("$ref").text().strip_prefix('#') {

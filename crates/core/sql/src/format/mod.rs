@@ -61,7 +61,7 @@ impl Format {
         ["NONE", "KAFKA", "DELIMITED", "JSON", "JSON_SR", "AVRO", "PROTOBUF", "PROTOBUF_NOSR"][self as usize]
     }
 
-    /// Whether its records name a schema in the registry.
+    /// Whether the format's records refer to a schema in the registry.
     pub fn uses_registry(self) -> bool {
         matches!(self, Format::JsonSr | Format::Avro | Format::Protobuf)
     }
@@ -83,7 +83,7 @@ pub struct FormatSpec {
     /// Whether the only column is written alone, and not as the field of a record.
     pub unwrapped: bool,
     pub delimiter: char,
-    /// The schema to write.
+    /// The registry id of the schema with which records are written.
     pub schema_id: Option<i32>,
     /// The full name of the Avro record or of the Protobuf message.
     pub schema_name: Option<String>,
@@ -95,7 +95,7 @@ pub struct FormatSpec {
 /// How a derived Protobuf schema represents NULL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ProtobufNulls {
-    /// As zero or an empty string.
+    /// NULL is written as the Protobuf default: zero or an empty string.
     Default,
     Optional,
     Wrapper,
@@ -152,7 +152,7 @@ fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<usize> {
     let (before, after) = fields.split_at(hint.min(fields.len()));
     let similar = after.iter().chain(before).position(|field| field.name.eq_ignore_ascii_case(name));
     match similar.map(|index| (index + before.len()) % fields.len()) {
-        // Unquoted names are in upper case, so only a name in another case can have an exact twin.
+        // If the field matched only when ignoring case, prefer another field with exactly this name.
         Some(index) if fields[index].name != name => {
             fields.iter().position(|field| field.name == name).or(Some(index))
         }

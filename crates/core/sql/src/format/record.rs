@@ -23,7 +23,7 @@ pub struct RecordWriter {
 type Parts = (Option<Vec<u8>>, Option<Vec<u8>>);
 
 impl RecordWriter {
-    /// Registers the schemas that it needs.
+    /// Creates a writer, and registers the key and value schemas that it needs.
     pub fn new(source: &Source, host: &Arc<dyn Host>) -> Result<RecordWriter> {
         let writer = |part| {
             RowWriter::new(source.format(part), &source.fields(part), &subject(&source.topic, part), host)
@@ -31,7 +31,7 @@ impl RecordWriter {
         Ok(RecordWriter { source: source.clone(), key: writer(Part::Key)?, value: writer(Part::Value)? })
     }
 
-    /// The row has a value for each of the source's columns.
+    /// Serializes a record's key and value from a row that has all of the source's columns.
     pub fn write(&self, row: &[Value]) -> Result<Parts, String> {
         let part = |role: ColumnRole| -> Row {
             self.source
@@ -50,7 +50,7 @@ impl RecordWriter {
         Ok((key, self.write_part(Part::Value, &part(ColumnRole::Value))?))
     }
 
-    /// The row has a value for each column of that part.
+    /// Serializes a key or a value from a row that has only its columns.
     pub fn write_part(&self, part: Part, row: &[Value]) -> Result<Option<Vec<u8>>, String> {
         if part == Part::Key { &self.key } else { &self.value }.to_bytes(row)
     }

@@ -50,7 +50,7 @@ impl WriterSchema {
         Ok(codec.record_name().and_then(|name| layout.message(name)).map(|id| (codec, id)))
     }
 
-    /// The type of its records, with the names as the schema has them. A field whose type contains itself is left out.
+    /// The SQL type of the schema's records, with the schema's field names. A field whose type contains itself is left out.
     pub(crate) fn to_type(&self, message: Option<&str>) -> Result<Type, String> {
         let expansion = &mut Expansion::default();
         let ty = match &self.0 {

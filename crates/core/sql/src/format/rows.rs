@@ -21,10 +21,10 @@ pub(crate) struct RowReader {
     spec: FormatSpec,
     columns: Vec<Field>,
     record_type: Type,
-    /// For PROTOBUF_NOSR.
+    /// For PROTOBUF_NOSR, the schema derived from the columns, and the index of its message.
     own_schema: Option<(Arc<WriterSchema>, usize)>,
     host: Arc<dyn Host>,
-    /// The columns that are not wanted may be left NULL. Empty if all are.
+    /// Whether the query uses each column; empty if it uses all. Unused columns may be left NULL.
     wanted: Vec<bool>,
     capacity: usize,
     fit: Fit,
@@ -60,7 +60,7 @@ impl RowReader {
         Fields { fields: &self.columns, wanted: &self.wanted, capacity: self.capacity, fit: self.fit }
     }
 
-    /// Must follow every change of [`Self::fields`].
+    /// Rebuilds the fast JSON reader. Must be called after every change of [`Self::fields`].
     fn with_object_reader(mut self) -> RowReader {
         if matches!(self.spec.format, Format::Json | Format::JsonSr) {
             self.object_reader = ObjectReader::new(&self.fields());
@@ -68,7 +68,8 @@ impl RowReader {
         self
     }
 
-    /// For the value of a source, whose row has an entry in `used` for each column and gets the others appended.
+    /// Configures the reader for a source's record values: `used` marks the needed columns, and rows get room for the columns appended
+    /// later.
     pub fn for_source(self, used: &[bool]) -> RowReader {
         RowReader {
             wanted: used.to_vec(),
@@ -82,7 +83,7 @@ impl RowReader {
         RowReader { fit: Fit::Strict, ..self }.with_object_reader()
     }
 
-    /// An empty row if there are no columns, or if the bytes represent null.
+    /// Deserializes a key or value. The row is empty if there are no columns, or if the bytes represent null.
     pub fn read(&self, field: topology::Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
         let row = match self.spec.format {
             _ if self.columns.is_empty() => Ok(Row::new()),
@@ -164,7 +165,7 @@ pub(super) fn id_header(field: topology::Field<'_>) -> Option<&[u8]> {
     field.headers.iter().rfind(|(known, _)| known == name)?.1.as_deref()
 }
 
-/// Without the id or GUID of a schema in front, if there is one. No JSON begins with those magic bytes.
+/// Strips a leading schema id or GUID, if there is one. No JSON begins with those magic bytes.
 fn without_prefix(bytes: &[u8]) -> &[u8] {
     match bytes {
         [0, _, _, _, _, rest @ ..] => rest,
@@ -175,9 +176,9 @@ fn without_prefix(bytes: &[u8]) -> &[u8] {
 
 pub(crate) struct RowWriter {
     spec: FormatSpec,
-    /// For JSON_SR, with the names in the case that the schema has.
+    /// The SQL type of the whole key or value. For JSON_SR, field names have the case of the schema.
     record_type: Type,
-    /// With the message, for Protobuf.
+    /// The schema to write with and, for Protobuf, the index of its message.
     schema: Option<(Arc<WriterSchema>, usize)>,
     prefix: Vec<u8>,
 }
@@ -208,7 +209,7 @@ impl RowWriter {
         Ok(writer)
     }
 
-    /// `None` if the row is written as null: it has no columns, or its only one is unwrapped and NULL.
+    /// Serializes a row; `None` (null) if it has no columns, or its only column is unwrapped and NULL.
     pub fn to_bytes(&self, row: &[Value]) -> Result<Option<Vec<u8>>, String> {
         const TYPICAL_BYTES: usize = 32;
         if row.is_empty() || self.spec.unwrapped && row[0].is_null() {

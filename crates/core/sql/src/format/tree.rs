@@ -24,7 +24,7 @@ impl Tree {
         if let Tree::Array(items) = self { items } else { &[] }
     }
 
-    /// A member, or null.
+    /// The object member with this name, or JSON null if there is none.
     pub fn get(&self, name: &str) -> &Tree {
         self.members().iter().find(|(known, _)| known == name).map_or(&Tree::Null, |(_, value)| value)
     }
@@ -33,7 +33,7 @@ impl Tree {
         if let Tree::String(text) = self { text } else { "" }
     }
 
-    /// A number, also in a string.
+    /// The value as an integer, which may be written as a JSON string.
     pub fn number(&self) -> Option<u32> {
         if let Tree::Integer(number) = self { u32::try_from(*number).ok() } else { self.text().parse().ok() }
     }

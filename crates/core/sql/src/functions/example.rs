@@ -1,4 +1,4 @@
-//! Runs the example of a row, so that a test can hold the reference to what the functions do.
+//! Runs a built-in function's documented example, so that a test can check the function reference.
 
 use std::sync::Arc;
 

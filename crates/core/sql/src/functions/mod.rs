@@ -17,7 +17,7 @@ pub use aggregate::Aggregator;
 pub use example::run_example;
 pub(crate) use scalar::pattern::{Pattern, Zone};
 
-/// A value, or why there is none. The reason goes to the processing log, and the column becomes NULL.
+/// The value of an expression, or an error. The error goes to the processing log, and the column becomes NULL.
 pub type Outcome = Result<Value, String>;
 
 /// A function that has been prepared for one place in a query.
@@ -29,7 +29,7 @@ pub type Binder<T> = fn(&Call<'_>) -> Result<T, String>;
 /// A built-in function.
 #[derive(Clone, Copy)]
 pub struct Function {
-    /// In upper case.
+    /// The function's name, in upper case.
     pub name: &'static str,
     /// Its overloads, such as `(text STRING, start INT) STRING`. The first one that needs no conversion is chosen, or else the
     /// first one whose parameters the arguments widen to (INT, BIGINT, DECIMAL, DOUBLE). The body receives converted arguments.
@@ -38,7 +38,7 @@ pub struct Function {
     /// `MAP<K, V>`), or `UNIT`: a word from `MILLISECONDS` to `DAYS`, which arrives as its milliseconds in a BIGINT. `values T...`
     /// takes zero or more arguments. A result of `DECIMAL` has the type of the first decimal argument.
     pub signatures: &'static [&'static str],
-    /// What it returns, in a sentence or two.
+    /// A description of the function's result, in a sentence or two.
     pub description: &'static str,
     /// An expression, and its value as `CAST(… AS STRING)` prints it. For an aggregate function, `x` is 3, 1, 3 and NULL in turn.
     pub example: (&'static str, &'static str),
@@ -52,14 +52,14 @@ pub struct Function {
 /// The implementation of a [`Function`].
 #[derive(Clone, Copy)]
 pub enum Body {
-    /// Depends on the arguments alone. With constant arguments it is evaluated once.
+    /// A function that depends on its arguments alone. With constant arguments it is evaluated once.
     Plain(fn(&[Value]) -> Outcome),
-    /// Needs the types, the clock or random numbers, or compiles a constant argument such as a pattern.
+    /// A function that needs the types, the clock or random numbers, or compiles a constant argument such as a pattern.
     Prepared(Binder<Bound>),
-    /// Takes a lambda; the evaluator implements it.
+    /// A function that takes a lambda; the expression evaluator implements it.
     Lambda,
     Aggregate(Binder<Box<dyn Aggregator>>),
-    /// Returns an array, whose elements become rows.
+    /// A table function. It returns an array, whose elements become rows.
     Table(fn(&[Value]) -> Outcome),
 }
 
@@ -107,7 +107,7 @@ pub fn all() -> impl Iterator<Item = &'static Function> {
     families().flat_map(|(_, rows)| rows)
 }
 
-/// The function of a name, in any case.
+/// Looks up a built-in function by name, ignoring case.
 pub fn find(name: &str) -> Option<&'static Function> {
     all().find(|function| function.name.eq_ignore_ascii_case(name))
 }

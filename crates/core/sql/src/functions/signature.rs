@@ -6,7 +6,7 @@ use crate::types::{Field, Type};
 /// An argument of a call.
 pub(crate) struct Argument {
     pub ty: Type,
-    /// A word such as `SECONDS`.
+    /// Whether the argument is a time unit such as `SECONDS`.
     pub is_unit: bool,
     /// A string literal, which can also be a date or a time.
     pub is_text: bool,
@@ -32,7 +32,7 @@ struct Signature {
     result: Pattern,
 }
 
-/// The types of the variables `A` to `Z`.
+/// The types bound to a signature's type variables `A` to `Z`.
 type Bindings = [Option<Type>; 26];
 
 /// The parts of a list, between the commas that are not inside brackets.
@@ -47,7 +47,7 @@ fn items(list: &'static str) -> impl Iterator<Item = &'static str> {
 
 impl Signature {
     /// # Panics
-    /// If a row of the table is malformed; a test parses them all.
+    /// Parses a function signature. Panics if it is malformed; a test parses all built-in signatures.
     fn parse(text: &'static str) -> Signature {
         let (list, result) = text[1..].split_once(") ").expect("a signature has a result");
         let types = items(list).map(|item| item.split_once(' ').expect("a parameter has a name").1);
@@ -134,7 +134,7 @@ impl Pattern {
         }
     }
 
-    /// Whether a type converts to the pattern. Widens the variables in it.
+    /// Whether an argument type converts to this parameter type. Widens the bindings of its type variables.
     fn bind(&self, ty: &Type, bindings: &mut Bindings) -> bool {
         match (self, ty) {
             (_, Type::Null) | (Pattern::Any | Pattern::Unit, _) => true,
@@ -152,7 +152,7 @@ impl Pattern {
         }
     }
 
-    /// The type that the pattern stands for. `given` fills what the pattern leaves open.
+    /// The concrete type of this parameter or result. The argument type `given` supplies the parts that the signature leaves open.
     fn instantiate(&self, given: &Type, bindings: &Bindings) -> Type {
         let (key, item) = match given {
             Type::Array(item) => (given, &**item),

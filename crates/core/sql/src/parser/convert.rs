@@ -12,7 +12,7 @@ pub(super) fn expr(expr: sql::Expr) -> Result<Expr> {
     convert(&expr, 0)
 }
 
-/// What a node does, its operands, whether it is negated, and its own position if it has one.
+/// An expression node's operation, its operands, whether it is negated, and its own position if it has one.
 struct Parts<'a> {
     kind: ExprKind,
     args: Vec<&'a sql::Expr>,

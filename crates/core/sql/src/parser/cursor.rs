@@ -10,7 +10,7 @@ use crate::error::{Error, Position, Result, suggestion};
 use crate::limits::{MAX_DURATION_MS, MAX_NESTING};
 use crate::temporal;
 
-/// The words that are names only in quotes.
+/// The reserved words, which must be quoted to be used as identifiers.
 #[rustfmt::skip]
 const RESERVED: &[&str] = &[
     "AND", "AS", "BETWEEN", "BY", "CASE", "CAST", "CREATE", "DISTINCT", "ELSE", "EMIT", "END", "FALSE", "FROM", "FULL", "GROUP",
@@ -55,7 +55,7 @@ impl Cursor<'_, '_> {
         self.parser.advance_token();
     }
 
-    /// The text of a word without quotes.
+    /// The text of the token `ahead` positions from here, if it is an unquoted word.
     pub fn word(&self, ahead: usize) -> Option<&str> {
         match self.peek(ahead) {
             Token::Word(word) if word.quote_style.is_none() => Some(&word.value),
@@ -79,7 +79,7 @@ impl Cursor<'_, '_> {
         words.split(' ').try_for_each(|word| self.choose(&[(word, ())]))
     }
 
-    /// Takes the first of several phrases that follows.
+    /// Consumes the first keyword phrase of `choices` that matches the next tokens, and returns its value.
     pub fn choose<T: Copy>(&mut self, choices: &[(&str, T)]) -> Result<T> {
         if let Some((_, choice)) = choices.iter().find(|(words, _)| self.take(words)) {
             return Ok(*choice);
@@ -148,7 +148,7 @@ impl Cursor<'_, '_> {
         self.any_name()
     }
 
-    /// A name in a place where a keyword cannot be meant.
+    /// Parses an identifier, and accepts reserved words too.
     pub fn any_name(&mut self) -> Result<Name> {
         let text = match self.peek(0) {
             Token::Word(word) if word.quote_style.is_none() => word.value.to_uppercase(),
@@ -205,7 +205,7 @@ impl Cursor<'_, '_> {
         Ok(number)
     }
 
-    /// A number and a unit, in milliseconds.
+    /// Parses a duration such as `5 SECONDS` into milliseconds.
     pub fn duration(&mut self) -> Result<i64> {
         const UNITS: [&str; 5] = ["MILLISECONDS", "SECONDS", "MINUTES", "HOURS", "DAYS"];
         let (position, count) = (self.position(), self.number::<i64>()?);

@@ -21,29 +21,30 @@ const SUBQUERY: &str = "A correlated subquery, or any subquery outside FROM,";
 
 #[derive(Debug)]
 pub(super) struct StreamDialect {
-    /// The names of CREATE TYPE.
+    /// The custom types defined by CREATE TYPE.
     pub types: Arc<BTreeMap<String, Type>>,
 }
 
-/// The operands that [`Expr`] has no variant for. Each travels as a prefixed tuple whose prefix has this mark as its quote.
+/// Markers for the operands that [`Expr`] has no variant for. Each operand is encoded as a prefixed tuple, with its marker as the
+/// prefix's quote character.
 pub(super) mod form {
-    /// The prefix is the function's name.
+    /// Marks a function call. The tuple's prefix is the function name.
     pub const CALL: char = '(';
-    /// The prefix is the field's name.
+    /// Marks a struct field access. The tuple's prefix is the field name.
     pub const FIELD: char = '>';
     pub const SUBSCRIPT: char = '[';
-    /// The prefix is the type as JSON.
+    /// Marks a CAST. The tuple's prefix is the target type as JSON.
     pub const CAST: char = ':';
-    /// The prefix is the months and the milliseconds as JSON.
+    /// Marks an INTERVAL. The tuple's prefix is the months and the milliseconds as JSON.
     pub const INTERVAL: char = 'i';
-    /// WHEN, THEN and ELSE.
+    /// Marks a CASE, whose arguments are WHEN, THEN and ELSE.
     pub const CASE: char = '?';
     pub const ARRAY: char = 'a';
-    /// Keys and values in turn.
+    /// Marks a MAP constructor, whose arguments alternate between keys and values.
     pub const MAP: char = 'm';
-    /// Names and values in turn.
+    /// Marks a STRUCT constructor, whose arguments alternate between field names and values.
     pub const STRUCT: char = 's';
-    /// The parameters, then the body.
+    /// Marks a lambda, whose arguments are the parameters and then the body.
     pub const LAMBDA: char = '=';
 }
 
@@ -52,7 +53,7 @@ pub(super) fn node(form: char, prefix: impl Into<String>, span: Span, args: Vec<
     Expr::Prefixed { prefix, value: Box::new(Expr::Tuple(args)) }
 }
 
-/// That of a binary or postfix operator.
+/// The precedence of a binary or postfix operator.
 pub(super) fn precedence(token: &Token) -> Option<Precedence> {
     Some(match token {
         Token::Mul | Token::Div | Token::Mod => Precedence::MulDivModOp,

@@ -102,7 +102,8 @@ fn tokenize(dialect: &StreamDialect, text: &str) -> Result<Vec<TokenWithSpan>> {
     Ok(tokens)
 }
 
-/// Each of these can add a level to a tree without recursion of the parser, and dropping that tree does recurse.
+/// Whether a token counts against the operator limit. An operator can deepen the syntax tree without parser recursion, but dropping
+/// that tree does recurse.
 fn is_operator(token: &Token) -> bool {
     match token {
         Token::Word(word) => word.keyword == Keyword::NOT || dialect::precedence(token).is_some(),

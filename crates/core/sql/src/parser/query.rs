@@ -1,4 +1,4 @@
-//! SELECT.
+//! Parses SELECT statements.
 
 use sqlparser::tokenizer::Token;
 
@@ -116,7 +116,7 @@ impl Cursor<'_, '_> {
     }
 
     fn alias(&mut self) -> Result<Option<Name>> {
-        // These words are not reserved, so what follows them decides.
+        // Words such as ORDER and UNION are not reserved, so the next word determines whether they are an alias or start a clause.
         const PHRASES: [&str; 8] = [
             "PARTITION BY",
             "ORDER BY",

@@ -81,7 +81,7 @@ impl Cursor<'_, '_> {
         Ok(Some(node(form::INTERVAL, format!("[{months},{ms}]"), span, Vec::new())))
     }
 
-    /// What follows `EXTRACT(`.
+    /// Parses the rest of an `EXTRACT(field FROM value)` call.
     pub(super) fn extract(&mut self, span: Span) -> Result<Expr> {
         let field = text(self.any_name()?.text, span);
         self.expect("FROM")?;

@@ -110,7 +110,7 @@ impl Cursor<'_, '_> {
         }))
     }
 
-    /// It becomes a part of the names of topics.
+    /// Parses the name of a stream or table. Its characters are restricted, because it becomes part of topic names.
     fn source_name(&mut self) -> Result<Name> {
         let name = self.name()?;
         let is_legal = |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);

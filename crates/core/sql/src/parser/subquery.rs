@@ -7,7 +7,7 @@ use crate::ast::{Name, Query, Relation, SelectItem};
 use crate::error::{Error, Position, Result};
 use crate::limits::{MAX_RELATIONS, MAX_SUBQUERY_DEPTH};
 
-/// What the queries around a subquery have defined.
+/// The WITH definitions and nesting depth that a subquery inherits from the enclosing queries.
 #[derive(Clone, Default)]
 pub(super) struct Enclosing {
     /// The queries of WITH. A later one hides an earlier one.

@@ -21,7 +21,7 @@ const SIMPLE: [(&str, Type); 11] = [
     ("TIMESTAMP", Type::Timestamp),
 ];
 
-/// The names that other databases use.
+/// Type names of other databases, with their equivalents here.
 const FOREIGN: [(&str, &str); 8] = [
     ("TEXT", "STRING"),
     ("CHAR", "STRING"),
@@ -95,7 +95,7 @@ impl Cursor<'_, '_> {
                 ));
             }
             fields.push(Field::new(name.text, cursor.type_at(depth + 1)?));
-            // A named type can be large, so the sum is checked while it grows.
+            // A custom type can be large, so the struct's total size is checked while fields are added.
             if fields.len().is_power_of_two() {
                 let ty = Type::Struct(fields.clone());
                 ty.check_size().map_err(|message| Error::at(position, message))?;

@@ -1,4 +1,4 @@
-//! What the WHERE of a query says about the records that it needs.
+//! Derives from a query's WHERE clause which records need to be read.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -12,27 +12,27 @@ use crate::host::Host;
 use crate::types::Type;
 use crate::value::{Row, Value};
 
-/// More keys are found by a scan.
+/// The maximum number of keys to look up individually. A query for more keys uses a scan.
 const MAX_KEYS: usize = 10_000;
 const ALL: RangeInclusive<i64> = i64::MIN..=i64::MAX;
 
 /// Records outside these bounds cannot change the result, so they need not be read. The query still applies all of its WHERE.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bounds {
-    /// Of the records' timestamps in the topic.
+    /// The range of record timestamps to read.
     pub time: RangeInclusive<i64>,
     pub offset: RangeInclusive<i64>,
     pub partition: RangeInclusive<i64>,
     pub window_start: RangeInclusive<i64>,
     pub window_end: RangeInclusive<i64>,
-    /// If WHERE lists them.
+    /// The partitions to read, if WHERE lists them.
     pub partitions: Option<Vec<i32>>,
-    /// If WHERE lists the values of every key column.
+    /// The keys to read, if WHERE lists the values of every key column.
     pub keys: Option<Vec<Row>>,
 }
 
 impl Bounds {
-    /// `offset` is the position of the source's row in the one that the condition reads.
+    /// Derives a source's read bounds from WHERE. `offset` is the position of the source's columns in the joined row.
     pub(super) fn new(source: &Source, offset: usize, filter: Option<&Expr>, host: &Arc<dyn Host>) -> Bounds {
         let (first_key, first_pseudo) =
             (offset + source.fields(Part::Value).len(), offset + source.columns.len());

@@ -110,7 +110,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Infers the columns of a part that has none, and sets its wrapping. Returns the schema to register if its subject has none.
+    /// Infers the key or value columns if none are declared, and sets their wrapping. Returns the schema to register if the subject has
+    /// none.
     fn complete(
         &self,
         source: &mut Source,

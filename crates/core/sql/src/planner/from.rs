@@ -28,7 +28,7 @@ pub(super) struct Flow {
     /// The encoding whose hash gives each row's partition, if there is one.
     pub partitioned_by: Option<KeyEncoding>,
     pub window: Option<KeyWindow>,
-    /// Until a repartitioning makes the count free to choose, the topic that fixes it.
+    /// The topic that determines the partition count; `None` after a repartition, which can choose any count.
     pub fixed_by: Option<String>,
     /// For each source from left to right, its branches if it is a subquery.
     pub subqueries: Vec<Option<Vec<Select>>>,
@@ -37,9 +37,9 @@ pub(super) struct Flow {
 /// One column of the key.
 #[derive(Clone)]
 pub(super) struct KeyColumn {
-    /// The expressions that have its value in every row.
+    /// The expressions that equal this key column in every row.
     pub equal: Vec<Expr>,
-    /// The expressions that SELECT can name it by, the preferred one first.
+    /// The expressions by which SELECT can refer to this key column, the preferred one first.
     pub names: Vec<Expr>,
 }
 
@@ -52,7 +52,7 @@ impl KeyColumn {
 /// The encoding of a source's own keys. A key with a schema id in it has none, because equal keys can have different ids.
 pub(super) fn own_encoding(source: &Source) -> Option<KeyEncoding> {
     let mut fields = source.fields(Part::Key);
-    // The name of a column counts only where it is written.
+    // Key column names affect the encoding only if they are part of the serialized key.
     if source.key_format.unwrapped || source.key_format.format != Format::Json {
         fields.iter_mut().enumerate().for_each(|(index, field)| field.name = format!("K{index}"));
     }
@@ -90,7 +90,7 @@ pub(super) fn table_pipeline(
 }
 
 impl Flow {
-    /// `offset` is the position of the source's row in the joined one.
+    /// Starts planning the rows of one source. `offset` is the position of its columns in the joined row.
     fn new(source: &Source, alias: &str, offset: usize, is_joined: bool) -> Flow {
         let declared = source.row_columns().into_iter().enumerate().map(|(index, column)| {
             (
@@ -161,7 +161,8 @@ impl Flow {
             && self.keys.iter().zip(exprs).all(|(key, expr)| key.equal.contains(expr))
     }
 
-    /// Repartitions by expressions, unless they are the key already and it has that encoding. `local` is them over the flow's own row.
+    /// Repartitions by `exprs`, unless they are already the key in this encoding. `local` has the same expressions over this side's own
+    /// row.
     pub fn partition(&mut self, exprs: &[Expr], local: &[Expr], encoding: &KeyEncoding) {
         let is_keyed = self.is_keyed_by(exprs) && self.window.is_some() == encoding.window.is_some();
         if !is_keyed || self.partitioned_by.as_ref().is_none_or(|own| own.format != encoding.format) {
@@ -491,7 +492,7 @@ fn choose_method(
 }
 
 impl Flow {
-    /// The key after a join on it, whose copy is at `index` in the row.
+    /// Updates the key column after a join on the key. `index` is the position of the join key in the joined row.
     fn set_join_key(&mut self, kind: JoinKind, [left, right]: [&Expr; 2], index: usize) {
         let KeyColumn { mut equal, mut names } = self.keys.remove(0);
         let copy = Expr::column(index, "ROWKEY", left.ty.clone());
@@ -520,7 +521,7 @@ impl Flow {
     }
 }
 
-/// ROWKEY, or with a number above those of the sources' columns of that name.
+/// The name of a synthetic join key: ROWKEY, with a higher number appended if source columns have such names.
 fn join_key_name(scope: &Scope) -> String {
     let number = |name: &str| {
         if name == "ROWKEY" { Some(0) } else { name.strip_prefix("ROWKEY_")?.parse::<u32>().ok() }

@@ -39,11 +39,11 @@ pub struct Planner<'a> {
     pub catalog: &'a Catalog,
     pub topics: &'a dyn Topics,
     pub host: &'a Arc<dyn Host>,
-    /// Those of the server and of the session. A persistent query keeps a copy.
+    /// The server and session properties. A persistent query keeps a copy.
     pub properties: &'a BTreeMap<String, String>,
 }
 
-/// What a statement needs to be done.
+/// The result of planning a statement.
 #[derive(Debug)]
 pub enum Planned {
     Command(Box<Prepared>),
@@ -53,17 +53,17 @@ pub enum Planned {
     Select(Box<Select>),
 }
 
-/// A command, and what has to be done around it.
+/// A catalog command, with the topic changes, schemas and permissions that it needs.
 #[derive(Debug)]
 pub struct Prepared {
     pub command: Command,
-    /// For the user, once the command has been applied.
+    /// The message for the user once the command has been applied.
     pub message: String,
-    /// Before the command.
+    /// The topic to create before the command is applied.
     pub create_topic: Option<NewTopic>,
-    /// To register before the command, each with its subject.
+    /// The subjects and schemas to register before the command is applied.
     pub schemas: Vec<(String, Schema)>,
-    /// After the command.
+    /// The topic to delete after the command is applied.
     pub delete_topic: Option<String>,
     /// The topics that the user must be allowed to read.
     pub reads: Vec<String>,
@@ -75,7 +75,7 @@ pub struct Prepared {
 pub struct NewTopic {
     pub name: String,
     pub partitions: i32,
-    /// `None` is the broker's default.
+    /// The replication factor; `None` uses the broker's default.
     pub replicas: Option<i16>,
     pub configs: Vec<(String, String)>,
 }
@@ -90,7 +90,7 @@ pub struct Insert {
 }
 
 impl Planner<'_> {
-    /// `text` is that of the statement, which the catalog keeps.
+    /// Plans a statement. `text` is its SQL text, which the catalog stores.
     pub fn plan(&self, statement: &Statement, text: &str) -> Result<Planned> {
         let id = |id: &Option<String>| {
             id.as_ref().map(|id| self.catalog.query(id).map_or(id, |query| &query.id).clone())
@@ -159,7 +159,7 @@ impl Planner<'_> {
         })
     }
 
-    /// The source of a statement that says whether it is a stream or a table.
+    /// Looks up a stream or table, and checks that it has the kind that the statement specifies.
     fn source_of_kind(&self, kind: SourceKind, name: &Name) -> Result<&Source> {
         let source = self.catalog.require(&name.text).map_err(|error| error.or_at(name.position))?;
         if source.kind != kind {

@@ -1,4 +1,4 @@
-//! What all persistent queries need: the choice of the sources to repartition, and the rules for replacing one.
+//! Planning shared by all persistent queries: choosing the sources to repartition, and the rules for replacing a query.
 
 use std::collections::BTreeSet;
 
@@ -16,11 +16,11 @@ impl Planner<'_> {
         Ok(Options { watermarks: true, partitions: topic.map(|it| it.partitions), ..Options::default() })
     }
 
-    /// Shapes a new query so that it relies only on the partitions of keys that murmur2 has placed.
+    /// Plans a new persistent query so that it relies on a source's partitioning only if its keys were partitioned with murmur2.
     pub(super) fn shape_persistent(&self, query: &Query) -> Result<(Shaped, Options)> {
         let mut examined = BTreeSet::new();
         let mut unhashed_topics = BTreeSet::new();
-        // Repartitioning one side of a join can make the query rely on the other.
+        // Repartitioning one side of a join can make the query rely on the other side's partitioning, so plan until nothing changes.
         loop {
             let shaped = self.shape(query, Mode::Persistent, &unhashed_topics)?;
             let before = unhashed_topics.len();
@@ -50,7 +50,7 @@ impl Planner<'_> {
     }
 }
 
-/// `new` with the identity of the query that it replaces, and the properties that it does not set itself.
+/// Gives the query `new` the identity of the query that it replaces, and the old properties that it does not set itself.
 pub(super) fn replacement(old: &PersistentQuery, mut new: PersistentQuery) -> Result<PersistentQuery> {
     check_upgrade(&old.plan.pipeline, &new.plan.pipeline)?;
     new.plan.options.has_replaced_filter |=

@@ -1,4 +1,4 @@
-//! The SELECT list: its stars, and the names of its columns.
+//! The SELECT list: expands `*`, and names the result columns.
 
 use std::collections::BTreeSet;
 
@@ -37,7 +37,7 @@ impl Namer<'_> {
         if has_prefix { format!("{}_{}", entry.source, entry.name) } else { entry.name.clone() }
     }
 
-    /// A column of USING needs no prefix.
+    /// The result column name of a SELECT item. A column of JOIN … USING needs no source prefix.
     fn selected(&mut self, written: &ast::Expr, typed: &Expr) -> String {
         match &written.kind {
             ast::ExprKind::Column { source: None, name }
@@ -74,7 +74,7 @@ impl Namer<'_> {
     }
 }
 
-/// `new_keys` are the expressions of PARTITION BY, which a star includes.
+/// Resolves the SELECT list to result columns. `new_keys` are the PARTITION BY expressions, which `*` includes.
 pub(super) fn items(
     list: &[SelectItem],
     flow: &Flow,
@@ -140,7 +140,7 @@ pub(super) fn items(
     Ok(items)
 }
 
-/// For each source its key, its window and its value. The old key comes last if there is a new one.
+/// Expands `*` to the key, window and value columns of each source. The old key comes last if there is a new one.
 fn star<'a>(
     scope: &'a Scope,
     source: Option<&Name>,

@@ -67,7 +67,7 @@ impl<'a> With<'a> {
         Error::at(position.unwrap_or_default(), message)
     }
 
-    /// `None` from `parse` means that the value is not what `expected` says.
+    /// Parses a property of the WITH clause. If `parse` returns `None`, the error says that the value must be `expected`.
     fn parsed<T>(
         self,
         name: &str,

@@ -30,7 +30,7 @@ pub(super) fn push_down(pipeline: &mut Pipeline, filter: &Expr) {
     }
 }
 
-/// `columns` are the positions of the table's row in the joined row.
+/// Pushes a table's own WHERE conditions into its steps. `columns` are the positions of its columns in the joined row.
 fn restrict(steps: &mut [Step], columns: Range<usize>, filter: &Expr) {
     if let Some(condition) = own_conditions(columns, filter)
         && let Some(step) = steps.iter_mut().find(|step| **step == Step::ToTable)
@@ -39,7 +39,7 @@ fn restrict(steps: &mut [Step], columns: Range<usize>, filter: &Expr) {
     }
 }
 
-/// The conjuncts of `filter` that read only some columns of the joined row, over a row of those alone.
+/// The conjuncts of `filter` that read only `columns` of the joined row, rewritten for a row of only those columns.
 pub(crate) fn own_conditions(columns: Range<usize>, filter: &Expr) -> Option<Expr> {
     let own = |index: usize| columns.contains(&index).then(|| index - columns.start);
 

@@ -21,11 +21,11 @@ use crate::types::Type;
 pub(super) enum Mode {
     Persistent,
     Push,
-    /// Also a pull query: it ends with its input.
+    /// A query that ends at the end of its input, including a pull query.
     History,
 }
 
-/// A query up to its projection. The expressions are over the last row of the flow.
+/// A query planned up to its projection. The expressions are evaluated on the output row of the last step.
 pub(super) struct Shaped {
     pub flow: Flow,
     pub items: Vec<Item>,
@@ -34,7 +34,7 @@ pub(super) struct Shaped {
     pub filter: Option<Expr>,
 }
 
-/// The positions of the bounds of a query's own window until the aggregation has given them real ones.
+/// The placeholder column position for the bounds of a query's own window, until the aggregation assigns the real positions.
 const QUERY_WINDOW: usize = usize::MAX - 1;
 
 /// WINDOWSTART at a position in the row, and WINDOWEND after it.
@@ -59,7 +59,7 @@ fn is_table_function(expr: &Expr) -> bool {
     matches!(body(expr), Some(Body::Table(_)))
 }
 
-/// Refuses what only SELECT and HAVING may contain.
+/// Rejects an expression, such as an aggregate, that is allowed only in SELECT and HAVING.
 pub(crate) fn check_scalar(expr: Expr, place: &str) -> Result<Expr> {
     let is_bound = |expr: &Expr| expr.as_column().is_some_and(|index| index >= QUERY_WINDOW);
     match expr.find(&|it| is_aggregate(it) || is_table_function(it) || is_bound(it)) {
@@ -114,7 +114,7 @@ fn check_clauses(query: &Query, mode: Mode) -> Result<()> {
     rules.iter().find(|(is_broken, _)| *is_broken).map_or(Ok(()), |(_, message)| Err(Error::new(*message)))
 }
 
-/// The column of the result that a name or a number in GROUP BY or ORDER BY stands for.
+/// The result column to which a name or a number in GROUP BY or ORDER BY refers.
 fn selected<'a>(expr: &ast::Expr, items: &'a [Item]) -> Result<Option<&'a Item>> {
     match &expr.kind {
         ExprKind::Column { source: None, name } => Ok(items.iter().find(|item| item.name == *name)),
@@ -420,7 +420,7 @@ pub(super) fn finish(mut pipeline: Pipeline, columns: Vec<Expr>) -> Pipeline {
                 exprs.iter().collect()
             }
             Step::Repartition { keys, .. } => keys.iter().flatten().collect(),
-            // Its condition is a part of the filter that follows.
+            // A filtered table reads no further columns: its condition is part of the filter step that follows.
             Step::ToTable | Step::ToFilteredTable(_) => Vec::new(),
             Step::Join(join) => {
                 read.extend(

@@ -19,16 +19,16 @@ pub struct Select {
     pub columns: Vec<Field>,
     /// The positions of the columns that are the key.
     pub key_columns: Vec<usize>,
-    /// Whether it has EMIT, and so runs until it is closed or reaches its limit.
+    /// Whether the query has EMIT, and so runs until it is closed or reaches its LIMIT.
     pub is_push: bool,
-    /// Whether its rows are updates of a table, which include tombstones.
+    /// Whether the result rows are table updates, which include tombstones.
     pub is_table: bool,
     pub limit: Option<u64>,
     /// The record cache of a push aggregation, which holds updates back until [`Run::flush`](crate::Run::flush).
     pub cache_bytes: usize,
     /// The joined sources in their order, then the one after FROM. A subquery has its own inputs in its place.
     pub inputs: Vec<Input>,
-    /// Its last row has the columns, then the expressions of ORDER BY.
+    /// The query's source and steps. The last step produces the result columns, then the ORDER BY expressions.
     pub(crate) pipeline: Pipeline,
     pub(crate) order: Vec<Direction>,
     pub(crate) distinct: bool,
@@ -36,7 +36,7 @@ pub struct Select {
     /// In the order of the inputs, the branches of each source that is a subquery.
     pub(crate) subqueries: Vec<Option<Vec<Select>>>,
     pub(crate) is_provisional: bool,
-    /// For each column, where a tombstone has it.
+    /// For each result column, the part of the key that supplies it in a tombstone, if any.
     pub(crate) key_parts: Vec<Option<KeyPart>>,
     pub(crate) is_windowed: bool,
 }

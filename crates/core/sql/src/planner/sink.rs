@@ -20,7 +20,7 @@ use crate::runtime::retention_ms;
 use crate::types::Field;
 
 impl Shaped {
-    /// Takes the items that are the key out of the others. A persistent query must select each column of its key once.
+    /// Removes the key columns from the SELECT items and returns them. A persistent query must select each key column once.
     pub(super) fn take_keys(&mut self) -> Result<Vec<Item>> {
         let mut keys = Vec::new();
         for key in &self.flow.keys {
@@ -56,7 +56,8 @@ fn fields(items: &[Item]) -> Vec<Field> {
 }
 
 impl Planner<'_> {
-    /// The state of a replaced query has no place for columns that its sources have got since, so it may go on without those.
+    /// Plans a CREATE … AS SELECT. A replaced query's state cannot hold columns added to its sources since, so the replacement may omit
+    /// them.
     pub(super) fn create_or_replace_as(
         &self,
         create: &Create,
@@ -77,7 +78,7 @@ impl Planner<'_> {
         })
     }
 
-    /// A replacement has the options of the old plan.
+    /// Plans the query that writes a new stream or table. A replacement keeps the options of the old plan.
     fn shape_sink(&self, query: &Query, with: With<'_>, old: Option<&Options>) -> Result<(Shaped, Options)> {
         if let Some(options) = old {
             return Ok((self.shape(query, Mode::Persistent, &options.unhashed_topics)?, options.clone()));
@@ -155,7 +156,8 @@ impl Planner<'_> {
         })
     }
 
-    /// By default the format of the first source that has one, with its delimiter and its nulls.
+    /// The sink's key or value format. It defaults to that of the first source that has one, with its delimiter and NULL
+    /// representation.
     fn sink_format(
         &self,
         with: With<'_>,
@@ -194,7 +196,7 @@ impl Planner<'_> {
         Ok(spec)
     }
 
-    /// The schema to register for one part, unless the statement names one, which must then hold the columns.
+    /// The key or value schema to register for a sink. If the statement names a schema instead, that must be able to hold the columns.
     fn sink_schema(&self, sink: &Source, part: Part, with: With<'_>) -> Result<Option<(String, Schema)>> {
         let (spec, columns) = (sink.format(part), sink.fields(part));
         let Some(id) = spec.schema_id else {

@@ -1,11 +1,11 @@
-//! JOIN … USING.
+//! Plans JOIN … USING.
 
 use crate::ast::{self, Comparison, ExprKind, JoinKind, Name};
 use crate::error::{Error, Result};
 use crate::expr::scope::{Entry, Scope};
 use crate::expr::{Expr, Op};
 
-/// The condition for ON, and the column for which each name stands after the join.
+/// Converts USING to an ON condition, and returns the column to which each name refers after the join.
 pub(super) fn expand(
     names: &[Name],
     kind: JoinKind,

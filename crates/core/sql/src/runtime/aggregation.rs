@@ -14,7 +14,8 @@ use crate::host::Host;
 use crate::plan::Aggregate;
 use crate::value::{Row, Value};
 
-/// The states are not measured for a smaller row. The functions' limits on their values keep such rows within a record.
+/// The size of the aggregate state is not checked for input rows below this size. With such rows, the functions' limits on their values
+/// keep the state within a record.
 const MAX_UNMEASURED_ROW_BYTES: usize = 256;
 
 pub(crate) struct Aggregation {
@@ -38,7 +39,7 @@ struct Compiled {
     aggregator: Box<dyn Aggregator>,
     args: Vec<Program>,
     text: String,
-    /// Only a sum of integers or decimals can fail.
+    /// Whether the aggregate can overflow, which only a sum of integers or decimals can.
     can_overflow: bool,
 }
 
@@ -85,13 +86,13 @@ impl Compiled {
     }
 }
 
-/// The values that a state has collected.
+/// The number of values in an aggregate's state.
 fn length(state: &Value) -> usize {
     state.as_map().map_or(0, |entries| entries.len()) + state.as_slice().map_or(0, <[Value]>::len)
 }
 
 impl Aggregation {
-    /// For states that need not fit into a record.
+    /// Compiles an aggregation whose state stays in memory, and so need not fit into a changelog record.
     pub fn in_memory(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Aggregation> {
         let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, true));
         Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes: usize::MAX })
@@ -142,7 +143,7 @@ impl Aggregation {
         Ok(grown)
     }
 
-    /// The sums come first, because they can take the row out again if one of them overflows.
+    /// Adds a row to the sums. They are updated before other aggregates, because the row can be subtracted again if one overflows.
     fn add_to_sums(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<(), Refused> {
         let sums = || self.calls.iter().enumerate().filter(|(_, call)| call.can_overflow);
         for (index, call) in sums() {
@@ -169,7 +170,7 @@ impl Aggregation {
         })
     }
 
-    /// The keys, the results, and the bounds of the window.
+    /// Builds a result row from the group keys, the aggregate results and the window bounds.
     pub fn row(&self, key: &[Value], window: Option<Window>, states: &[Value]) -> Row {
         let results = self.calls.iter().zip(states).map(|(call, state)| call.aggregator.result(state));
         let bounds = [window.map(|window| window.start).into(), window.map(|window| window.end).into()];

@@ -63,7 +63,7 @@ impl Decoder {
         }
     }
 
-    /// The row unless the value is null, and the timestamp.
+    /// Decodes a record into its row and timestamp. The row is `None` for a null value.
     pub fn row(
         &self,
         (key, window): &Key,

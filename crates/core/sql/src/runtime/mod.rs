@@ -31,14 +31,14 @@ pub(crate) use topology::retention_ms;
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResultRow {
     pub values: Row,
-    /// Whether it deletes the row of its key from a table. Its other columns are then NULL.
+    /// Whether the row deletes its key from a table. Its non-key columns are then NULL.
     pub tombstone: bool,
 }
 
-/// What a history query needs from its caller, who takes the rows and then calls [`Run::advance`] again.
+/// The caller's next action for a history query. It then takes the result rows and calls [`Run::advance`] again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// The records of one of [`Select::inputs`].
+    /// Read the records of this entry of [`Select::inputs`].
     Read(usize),
     Continue,
     End,
@@ -123,7 +123,7 @@ impl Run {
         }
     }
 
-    /// The rows since the last call.
+    /// Takes the result rows produced since the last call.
     pub fn take_rows(&mut self) -> Vec<ResultRow> {
         let mut rows = match &mut self.engine {
             Engine::Push(push) => push.take_rows(),
@@ -158,12 +158,12 @@ fn row_bytes(row: &[Value]) -> usize {
     OVERHEAD + row.iter().map(Value::byte_size).sum::<usize>()
 }
 
-/// Fails unless the host skips the record.
+/// Reports a record that the query cannot use, and fails unless the [`Host`] chooses to skip it.
 fn report(host: &dyn Host, record: &UnusableRecord) -> Result<()> {
     if host.unusable(record).is_break() { Err(Error::new(record.to_string())) } else { Ok(()) }
 }
 
-/// The rows that table functions make of one: each has the next element of every array, or NULL after its last.
+/// Expands a row by table functions: each output row has the next element of every array, or NULL after its last.
 fn explode<'a>(calls: &[Program], row: &'a [Value]) -> impl Iterator<Item = Row> + use<'a> {
     let arrays: Vec<Value> = calls.iter().map(|call| call.eval(row)).collect();
     let count = arrays.iter().filter_map(Value::as_slice).map(<[Value]>::len).max().unwrap_or(0);

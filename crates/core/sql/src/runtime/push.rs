@@ -22,17 +22,18 @@ use crate::plan::Step;
 use crate::planner::{KeyPart, Select};
 use crate::value::{Row, Value};
 
-/// No record reaches a broker. The first column of each result says whether it is a tombstone.
+/// The in-memory sink topic of a push query; no record reaches a broker. The first column of each result says whether it is a
+/// tombstone.
 const RESULTS: &str = "__push-query-results";
 /// The records between two removals of expired windows.
 const FLUSH_INTERVAL: u64 = 1_000;
 
 pub(super) struct Push {
     topology: Topology,
-    /// By subtopology. There are several only if a table is regrouped or joined on a foreign key.
+    /// One task for each subtopology. There are several only if a table is regrouped or joined on a foreign key.
     tasks: Vec<Task>,
     topics: Vec<String>,
-    /// For each input whose TIMESTAMP column decides the order of its records.
+    /// A decoder for each input whose TIMESTAMP column determines the order of its records.
     time_decoders: Vec<Option<Decoder>>,
     is_cached: bool,
     partition: Arc<AtomicI32>,
@@ -44,7 +45,7 @@ pub(super) struct Push {
     row_bytes: usize,
 }
 
-/// No step depends on the wall clock.
+/// The task environment with a fixed clock, because no step of a push query depends on the wall clock.
 const ENVIRONMENT: Environment<'static> = Environment { now_ms: 0, global_stores: &[] };
 
 /// Records of internal topics, each with the task and the input that read it.
@@ -145,7 +146,7 @@ impl Push {
         self.drain(internal)
     }
 
-    /// A record that cannot be read comes first, so that it holds nothing back.
+    /// The timestamp by which a record is ordered across partitions. An unreadable record comes first, so that it delays no others.
     pub fn merge_time(&self, input: usize, record: &InputRecord<'_>) -> i64 {
         let Some(decoder) = &self.time_decoders[input] else { return record.timestamp };
         decoder.key(record).and_then(|key| decoder.row(&key, 0, record)).map_or(-1, |(_, time)| time)
@@ -165,7 +166,7 @@ impl Push {
         }
     }
 
-    /// The one task reads all partitions as partition 0.
+    /// Reports an unusable record with its real partition, because the task reads all partitions as partition 0.
     fn report(&self, mut unusable: UnusableRecord) -> Result<()> {
         unusable.record.partition = self.partition.load(Ordering::Relaxed);
         report(&*self.host, &unusable)

@@ -15,12 +15,12 @@ use crate::host::Host;
 use crate::limits::MAX_KEY_BYTES;
 use crate::value::{Row, Value};
 
-/// What the broker accepts. A record that it refuses would fail its whole transaction, again after each restart.
+/// The broker's limits on produced records. A rejected record would fail its whole transaction, again after each restart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WriteLimits {
-    /// Of a record's key, value and headers in the sink topic.
+    /// The maximum size of a record's key, value and headers in the sink topic.
     pub sink_bytes: usize,
-    /// The same in repartition topics and changelogs.
+    /// The maximum size of a record's key, value and headers in repartition topics and changelogs.
     pub internal_bytes: usize,
     /// How far a timestamp may be after the current time.
     pub max_ahead_ms: i64,
@@ -65,7 +65,7 @@ impl WriteLimits {
         self.check_timestamp(result.timestamp, host).map(|_| result)
     }
 
-    /// For a row that is stored or repartitioned.
+    /// Checks the size of a row that goes to a state store or a repartition topic.
     pub(super) fn check_internal(
         &self,
         key: &[Value],
@@ -133,7 +133,7 @@ impl SinkWriter {
     }
 }
 
-/// Bytes whose window does not count for their partition.
+/// The format of already serialized keys. Their window suffix is excluded from partitioning.
 struct SerializedKey {
     window_bytes: usize,
 }
@@ -158,7 +158,7 @@ pub struct TableStore {
     /// Whether each key is in the partition of its hash. Otherwise it is where the producer of the source put it.
     pub is_hashed: bool,
     pub(super) spec: StoreSpec,
-    /// What the query does with the rows of the store.
+    /// The query steps that turn the store's rows into the table's rows.
     pub(super) steps: Vec<Arc<TableStep>>,
     pub(super) sink: Arc<SinkWriter>,
 }

@@ -82,7 +82,7 @@ pub(super) fn split_key(key: Option<&graph::Value>, is_windowed: bool) -> (&[Val
     }
 }
 
-/// No columns, or one that is NULL.
+/// Whether a key is null: it has no columns, or its only column is NULL.
 pub(super) fn is_null_key(key: &[Value]) -> bool {
     matches!(key, [] | [Value::Null])
 }
@@ -138,7 +138,7 @@ impl TimestampReader {
     }
 }
 
-/// What a row has of its record besides the value.
+/// The record's key, headers and metadata, which supply a row's non-value columns.
 pub(super) struct Envelope<'a> {
     pub key: (&'a [Value], Option<Window>),
     pub headers: &'a [Header],
@@ -155,7 +155,7 @@ enum Appended {
     Pseudo(usize),
 }
 
-/// Completes the columns of a value to the row of its source.
+/// Extends a record's value columns with the key, header and pseudo columns of its source.
 pub(super) struct RowBuilder {
     unused_values: Vec<usize>,
     appended: Vec<Appended>,

@@ -33,12 +33,13 @@ use crate::value::{Row, Value};
 /// A persistent query that is ready for the Streams library.
 pub struct Built {
     pub topology: Topology,
-    /// `None` if pull queries have to read the topic: for a stream, and for a table whose store has more than it has emitted.
+    /// The store for pull queries. `None` if they must read the topic: for a stream, and for a table whose store has more than it has
+    /// emitted.
     pub table: Option<TableStore>,
 }
 
 impl Plan {
-    /// Registers the schemas of the sink if they are missing.
+    /// Builds the query's topology, and registers the sink's schemas if they are missing.
     pub fn build(&self, application_id: &str, host: &Arc<dyn Host>, limits: WriteLimits) -> Result<Built> {
         let mut builder = Builder::new(application_id, host, self.options.clone(), limits);
         builder.stores_timestamps = self.is_stateful();
@@ -70,7 +71,8 @@ impl Plan {
         let topology = builder.graph.build().map_err(|error| Error::new(error.to_string()))?;
         let has_headers =
             target.columns.iter().any(|column| !matches!(column.role, ColumnRole::Key | ColumnRole::Value));
-        // Reading the store repeats these steps, and has to give what the topic has.
+        // A pull query reapplies the filters and projections to the store's rows. They must be deterministic to give the rows of the
+        // sink topic.
         let is_volatile = self.pipeline.steps.iter().any(|step| match step {
             Step::Filter(condition) => condition.is_volatile(),
             Step::Project(columns) => columns.iter().any(Expr::is_volatile),
@@ -111,12 +113,12 @@ fn row(record: &AnyRecord) -> Option<&[Value]> {
     record.value.as_ref().map(|value| &value.get::<Row>()[..])
 }
 
-/// `None` if any column is NULL: such a row has no group, and no partner in a join.
+/// Evaluates a group or join key; `None` if any column is NULL, since such a row has no group and no join match.
 fn complete_key(keys: &[Program], row: &[Value]) -> Option<graph::Value> {
     Some(eval_all(keys, row)).filter(|key| !key.iter().any(Value::is_null)).map(graph::Value::new)
 }
 
-/// Changes the states by a row and its offset.
+/// Adds a row to the aggregate states or subtracts it, given the row and its offset.
 type Change = fn(&Aggregation, &mut Row, &Row, i64) -> Result<(), Refused>;
 
 fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
@@ -520,7 +522,7 @@ impl Builder {
     }
 
     fn aggregate(&mut self, rows: &Rows, aggregate: &Aggregate) -> Result<Rows> {
-        // The rest of a record is for its key and the names of its fields.
+        // Reserve a sixteenth of the record size limit for the key and the field names.
         let max_state_bytes = self.limits.sink_bytes.min(self.limits.internal_bytes) / 16 * 15;
         let aggregation = Arc::new(Aggregation::continuous(aggregate, &self.host, max_state_bytes)?);
         let name = self.name("aggregate");

@@ -145,7 +145,7 @@ fn protobuf_groups_are_read_and_written() {
         session.run("CREATE STREAM s WITH (KAFKA_TOPIC='s', VALUE_FORMAT='PROTOBUF', PARTITIONS=1);");
         session.run("INSERT INTO s VALUES (ARRAY[STRUCT(n := 8)]);");
         assert_eq!(value(&session)[6..], written);
-        // Two lines, with an unknown group between them.
+        // A record with two `Line` groups and an unknown group between them.
         let value = Some(vec![0, 0, 0, 0, 1, 0, 0x0b, 0x10, 7, 0x0c, 0x4b, 0x4c, 0x0b, 0x0c]);
         session
             .world

@@ -1,4 +1,4 @@
-//! The rows of the functions: their examples, their edge cases, and the reference that is generated from them.
+//! Tests of the built-in functions: their examples, their edge cases, and the generated function reference.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ fn every_example_has_its_result() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-/// `error` is a refusal, or a failure that goes to the processing log.
+/// Expressions and their expected values. `error` means that the statement is rejected, or that a failure goes to the processing log.
 const EDGE_CASES: &[(&str, &str)] = &[
     ("ROUND(2.5E0)", "3"),
     ("ROUND(-2.5E0)", "-2"),

@@ -24,7 +24,7 @@ use crate::world::{Outcome, World};
 
 pub struct Session {
     pub world: World,
-    /// Each with the records of each input that it has read.
+    /// The running push queries, each with the number of records that it has read from each input.
     pushes: Vec<(Box<Select>, Run, Vec<usize>)>,
     shown: BTreeMap<String, usize>,
     max_bytes: usize,
@@ -201,7 +201,7 @@ impl Session {
         Ok(Vec::new())
     }
 
-    /// What pull queries get from a table's store, which is read here through its changelog.
+    /// The rows that pull queries get from a table's store, which is read here through its changelog.
     fn stored_rows(&self, name: &str) -> Vec<String> {
         let (source, query) = (
             self.world.catalog.require(name).expect("a table"),

@@ -193,7 +193,7 @@ fn a_type_cannot_double_without_bound() {
     assert_eq!(refused, Some(13));
 }
 
-/// The two engines share the plan, but not their grouping, windows and joins.
+/// Continuous and history queries share the plan, but implement grouping, windows and joins separately.
 #[test]
 fn a_history_query_equals_the_final_state_of_the_continuous_one() {
     for seed in seeds(30) {

@@ -88,7 +88,7 @@ pub struct Topic {
 pub struct Running {
     pub driver: TestDriver,
     pub table: Option<TableStore>,
-    /// The records of its changelogs.
+    /// The records of the query's changelog topics.
     pub changelogs: BTreeMap<String, Vec<RawRecord>>,
 }
 
@@ -170,7 +170,7 @@ impl World {
         }
     }
 
-    /// A new query reads the records from now on.
+    /// Applies a stored command. A query that it starts reads only the records produced from now on.
     pub fn apply(&mut self, json: &str) -> Result<(), Error> {
         let command: Command = serde_json::from_str(json).expect("a stored command");
         self.catalog.apply(&command)?;

@@ -30,7 +30,7 @@ enum Node {
     Enum(Vec<String>),
     Array(usize),
     Map(usize),
-    /// The name and the node of each branch.
+    /// An Avro union, with the name and type index of each branch.
     Union(Vec<(String, usize)>),
     Record {
         members: Vec<Member>,
@@ -41,7 +41,7 @@ enum Node {
 struct Member {
     name: String,
     node: usize,
-    /// As JSON.
+    /// The field's default value, as JSON.
     default: Option<String>,
 }
 
@@ -55,7 +55,7 @@ impl Layout {
         branches.iter().filter(|(_, node)| !matches!(self.nodes[*node], Node::Null))
     }
 
-    /// The nodes of the key and the value, if an array of this node can be a map.
+    /// The key and value types, if an array of this Avro type can represent a map.
     fn entry(&self, id: usize) -> Option<[usize; 2]> {
         let Node::Record { members, .. } = &self.nodes[id] else { return None };
         if let [key, value] = &members[..] { Some([key.node, value.node]) } else { None }

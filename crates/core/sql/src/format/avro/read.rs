@@ -19,7 +19,7 @@ struct Reader<'a> {
 }
 
 impl Layout {
-    /// A field of the root record whose entry in `wanted` is false gets an unspecified value.
+    /// Decodes an Avro record. A top-level field whose entry in `wanted` is false gets an unspecified value.
     pub fn read(&self, bytes: &[u8], ty: &Type, wanted: &[bool]) -> Outcome {
         // Confluent's serializers write bare bytes without their length.
         if let Node::Bytes(own, None) = &self.nodes[self.root] {
@@ -45,7 +45,7 @@ fn from_bytes(bytes: &[u8], ty: &Type) -> Outcome {
 }
 
 impl Reader<'_> {
-    /// Without a type the value is skipped.
+    /// Reads one Avro value as the SQL type `ty`, or skips it if `ty` is `None`.
     fn value(&mut self, id: usize, ty: Option<&Type>) -> Outcome {
         self.input.enter()?;
         let layout = self.layout;

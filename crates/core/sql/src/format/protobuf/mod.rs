@@ -17,7 +17,7 @@ pub(super) struct Layout {
     codec: RecordCodec,
 }
 
-/// What a message represents.
+/// The kind of SQL value that a Protobuf message represents.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
     Struct,
@@ -25,9 +25,9 @@ enum Role {
     Date,
     Time,
     Decimal,
-    /// The value of its only field.
+    /// A wrapper message, which represents the value of its only field.
     Wrapper,
-    /// A key and a value.
+    /// A map entry with a key and a value.
     Entry,
 }
 
@@ -68,7 +68,7 @@ impl Layout {
         self.by_name.get(full_name).copied()
     }
 
-    /// The members of a oneof are fields like the others.
+    /// The SQL type of a Protobuf message. The members of a oneof become ordinary fields.
     pub fn message_type(&self, id: usize, expansion: &mut Expansion) -> Option<Type> {
         expansion.expand(id, |expansion| {
             let fields = self.messages[id].0.fields.iter();

@@ -15,7 +15,7 @@ use crate::types::{Field, Type};
 use crate::value::{Row, Value};
 
 impl Layout {
-    /// A string whose entry in `wanted` is false is left NULL.
+    /// Decodes a Protobuf message into a row. A string field whose entry in `wanted` is false is left NULL.
     pub fn read(
         &self,
         id: usize,

@@ -55,7 +55,7 @@ impl Layout {
         Ok(())
     }
 
-    /// `owner` is the message that has the field.
+    /// Writes one field of the Protobuf message `owner`.
     fn write_field(
         &self,
         owner: usize,

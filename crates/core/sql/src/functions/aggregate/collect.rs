@@ -8,7 +8,7 @@ use crate::functions::Call;
 use crate::types::Type;
 use crate::value::Value;
 
-/// The values that a state keeps, since it has to fit into one record of a changelog.
+/// The maximum number of values in an aggregate's state, which must fit into one changelog record.
 pub(super) const MAX_VALUES: usize = 1_000;
 /// The `k` of TOPK and the `count` of LATEST_BY_OFFSET.
 const MAX_COUNT: i64 = 10_000;
@@ -78,7 +78,7 @@ fn merge_tallies(state: &mut Value, other: &Value, max_values: usize) -> Result<
     counts.try_for_each(|(value, count)| tally(state, value, count.as_i64().unwrap_or(0), max_values))
 }
 
-/// With its limit on distinct values.
+/// The HISTOGRAM aggregate, with its limit on distinct values.
 pub(super) struct Histogram(pub usize);
 
 impl Aggregator for Histogram {
@@ -132,10 +132,10 @@ impl Aggregator for Attribute {
     }
 }
 
-/// The state is sequence numbers and values in turn.
+/// EARLIEST_BY_OFFSET and LATEST_BY_OFFSET. The state alternates between sequence numbers and values.
 pub(super) struct ByOffset {
     latest: bool,
-    /// `None` returns one value and not an array.
+    /// The number of values to return as an array; `None` returns a single value.
     count: Option<usize>,
     ignore_nulls: bool,
 }

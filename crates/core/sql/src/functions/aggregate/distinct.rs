@@ -6,14 +6,15 @@ use super::Aggregator;
 use crate::format::internal;
 use crate::value::Value;
 
-/// The standard error is 1.04 / √2^14, or 0.8 %.
+/// The HyperLogLog precision. The standard error is 1.04 / √2^14, or 0.8 %.
 const INDEX_BITS: u32 = 14;
 const REGISTERS: usize = 1 << INDEX_BITS;
 
-/// A bounded set keeps only the hash of a larger value.
+/// A bounded COUNT_DISTINCT keeps only the hash of a value above this size.
 const MAX_KEPT_BYTES: usize = 64;
 
-/// The state is a map whose keys are the values, or the bytes of the registers. A key that is a hash maps to TRUE.
+/// COUNT_DISTINCT. The state is a map whose keys are the values, or the bytes of the HyperLogLog registers. A key that is a hash maps
+/// to TRUE.
 pub(crate) struct CountDistinct {
     max_exact: usize,
 }
@@ -25,7 +26,7 @@ impl CountDistinct {
     fn insert(&self, state: &mut Value, value: &Value) {
         let is_large =
             self.max_exact < usize::MAX && internal::max_size(std::slice::from_ref(value)) > MAX_KEPT_BYTES;
-        // A set of plan format 1 has large values themselves.
+        // State written with plan format 1 contains large values instead of their hashes.
         if is_large && !state.as_map().is_some_and(|set| set.contains_key(value)) {
             self.insert_entry(state, &Value::BigInt(hash(value).cast_signed()), &true.into());
         } else {
@@ -44,7 +45,7 @@ impl CountDistinct {
     }
 }
 
-/// Turns a set into a sketch first.
+/// The HyperLogLog registers of a state. An exact set is converted to a sketch first.
 fn registers(state: &mut Value) -> &mut [u8] {
     if let Value::Map(set) = state {
         let mut registers = vec![0; REGISTERS];
@@ -108,7 +109,7 @@ impl Aggregator for CountDistinct {
             (REGISTERS as f64, registers.iter().filter(|register| **register == 0).count() as f64);
         let harmonic: f64 = registers.iter().map(|register| 1.0 / (1_u64 << register) as f64).sum();
         let estimate = 0.7213 / (1.0 + 1.079 / size) * size * size / harmonic;
-        // Counting the empty registers is better while there are many.
+        // Linear counting is more accurate than HyperLogLog while many registers are empty.
         let estimate =
             if estimate <= 3.0 * size && empty > 0.0 { size * (size / empty).ln() } else { estimate };
         Value::BigInt(estimate.round() as i64)

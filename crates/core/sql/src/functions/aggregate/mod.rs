@@ -20,18 +20,18 @@ pub(crate) use unbounded::without_limit;
 
 /// An aggregate function at one place in a query. Its methods also get NULL arguments.
 pub trait Aggregator: Send + Sync {
-    /// The state of no rows.
+    /// The aggregate's state before the first row.
     fn initial(&self) -> Value;
 
-    /// `sequence` ascends with the rows of a group. After an error the state is unchanged.
+    /// Adds a row to the aggregate. `sequence` increases with the rows of a group. After an error the state is unchanged.
     fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), String>;
 
-    /// Whether its state has a limit, which a continuous query needs.
+    /// Whether the aggregate's state has a bounded size, which a continuous query requires.
     fn is_bounded(&self) -> bool {
         true
     }
 
-    /// Whether it can take a row out again, which the aggregation of a table needs.
+    /// Whether a row can be subtracted from the aggregate, which aggregating a table requires.
     fn can_subtract(&self) -> bool {
         false
     }
@@ -40,7 +40,7 @@ pub trait Aggregator: Send + Sync {
         Ok(())
     }
 
-    /// Adds the state of a later session.
+    /// Merges the state of a later session window into `state`.
     fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String>;
 
     fn result(&self, state: &Value) -> Value {

@@ -42,7 +42,7 @@ impl Aggregator for Count {
     }
 }
 
-/// Of numbers of a type, or of the elements of arrays.
+/// The sum of numbers of this type, or of the elements of arrays.
 pub(super) struct Sum(pub Type);
 
 impl Sum {
@@ -97,7 +97,7 @@ impl Aggregator for Sum {
     }
 }
 
-/// How a new value compares with the state that it replaces.
+/// MIN or MAX: a new value replaces the state if it compares with this ordering.
 pub(super) struct Extreme(pub Ordering);
 
 impl Aggregator for Extreme {
@@ -130,7 +130,7 @@ pub(super) enum Statistic {
 /// numbers that it needs.
 pub(super) struct Moments(pub Statistic);
 
-/// The count, x, xx, y, yy and xy.
+/// The state of a statistic: the count, then the sums x, xx, y, yy and xy as defined at [`Moments`].
 type Sums = [f64; 6];
 
 impl Moments {
@@ -139,7 +139,7 @@ impl Moments {
         std::array::from_fn(|index| numbers.get(index).and_then(Value::as_f64).unwrap_or(0.0))
     }
 
-    /// Subtracting is combining with a negative count.
+    /// Merges sums into a statistic's state. A negative count subtracts them.
     fn combine(state: &mut Value, [m, x, xx, y, yy, xy]: Sums) -> Result<(), String> {
         let [n, sum_x, sum_xx, sum_y, sum_yy, sum_xy] = Moments::read(state);
         let total = n + m;

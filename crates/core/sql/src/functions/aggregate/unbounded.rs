@@ -18,7 +18,7 @@ pub(crate) fn without_limit(name: &str) -> Option<Box<dyn Aggregator>> {
     })
 }
 
-/// The state maps each value to the sequence number of its first row.
+/// COLLECT_SET without a size limit. The state maps each value to the sequence number of its first row.
 struct OrderedSet;
 
 impl Aggregator for OrderedSet {
@@ -46,14 +46,14 @@ impl Aggregator for OrderedSet {
     }
 }
 
-/// The state is the list of values.
+/// An exact percentile, whose state is the list of all values.
 pub(super) struct Percentile {
     fraction: f64,
     interpolates: bool,
 }
 
 impl Percentile {
-    /// Without a second argument it is the median.
+    /// Prepares a percentile aggregate. Without a second argument it computes the median.
     pub fn new(call: &Call<'_>, interpolates: bool) -> Result<Percentile, String> {
         let fraction = call.constants.get(1).map_or(Some(0.5), |it| it.as_ref()?.as_f64());
         let fraction = fraction

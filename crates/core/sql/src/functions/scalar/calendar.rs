@@ -49,7 +49,7 @@ fn with_unit(call: &Call<'_>, body: fn(&str, i64) -> Option<Value>) -> Result<Bo
     Ok(Box::new(move |args| body(&unit, integer(args, 1)).ok_or_else(out_of_range)))
 }
 
-/// Monday is 0.
+/// The day of the week for a number of days since 1970; Monday is 0.
 fn weekday(days: i64) -> i64 {
     (days + 3).rem_euclid(7)
 }

@@ -12,7 +12,7 @@ use crate::functions::{Bound, Call, Function, Outcome};
 use crate::types::Type;
 use crate::value::Value;
 
-/// Each step of a path reads its part of the document again.
+/// The maximum number of segments in a JSON path. Each segment parses its part of the document again.
 const MAX_PATH_STEPS: usize = 64;
 
 #[rustfmt::skip]
@@ -42,7 +42,7 @@ pub(super) const ROWS: &[Function] = &[
         ("TO_JSON_STRING(STRUCT(b := 1.50, a := ARRAY['x']))", "{\"A\":[\"x\"],\"B\":1.50}"), Prepared(to_json_string)).taking_nulls(),
 ];
 
-/// `None` for a blank text.
+/// Parses a JSON string; `None` if it is blank.
 fn parse(json: &str) -> Result<Option<&RawValue>, String> {
     let parsed = (!json.trim().is_empty()).then(|| serde_json::from_str(json));
     parsed.transpose().map_err(|error| format!("The text is not JSON: {error}."))
@@ -72,7 +72,7 @@ fn members(json: &RawValue) -> Option<Members<'_>> {
         .then(|| serde_json::Deserializer::from_str(json.get()).deserialize_map(InOrder).ok())?
 }
 
-/// A repeated name keeps its first place and gets its last value.
+/// Removes duplicate members of a JSON object: a repeated name keeps its first position and gets its last value.
 fn merged(members: Members<'_>) -> Members<'_> {
     let (mut places, mut result) = (BTreeMap::new(), Members::new());
     for (name, value) in members {
@@ -85,7 +85,7 @@ fn merged(members: Members<'_>) -> Members<'_> {
     result
 }
 
-/// Without white space between its tokens.
+/// The JSON text without white space between its tokens.
 fn compact(json: &RawValue) -> String {
     let (mut is_in_string, mut is_escaped) = (false, false);
     let is_kept = |letter: &char| {
@@ -108,7 +108,7 @@ fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-/// The names and indexes of a path.
+/// Splits a JSON path into member names and array indexes.
 fn path(path: &str) -> Result<Vec<String>, String> {
     let step = |rest: &mut &str| {
         let (name, after) = if let Some(quoted) = rest.strip_prefix('[').filter(|it| it.starts_with('"')) {

@@ -19,7 +19,7 @@ const ROUNDING: &[&str] = &[
     "(x DOUBLE, places INT) DOUBLE",
 ];
 
-/// A row for a function from DOUBLE to DOUBLE.
+/// Defines a SQL function from DOUBLE to DOUBLE.
 macro_rules! real {
     ($name:literal, $description:literal, $example:literal => $result:literal, $body:expr) => {
         Function::new($name, OF_DOUBLE, $description, ($example, $result), Plain(|args| apply(args, $body)))
@@ -82,7 +82,7 @@ fn abs(args: &[Value]) -> Outcome {
     })
 }
 
-/// A decimal keeps its scale.
+/// Rounds a value to a whole number. A decimal keeps its scale.
 fn whole(value: &Value, mode: RoundingMode, of_double: fn(f64) -> f64) -> Value {
     match value {
         Value::Decimal(number) => {
@@ -100,7 +100,7 @@ fn round(args: &[Value]) -> Outcome {
 }
 
 fn rounded(args: &[Value], mode: RoundingMode, of_double: fn(f64) -> f64) -> Outcome {
-    // No number has digits beyond these places.
+    // Clamp the decimal places of ROUND: no number has digits beyond the maximum precision.
     let places = integer_or(args, 1, 0).clamp(-i64::from(MAX_PRECISION) - 1, MAX_PRECISION.into());
     Ok(match (&args[0], args.len()) {
         (Value::Decimal(number), 1) => number.with_scale_round(0, mode).into(),

@@ -1,6 +1,7 @@
 //! The scalar functions, one file for each family.
 //!
-//! A body receives arguments of the types in its signatures, and NULL only if its row says so. The accessors here rely on that.
+//! A function body receives arguments of the types in its signatures, and NULL only if its definition allows that. The accessors here
+//! rely on both.
 
 mod bytes;
 mod calendar;
@@ -43,12 +44,12 @@ fn double(args: &[Value], index: usize) -> f64 {
     args[index].as_f64().unwrap_or_default()
 }
 
-/// An argument that some signatures do not have.
+/// An optional integer argument, or `default` if the call omits it.
 fn integer_or(args: &[Value], index: usize, default: i64) -> i64 {
     args.get(index).and_then(Value::as_i64).unwrap_or(default)
 }
 
-/// Refuses a result of this size before it is built.
+/// Checks a function result's size against the limit before the result is built.
 fn check_size(bytes: usize) -> Result<(), String> {
     match bytes <= MAX_VALUE_BYTES {
         true => Ok(()),

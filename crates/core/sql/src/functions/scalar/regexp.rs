@@ -75,7 +75,7 @@ fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Re
                 *result += captures.name(&name).map_or("", |found| found.as_str());
             }
             '$' => {
-                // The longest number that is a group.
+                // After `$` in a replacement, take the longest run of digits that is the number of a capture group.
                 let mut group = None;
                 while let Some(digit) = letters.peek().and_then(|letter| letter.to_digit(10))
                     && let longer = group.unwrap_or(0) * 10 + digit as usize
@@ -93,7 +93,7 @@ fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Re
     Ok(())
 }
 
-/// A pattern that can match nothing gives no empty parts at the ends.
+/// Splits a string by a regex. A pattern that matches the empty string gives no empty parts at the ends.
 fn split(regex: &Regex, args: &[Value]) -> Outcome {
     let whole = text(args, 0);
     if whole.is_empty() || !regex.is_match("") {

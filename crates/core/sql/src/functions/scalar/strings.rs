@@ -141,7 +141,7 @@ fn instr(args: &[Value]) -> Outcome {
     }
     let oriented = |text: &str| if start < 0 { text.chars().rev().collect() } else { text.to_owned() };
     let (whole, part) = (oriented(whole), oriented(part));
-    // Occurrences may overlap. `position` is that of `rest`, in units from 0.
+    // Occurrences of the substring may overlap. `position` is the start of `rest`, in UTF-16 units from 0.
     let (mut rest, mut position, mut found) = (whole.as_str(), 0, 0);
     while let Some(at) = rest.find(&part) {
         position += rest[..at].encode_utf16().count() as i64;
@@ -182,7 +182,8 @@ fn pad(args: &[Value], is_left: bool) -> Outcome {
     })
 }
 
-/// `select` gets the count argument and the number of characters. The replacements, if given, start at `first_mask`.
+/// Implements the MASK functions. `select` computes the masked range from the count argument and the number of characters. The optional
+/// replacement arguments start at `first_mask`.
 fn mask(args: &[Value], first_mask: usize, select: fn(usize, usize) -> std::ops::Range<usize>) -> Outcome {
     if args[..first_mask].iter().any(Value::is_null) {
         return Ok(Value::Null);

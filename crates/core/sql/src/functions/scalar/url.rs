@@ -65,7 +65,7 @@ fn parse(args: &[Value]) -> Result<Url<'_>, String> {
     Ok(Url { scheme, server: server(authority), path: Some(path), query, fragment })
 }
 
-/// `None` if the authority is not a host name or address with an optional port.
+/// Splits a URL's authority into the host and the optional port; `None` if it has another form.
 fn server(authority: &str) -> Option<(&str, Option<i32>)> {
     let address = authority.rsplit('@').next()?;
     let (host, port) =

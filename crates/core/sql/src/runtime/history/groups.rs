@@ -16,7 +16,7 @@ use crate::runtime::aggregation::Aggregation;
 use crate::runtime::row_bytes;
 use crate::value::{Row, Value};
 
-/// The states of a key in each of its windows, by their start. Without a WINDOW there is one.
+/// A key's aggregate states in each of its windows, ordered by window start. Without a WINDOW clause there is one entry.
 type Windows = Vec<(Window, Row)>;
 
 pub(super) struct Groups {
@@ -53,7 +53,7 @@ impl Groups {
         Ok(Groups { keys, aggregation, shape, groups, hash_seed, key: Row::new(), sequence: 0, bytes: 0 })
     }
 
-    /// Returns the bytes that the groups have grown by.
+    /// Adds a row to its group, and returns the additional memory used, in bytes.
     pub fn add(&mut self, row: &[Value], timestamp: i64) -> Result<usize> {
         self.key.clear();
         self.key.extend(self.keys.iter().map(|key| key.eval(row)));
@@ -109,7 +109,7 @@ impl Groups {
     }
 }
 
-/// Makes one session of those within the gap of a time, which can be two. Returns the session of that time.
+/// Merges the session windows, at most two, that are within the inactivity gap of `time`. Returns the session that contains `time`.
 fn extend_session(
     sessions: &mut Windows,
     time: i64,

@@ -21,18 +21,18 @@ use crate::value::Row;
 /// [`InputDecoder::decode`] stops when its rows take this much memory.
 const MAX_DECODED_BYTES: usize = 2 << 20;
 
-/// What a query shares with its subqueries.
+/// The state that a query shares with its subqueries.
 pub(super) struct Shared<'a> {
     pub root: &'a Select,
     pub host: &'a Arc<dyn Host>,
     pub memory: Memory,
-    /// An index into the root's inputs.
+    /// The index of the next input among those of the outermost query.
     pub next_input: usize,
 }
 
 pub(super) struct TopicInput {
     pub index: usize,
-    /// Whether the caller has been told to read it.
+    /// Whether the caller has been told to read this topic.
     pub is_requested: bool,
     pub table: Option<Table>,
     pub decoder: Arc<InputDecoder>,

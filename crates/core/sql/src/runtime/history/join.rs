@@ -18,9 +18,9 @@ pub(super) struct Lookup {
     condition: Option<Program>,
     within: Option<Within>,
     left_width: usize,
-    /// Of a joined row.
+    /// The number of columns of a joined row.
     width: usize,
-    /// Each with its timestamp, and whether it has had a partner.
+    /// The right side's rows, each with its timestamp and whether it has matched a left row.
     rows: Vec<(Row, i64, bool)>,
     /// The timestamps and positions of each key's rows. A key with a NULL equals none and is left out.
     index: BTreeMap<Row, BTreeSet<(i64, usize)>>,
@@ -44,7 +44,7 @@ impl Lookup {
         })
     }
 
-    /// Returns the bytes that the row takes.
+    /// Adds a row of the join's right side, and returns the memory that it uses, in bytes.
     pub fn insert(&mut self, row: Row, timestamp: i64) -> usize {
         const NODE_BYTES: usize = 200;
         let (key, mut bytes) = (eval_all(&self.right_keys, &row), row_bytes(&row));

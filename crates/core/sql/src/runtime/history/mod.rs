@@ -33,7 +33,7 @@ use output::Output;
 const MAX_READY_BYTES: usize = 1 << 20;
 
 pub(super) struct History {
-    /// Those that have not ended.
+    /// The query's inputs that have not been read to their end.
     inputs: VecDeque<Input>,
     ended_inputs: usize,
     stages: Vec<Stage>,
@@ -44,7 +44,7 @@ pub(super) struct History {
 
 enum Input {
     Topic(Box<TopicInput>),
-    /// The branches that have not ended.
+    /// A subquery, with its unfinished UNION branches.
     Subquery(VecDeque<History>),
     /// The one row of a SELECT without FROM.
     Unit,
@@ -163,7 +163,7 @@ impl History {
         }
     }
 
-    /// Takes at least one record if it needs any, and more until its rows should be taken.
+    /// Processes decoded records until the caller should take the result rows. It consumes at least one if the query needs more input.
     pub fn feed(&mut self, records: &mut Decoded) -> Result<()> {
         while !self.has_enough()
             && let Some(item) = records.0.next()
@@ -202,7 +202,8 @@ impl History {
             }
     }
 
-    /// The joins are the first stages, in the order of the inputs.
+    /// Passes a row of the current input to its join, or else through the query. The joins are the first stages, in the order of the
+    /// inputs.
     fn accept(&mut self, row: Row, timestamp: i64) -> Result<()> {
         match self.stages.get_mut(self.ended_inputs) {
             Some(Stage::Join(lookup)) => self.output.memory.add(lookup.insert(row, timestamp)),

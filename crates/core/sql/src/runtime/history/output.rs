@@ -14,7 +14,7 @@ pub(super) struct Output {
     pub memory: Memory,
     pub ready: Vec<Row>,
     pub ready_bytes: usize,
-    /// The columns of the result. The values to sort by follow them in each row.
+    /// The number of result columns. The ORDER BY values follow them in each row.
     width: usize,
     order: Vec<Direction>,
     /// The rows that LIMIT still allows.
@@ -67,7 +67,7 @@ impl Output {
         Ok(())
     }
 
-    /// Keeps the first rows. Equal ones stay in the order of their arrival.
+    /// Sorts the rows by ORDER BY and keeps those within LIMIT. Equal rows stay in arrival order.
     fn sort(&mut self) {
         let (width, order) = (self.width, &self.order);
         self.unsorted.sort_by(|a, b| {

@@ -21,10 +21,10 @@ const MAX_BLOCK_BYTES: usize = 64 << 10;
 /// The blocks are small enough for this many runs to be merged within the query's memory.
 const MIN_RUNS: usize = 1_024;
 
-/// What one record says about its key.
+/// One version of a table row, or its deletion.
 #[derive(Default)]
 pub(super) struct Version {
-    /// In the internal format; empty for a deletion.
+    /// The row in the internal format; empty for a deletion.
     pub row: Box<[u8]>,
     pub timestamp: i64,
 }
@@ -48,7 +48,7 @@ struct SortedRun {
     block: Vec<u8>,
     /// The position of the next entry in `block`.
     position: usize,
-    /// The version of the run's key in [`Spill::heads`].
+    /// The row version that belongs to this sorted run's key in [`Spill::heads`].
     head: Version,
 }
 
@@ -94,7 +94,7 @@ impl Spill {
         Ok(Spill { file, length: 0, runs: Vec::new(), heads: BinaryHeap::new(), memory, reserved_bytes: 0 })
     }
 
-    /// The rows replace those of their keys in earlier runs.
+    /// Writes rows to the spill file as a sorted run. They supersede rows with the same keys in earlier runs.
     pub fn write_run(&mut self, rows: BTreeMap<Key, Version>) -> Result<()> {
         let block_bytes = MAX_BLOCK_BYTES.min(self.memory.max / MIN_RUNS);
         let start = self.length;

@@ -36,12 +36,12 @@ impl Table {
 
     pub fn update(&mut self, key: Key, version: Version) -> Result<()> {
         let key_bytes = key_bytes(&key);
-        // A deletion has to be kept only if a run may have an earlier row of its key.
+        // A deletion must be kept only if the spill file may have an earlier row of its key.
         let replaced = if version.is_deletion() && self.spill.is_none() {
             self.rows.remove(&key)
         } else {
             let bytes = key_bytes + version.row.len();
-            // The later stages need room for their results.
+            // Spill the table before memory is full, because later stages of the query need room for their results.
             if self.memory.free() < bytes + self.bytes / 4 {
                 self.spill_rows()?;
             }

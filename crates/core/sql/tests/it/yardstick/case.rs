@@ -1,4 +1,4 @@
-//! Runs one case.
+//! Runs one of ksqlDB's query test cases.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +30,7 @@ pub fn run(case: &Json) -> Result<(), Failure> {
         add_topic(&mut world, topic).map_err(Failure::Differs)?;
     }
     for text in &statements {
-        // The cases take the topic of a plain CREATE for granted.
+        // ksqlDB's test cases assume that the topic of a plain CREATE exists.
         if let Ok(Statement::Create(create)) = parse(text, &world.catalog)
             && let Some((_, topic)) = create.properties.iter().find(|(name, _)| name.text == "KAFKA_TOPIC")
             && create.query.is_none()
@@ -137,7 +137,7 @@ fn serialize(world: &World, source: &Source, part: Part, json: &Json) -> Result<
 fn deserialize(world: &World, source: &Source, part: Part, bytes: Option<&[u8]>) -> Result<Json, String> {
     let Some(bytes) = bytes else { return Ok(Json::Null) };
     let format = source.format(part).format;
-    // The registry's own validator is a second opinion on the bytes.
+    // Also check the serialized bytes with the registry's own validator.
     if let Some(frame @ Frame { id: SchemaId::Id(id), .. }) =
         Frame::read(None, bytes).ok().filter(|_| format.uses_registry())
     {

@@ -27,7 +27,7 @@ fn skip(rest: &mut &str) {
     }
 }
 
-/// `None` at a closing bracket.
+/// Parses the next JSON value; `None` at a closing bracket.
 fn next(rest: &mut &str) -> Option<Json> {
     skip(rest);
     let first = rest.chars().next()?;

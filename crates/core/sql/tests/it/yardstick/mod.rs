@@ -19,7 +19,7 @@ const TEST_FUNCTIONS: [&str; 15] = [
     "TEST_UDTF", "THROWING_UDTF", "TOSTRUCT", "VAR_ARG", "WHENCONDITION", "WHENRESULT",
 ];
 
-/// A case once for each of its formats and configurations.
+/// Expands a test case into one run for each of its formats and configurations.
 fn runs(case: &Json) -> Vec<(String, Json)> {
     let choices = |name| {
         Some(case.get(name).items().iter().map(Json::plain).collect::<Vec<_>>()).filter(|it| !it.is_empty())
@@ -48,7 +48,7 @@ fn most_of_the_query_tests_of_ksqldb_pass() {
     let files = std::fs::read_dir(checkout.join(DIRECTORY)).expect("the checkout has the query tests");
     let mut files: Vec<PathBuf> = files.map(|entry| entry.expect("an entry").path()).collect();
     files.sort();
-    // The passed and all runs that expect output, then those that expect an error.
+    // The (passed, total) counts of the test runs that expect output, and of those that expect an error.
     let mut counts = [(0, 0); 2];
     for file in files {
         let cases = Json::parse(&std::fs::read_to_string(&file).expect("a readable file"));

@@ -7,7 +7,7 @@ use jiff::tz::TimeZone;
 use super::zone::ABBREVIATIONS;
 use super::{DAY_MS, Item, MONTHS, Pattern, Result, WEEKDAYS, Zone, out_of_range, styled};
 
-/// What a value has. A field of a missing part cannot be formatted.
+/// The date, time and zone of a value to format. A pattern field that needs a missing part is an error.
 #[derive(Clone, Copy, Default)]
 struct Parts<'a> {
     date: Option<Date>,
@@ -41,7 +41,7 @@ impl Pattern {
     }
 }
 
-/// The error is the letter that has no value.
+/// Formats a date or time by a pattern. The error is the pattern letter for which the value has no part.
 fn write(items: &[Item], parts: Parts<'_>) -> std::result::Result<String, char> {
     let mut text = String::new();
     for item in items {

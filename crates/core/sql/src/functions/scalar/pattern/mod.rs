@@ -23,7 +23,7 @@ const MONTHS: [&str; 12] = [
 const WEEKDAYS: [&str; 7] = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 const EPOCH: jiff::civil::Date = jiff::civil::Date::constant(1970, 1, 1);
 pub(crate) const DAY_MS: i64 = 86_400_000;
-/// Optional sections are formatted and parsed recursively.
+/// The nesting limit for a pattern's optional sections, which are formatted and parsed recursively.
 const MAX_DEPTH: usize = 16;
 
 type Result<T> = std::result::Result<T, String>;
@@ -36,7 +36,7 @@ enum Item {
     Optional(Vec<Item>),
 }
 
-/// A compiled pattern.
+/// A compiled date and time pattern.
 #[derive(Clone, Debug)]
 pub(crate) struct Pattern {
     text: String,
@@ -94,7 +94,7 @@ fn field(letter: char, count: usize) -> Result<Item> {
         .ok_or_else(|| format!("{letter} cannot be repeated {count} times"))
 }
 
-/// A name in the style that the number of letters selects: short, full (4) or narrow (5).
+/// A month or weekday name in the style that the number of pattern letters selects: short, full (4) or narrow (5).
 fn styled(name: &str, count: usize) -> &str {
     match count {
         4 => name,

@@ -6,7 +6,7 @@ use jiff::tz::TimeZone;
 use super::zone::{ABBREVIATIONS, read_offset};
 use super::{DAY_MS, EPOCH, Item, MONTHS, Pattern, Result, WEEKDAYS, Zone, out_of_range, styled};
 
-/// The fields that a text had.
+/// The date and time fields parsed from a string.
 #[derive(Clone, Default)]
 struct Fields {
     year: Option<i64>,
@@ -14,7 +14,7 @@ struct Fields {
     month: Option<i64>,
     day: Option<i64>,
     day_of_year: Option<i64>,
-    /// 0 is Monday.
+    /// The day of the week; 0 is Monday.
     weekday: Option<i64>,
     hour: Option<i64>,
     hour_of_half_day: Option<i64>,
@@ -56,7 +56,7 @@ impl Reader<'_> {
         words.iter().position(|word| self.take(word)).map(|index| index as i64)
     }
 
-    /// A full or a short name.
+    /// Parses a full or abbreviated name, such as a month's.
     fn name(&mut self, names: &[&str]) -> Option<i64> {
         self.one_of(names)
             .or_else(|| names.iter().position(|name| self.take(styled(name, 3))).map(|it| it as i64))
@@ -172,7 +172,8 @@ impl Fields {
         Date::new(year, months.rem_euclid(12) as i8 + 1, 1).map_err(out_of_range)
     }
 
-    /// Missing fields are those of 1970-01-01. A day past the end of its month is the last day, as in Java.
+    /// The parsed date as days since 1970. Missing fields are those of 1970-01-01. A day past the end of its month is the last day, as
+    /// in Java.
     fn days(&self) -> Result<i64> {
         let first = self.first_of_month()?;
         let days = match self.day_of_year {
@@ -192,7 +193,7 @@ impl Fields {
         self.year.is_some() && (self.day_of_year.is_some() || self.month.is_some() && self.day.is_some())
     }
 
-    /// 24:00 is the end of the day.
+    /// The parsed time as milliseconds since midnight; 24:00 is the end of the day.
     fn ms_of_day(&self) -> Result<i64> {
         let hour = self.hour.unwrap_or(self.hour_of_half_day.unwrap_or(0) + 12 * self.half_day.unwrap_or(0));
         Some(hour * 3_600_000 + self.ms)
@@ -214,7 +215,7 @@ impl Pattern {
         outcome.map_err(|reason| format!("'{text}' does not fit the pattern '{}': {reason}.", self.text))
     }
 
-    /// Milliseconds since 1970. A zone or an offset in the text replaces `zone`.
+    /// Parses a timestamp into milliseconds since 1970. A zone or an offset in the text overrides `zone`.
     pub(crate) fn parse_timestamp(&self, text: &str, zone: &Zone) -> Result<i64> {
         self.read(text, false, |fields| {
             let local = jiff::Timestamp::from_millisecond(fields.days()? * DAY_MS + fields.ms_of_day()?);
@@ -224,7 +225,7 @@ impl Pattern {
         })
     }
 
-    /// Milliseconds since midnight.
+    /// Parses a time into milliseconds since midnight.
     pub(crate) fn parse_time(&self, text: &str) -> Result<i64> {
         self.read(text, false, |fields| {
             if [fields.year, fields.month, fields.day, fields.day_of_year, fields.weekday]
@@ -240,7 +241,7 @@ impl Pattern {
         })
     }
 
-    /// Days since 1970 of a text with a whole date.
+    /// Parses a complete date into days since 1970.
     pub(crate) fn parse_date(&self, text: &str) -> Result<i32> {
         self.read(text, false, |fields| match fields.has_date() {
             true => Ok(fields.days()? as i32),
@@ -248,7 +249,7 @@ impl Pattern {
         })
     }
 
-    /// Days since 1970. Fields may be missing or too large, and text after the date is ignored.
+    /// Parses a date into days since 1970. Fields may be missing or too large, and text after the date is ignored.
     pub(crate) fn parse_date_leniently(&self, text: &str) -> Result<i32> {
         self.read(text, true, |fields| match fields.ms_of_day()? {
             0 => Ok((days_of(fields.first_of_month()?) + fields.day_of_year.or(fields.day).unwrap_or(1) - 1)

@@ -5,7 +5,7 @@ use jiff::tz::{Offset, TimeZone};
 
 use super::{Result, out_of_range};
 
-/// Abbreviations that a text may have, with their full names and the region that each means.
+/// The supported time zone abbreviations, with their full names and regions.
 #[rustfmt::skip]
 pub(super) const ABBREVIATIONS: &[(&str, &str, &str)] = &[
     ("UTC", "Coordinated Universal Time", "UTC"), ("GMT", "Greenwich Mean Time", "GMT"),
