@@ -19,7 +19,7 @@ use crate::{
 struct SchemaValue {
     id: i32,
     schema: String,
-    /// In place of `schema`.
+    /// The schema text before JSON unescaping, which is used instead of `schema` if set.
     #[serde(skip)]
     undecoded: Option<SchemaText>,
     schema_type: Option<String>,
@@ -52,7 +52,7 @@ impl SchemaValue {
         let start = rest.windows(MEMBER.len()).position(|window| window == MEMBER)? + MEMBER.len();
         let text = SchemaText::is_simple_json(&rest[start..]).then_some(start..rest.len())?;
         let others = [&rest[..start], br#""""#, end].concat();
-        // As text, so that the parser does not check each string for UTF-8 again.
+        // Parse from `str`, so that the JSON parser does not check each string for UTF-8 again.
         Some((serde_json::from_str(str::from_utf8(&others).ok()?).ok()?, text))
     }
 }
@@ -70,7 +70,7 @@ impl Registry {
         mut value: Option<Vec<u8>>,
         timestamp_ms: i64,
     ) -> Result<(), String> {
-        // Nearly all records are versions, with the key as we would write it.
+        // Fast path: nearly all `_schemas` records are schema versions whose key is serialized as we would write it.
         if let Some((subject, version)) = Key::read_usual_version(key_bytes)
             && let Some(value) = value.take()
         {
@@ -200,7 +200,7 @@ impl Registry {
     }
 
     fn remove_version(&mut self, subject: &Subject, version: i32) {
-        // Looking first keeps a miss from copying nodes that a snapshot shares.
+        // Look the version up first: removing a missing key would copy map nodes that a snapshot shares.
         let Some(entry) = self.entry(subject, VersionSelector::Number(version)).cloned() else { return };
         self.versions.remove(&(subject.clone(), version));
         self.remove_from_indexes(&entry);

@@ -26,7 +26,7 @@ pub struct Association {
     pub update_ts: i64,
 }
 
-/// Conditions on associations. What is `None` or empty matches all.
+/// A filter on associations between resources and subjects. A field that is `None` or empty matches all.
 #[derive(Clone, Debug, Default)]
 pub struct AssociationFilter<'a> {
     pub subject: Option<&'a Subject>,

@@ -60,7 +60,7 @@ impl fmt::Display for CompatibilityLevel {
 /// Declares [`Config`] and the inheritance of its members from one list. The order is that of the stored record.
 macro_rules! config {
     ($($(#[$doc:meta])* $name:ident: $type:ty,)*) => {
-        /// The settings of one scope. A member that is `None` is not set there.
+        /// The settings of a subject, a context or the whole registry. A member that is `None` is not set at that scope.
         #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(default, rename_all = "camelCase")]
         pub struct Config {
@@ -96,7 +96,7 @@ config! {
 }
 
 impl Config {
-    /// The form of requests and of the response to one, which names the level `compatibility`.
+    /// The settings in the JSON form of a `/config` update and its response, where the level is named `compatibility`.
     pub fn to_update(&self) -> Map<String, Value> {
         let Ok(Value::Object(mut members)) = serde_json::to_value(self) else {
             unreachable!("a struct with string keys")
@@ -120,7 +120,7 @@ impl Config {
         };
         let config = Self::deserialize(members)
             .map_err(|error| invalid(format!("The configuration is invalid: {error}.")))?;
-        // Accepting another would promise checks that are not made.
+        // Reject an unknown `compatibilityPolicy`, because its checks would not be made.
         if update
             .get("compatibilityPolicy")
             .and_then(Value::as_str)
@@ -149,7 +149,7 @@ pub(crate) fn enclosing(subject: &Subject) -> [Subject; 2] {
     [subject.sibling(""), Context::new(Context::GLOBAL).subject("")]
 }
 
-/// The scopes that always have a setting, by default.
+/// Whether a scope is the default or the global context, which always have a configuration and a mode.
 pub(crate) fn is_top_level(scope: &Subject) -> bool {
     scope.as_str().is_empty() || scope.context() == Context::GLOBAL
 }
@@ -165,7 +165,7 @@ impl Registry {
         self.configs.get(scope).map(|config| &**config)
     }
 
-    /// The settings of this very scope.
+    /// The settings of a subject or context, without inherited ones.
     pub fn config(&self, scope: &Subject) -> Result<Config, Error> {
         match self.stored_config(scope) {
             None if !is_top_level(scope) => Err(Error::new(
@@ -176,7 +176,7 @@ impl Registry {
         }
     }
 
-    /// The settings that apply to a scope.
+    /// The settings that apply to a subject or context, including inherited ones.
     pub fn effective_config(&self, scope: &Subject) -> Config {
         match self.stored_config(scope) {
             Some(own) => {
@@ -194,7 +194,7 @@ impl Registry {
             .map_or(subject.clone(), |alias| subject.sibling(alias))
     }
 
-    /// Responds with the scope's settings after the change.
+    /// Updates the settings of a subject or context, and responds with the new settings.
     pub fn update_config(
         &self,
         scope: &Subject,
@@ -206,7 +206,7 @@ impl Registry {
         Ok(Decision { records: vec![Record::config(scope, &config)], response: config })
     }
 
-    /// Responds with the settings that the scope had.
+    /// Deletes the settings of a subject or context, and responds with the previous settings.
     pub fn delete_config(&self, scope: &Subject) -> Result<Decision<Config>, Error> {
         let config = self.config(scope).map_err(|_| Error::subject_not_found(scope))?;
         self.require_writable(scope)?;

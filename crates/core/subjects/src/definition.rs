@@ -1,4 +1,4 @@
-//! What an id names: a schema's stored text with its references, metadata and rule set.
+//! The content that a schema id identifies: the stored text with its references, metadata and rule set.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -18,7 +18,7 @@ pub struct Reference {
     pub name: String,
     #[serde(deserialize_with = "or_default")]
     pub subject: String,
-    /// In a request, -1 is the latest version.
+    /// The referenced version. In a request, -1 means the latest.
     #[serde(deserialize_with = "or_default")]
     pub version: i32,
 }
@@ -27,7 +27,7 @@ pub struct Reference {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct SchemaRequest {
-    /// Empty in a registration that only changes the metadata or the rule set of the latest version.
+    /// The schema text; empty in a registration that only changes the metadata or the rule set of the latest version.
     #[serde(deserialize_with = "or_default")]
     pub schema: String,
     pub schema_type: Option<String>,
@@ -35,7 +35,7 @@ pub struct SchemaRequest {
     pub references: Vec<Reference>,
     pub metadata: Option<Metadata>,
     pub rule_set: Option<RuleSet>,
-    /// Only in the mode IMPORT. A negative id is no id.
+    /// The requested schema id, allowed only in IMPORT mode. A negative id counts as absent.
     pub id: Option<i32>,
     /// 0 accepts any version that has this schema, and -1 only the latest; a positive number asks for that version.
     #[serde(deserialize_with = "or_default")]
@@ -46,7 +46,7 @@ pub struct SchemaRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Definition {
-    /// A topic that another registry wrote may hold types of its plugins. They are served, but never parsed.
+    /// The schema type. A topic that another registry wrote may hold types of its plugins, which are served but never parsed.
     pub schema_type: Cow<'static, str>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub references: Box<[Reference]>,

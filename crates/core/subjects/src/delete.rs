@@ -6,7 +6,7 @@ use crate::record::{DeleteSubjectValue, Key, MAX_ID_SUBJECT, Scoped};
 use crate::{Config, Context, Decision, Entry, Error, ErrorCode, Record, Registry, Subject, VersionSelector};
 
 impl Registry {
-    /// Responds with the number of the deleted version.
+    /// Deletes a version of a subject, and responds with its number.
     pub fn delete_version(
         &self,
         subject: &Subject,
@@ -49,7 +49,7 @@ impl Registry {
         Ok(Decision { records, response: version })
     }
 
-    /// Responds with the numbers of the deleted versions.
+    /// Deletes a subject, and responds with the numbers of the deleted versions.
     pub fn delete_subject(&self, subject: &Subject, permanent: bool) -> Result<Decision<Vec<i32>>, Error> {
         let Some(last) = self.entries(subject).next_back() else {
             return Err(Error::subject_not_found(subject));
@@ -69,7 +69,8 @@ impl Registry {
         }
         let response = entries.iter().map(|entry| entry.version).collect();
         if !permanent {
-            // Up to the last version, deleted or not: compaction lets this record replace the subject's earlier one.
+            // The DELETE_SUBJECT record must cover the last version, deleted or not, because compaction lets it replace the subject's
+            // earlier one.
             let value =
                 Scoped { subject: subject.clone(), value: DeleteSubjectValue { version: last.version } };
             return Ok(Decision {
@@ -115,7 +116,8 @@ impl Registry {
         Err(Error::new(ErrorCode::ReferenceExists, message))
     }
 
-    /// The records that remove versions for good, the newest first, after one that preserves each affected highest id.
+    /// The records that delete versions permanently, newest first. If a context's highest schema id is among them, a record that
+    /// preserves it comes first.
     pub(crate) fn removal(&self, entries: &[&Entry]) -> Vec<Record> {
         let with_max_id = entries.iter().filter(|entry| entry.id == self.max_id(entry.subject.context()));
         let markers: BTreeSet<(Subject, i32)> =

@@ -30,7 +30,7 @@ impl<T> Eq for Derived<T> {}
 pub struct SchemaText {
     /// The value of the record that the text is from, or empty if `text` was set from the start.
     record: Box<[u8]>,
-    /// Of a valid JSON string with its quotes.
+    /// The position of the schema text in `record`: a valid JSON string with its quotes.
     range: Range<usize>,
     text: OnceLock<Box<str>>,
 }
@@ -61,7 +61,7 @@ impl SchemaText {
         serde_json::from_slice(self.json()).expect("`is_simple_json` has checked it")
     }
 
-    /// Uses the text without keeping it decoded.
+    /// Passes the schema text to `look` without caching the decoded text.
     pub(crate) fn peek<T>(&self, look: impl FnOnce(&str) -> T) -> T {
         match self.text.get() {
             Some(text) => look(text),

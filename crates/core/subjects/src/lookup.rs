@@ -7,7 +7,7 @@ use crate::{
 };
 
 impl Registry {
-    /// With `deleted`, soft-deleted versions are found too.
+    /// Finds the version of a subject that has the requested schema. With `deleted`, soft-deleted versions are found too.
     pub fn lookup(
         &self,
         subject: &Subject,

@@ -56,7 +56,7 @@ impl Metadata {
         self
     }
 
-    /// Appends what a GUID covers.
+    /// Appends the metadata bytes that are hashed into the schema's GUID.
     pub(crate) fn hashed(&self, out: &mut Vec<u8>) {
         let tags = self.tags.iter().flat_map(|(path, tags)| [path].into_iter().chain(tags));
         let properties = self.properties.iter().flat_map(|(name, value)| [name, value]);
@@ -120,7 +120,7 @@ impl RuleSet {
         Ok(())
     }
 
-    /// Appends what a GUID covers.
+    /// Appends the rule set bytes that are hashed into the schema's GUID.
     pub(crate) fn hashed(&self, out: &mut Vec<u8>) {
         for rule in self.rules() {
             let head = [&rule.name, &rule.doc, &rule.kind, &rule.mode, &rule.rule_type];

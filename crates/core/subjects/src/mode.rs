@@ -42,7 +42,7 @@ impl FromStr for Mode {
 }
 
 impl Registry {
-    /// The mode of this very scope.
+    /// The mode of a subject or context, without inheritance.
     pub fn mode(&self, scope: &Subject) -> Result<Mode, Error> {
         let mode = self.modes.get(scope).copied().or(is_top_level(scope).then(Mode::default));
         mode.ok_or_else(|| {
@@ -53,7 +53,7 @@ impl Registry {
         })
     }
 
-    /// The mode that applies to a scope.
+    /// The mode that applies to a subject or context, which may be inherited.
     pub fn effective_mode(&self, scope: &Subject) -> Mode {
         let inherited =
             enclosing(scope).iter().find_map(|scope| self.modes.get(scope)).copied().unwrap_or_default();
@@ -98,7 +98,8 @@ impl Registry {
         Ok(Decision { records, response: mode })
     }
 
-    /// Responds with the mode that the scope had. With `recursive`, the subjects of a context lose their modes too.
+    /// Deletes the mode of a subject or context, and responds with the previous mode. With `recursive`, the modes of a context's
+    /// subjects are deleted too.
     pub fn delete_mode(&self, scope: &Subject, recursive: bool) -> Result<Decision<Mode>, Error> {
         let mode = self.mode(scope).map_err(|_| Error::subject_not_found(scope))?;
         let scopes = self.modes.keys().filter(|other| *other == scope || recursive && scope.contains(other));

@@ -24,7 +24,7 @@ impl Context {
     /// The context whose configuration and mode are the fallback of all others.
     pub(crate) const GLOBAL: &str = ".__GLOBAL";
 
-    /// Accepts `c`, `.c` and `:.c:`.
+    /// Parses a context name, written as `c`, `.c` or `:.c:`.
     pub fn new(name: &str) -> Self {
         let name = name.trim_matches(':');
         Self(format!(".{}", name.strip_prefix('.').unwrap_or(name)).into())
@@ -112,7 +112,7 @@ impl Subject {
         self == subject || self.is_context() && is_its_context
     }
 
-    /// Refuses names that cannot be written.
+    /// Rejects subject names that are invalid in a write request.
     pub(crate) fn validate(&self) -> Result<(), Error> {
         let problem = if self.0.len() > MAX_SUBJECT_BYTES {
             format!("it is longer than {MAX_SUBJECT_BYTES} bytes")
@@ -148,7 +148,7 @@ impl<'de> Deserialize<'de> for Subject {
 /// The `subjectPrefix` of a listing: the beginning of names in one context, or in all contexts if it begins with `:*:`.
 #[derive(Clone, Debug)]
 pub struct SubjectPrefix {
-    /// `None` matches every context.
+    /// The context to list; `None` matches every context.
     context: Option<String>,
     beginning: String,
 }

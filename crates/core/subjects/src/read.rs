@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::{Context, Entry, Error, ErrorCode, Guid, Registry, Subject, SubjectPrefix, VersionSelector};
 
-/// What a listing does with soft-deleted versions. A subject counts as soft-deleted if all of its versions are.
+/// How a listing treats soft-deleted versions. A subject counts as soft-deleted if all of its versions are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Deleted {
     Exclude,
@@ -19,7 +19,7 @@ impl Deleted {
 }
 
 impl Registry {
-    /// The default context first.
+    /// The names of all contexts, the default context first.
     pub fn contexts(&self) -> impl Iterator<Item = &str> {
         [Context::DEFAULT].into_iter().chain(self.contexts.iter().map(Context::as_str))
     }
@@ -31,7 +31,7 @@ impl Registry {
         admitted.map(|versions| &versions[0].subject).collect()
     }
 
-    /// Ordered by subject and version.
+    /// The schema versions of the subjects that match `prefix`, ordered by subject and version.
     pub fn schemas(&self, prefix: &SubjectPrefix, deleted: Deleted, latest_only: bool) -> Vec<&Entry> {
         let all = self.versions.values().map(|entry| &**entry);
         let entries: Vec<&Entry> =
@@ -86,8 +86,8 @@ impl Registry {
         found.ok_or_else(|| Error::new(ErrorCode::SchemaNotFound, "Schema not found"))
     }
 
-    /// The versions that have an id, soft-deleted ones included, and never none. `hint` names the context, or a subject that has the id
-    /// in any context.
+    /// The versions with this schema id, including soft-deleted ones; an error if there are none. `hint` names the context, or a
+    /// subject that has the id in any context.
     pub fn by_id(&self, id: i32, hint: &Subject) -> Result<Vec<&Entry>, Error> {
         let in_context = |subject: &Subject| self.entries_with_id(subject.context(), id);
         let owner = (!hint.is_context()).then(|| {

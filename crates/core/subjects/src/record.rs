@@ -112,7 +112,7 @@ pub(crate) enum Key {
         context: String,
     },
     Noop {},
-    /// Read, never written.
+    /// The key of an association record, which is read but never written.
     Assoc {},
     #[serde(other)]
     Unknown,
@@ -123,7 +123,7 @@ impl Key {
         Self::Context { tenant: TENANT.to_owned(), context: context.to_owned() }
     }
 
-    /// The subject and the version, if [`Self::encode`] would give these bytes for them. It may miss some.
+    /// A fast parser for a schema version's key as [`Self::encode`] writes it. It may return `None` for some valid keys.
     pub(crate) fn read_usual_version(bytes: &[u8]) -> Option<(Subject, i32)> {
         let rest = str::from_utf8(bytes).ok()?.strip_prefix(r#"{"keytype":"SCHEMA","subject":""#)?;
         let (name, rest) = rest.strip_suffix(r#","magic":1}"#)?.split_once('"')?;

@@ -83,7 +83,7 @@ impl Registry {
         if normalize {
             schema.validate_normalized()?;
             definition.schema = schema.normalized().into();
-            // Messages give paths in the text that is stored.
+            // Reparse the schema, so that paths in error messages refer to the stored text.
             return self.parse(subject, definition);
         }
         definition.schema = schema.canonical().into();

@@ -17,7 +17,7 @@ fn not_permitted(message: String) -> Error {
 }
 
 impl Registry {
-    /// A schema that the subject already has needs no records, in any mode.
+    /// Registers a schema. If the subject already has it, this succeeds in any mode without writing records.
     pub fn register(
         &self,
         subject: &Subject,
@@ -85,7 +85,7 @@ impl Registry {
         )
     }
 
-    /// The live version that makes this registration a repetition.
+    /// The existing, undeleted version that already satisfies this registration.
     fn registered(
         &self,
         subject: &Subject,

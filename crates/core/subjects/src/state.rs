@@ -16,20 +16,21 @@ pub struct Entry {
     pub subject: Subject,
     pub version: i32,
     pub id: i32,
-    /// Shared by the copies of this entry.
+    /// The schema's lazily computed GUID, shared by the clones of this entry.
     pub(crate) guid: Arc<Derived<Guid>>,
     /// The text as this version of Headwater prints it, once it has been parsed; `None` if that is the stored text.
     pub(crate) reprinted: Arc<Derived<Option<Box<str>>>>,
-    /// Shared by all versions with this id.
+    /// The schema definition, shared by all versions with this id.
     pub definition: Arc<Definition>,
-    /// Soft-deleted: its id still resolves.
+    /// Whether the version is soft-deleted. Its schema id still resolves.
     pub deleted: bool,
-    /// The timestamp of its record. A response to a registration or a lookup has none if the request's own text matched.
+    /// The timestamp of the version's `_schemas` record. A response to a registration or a lookup has none if the request's own text
+    /// matched.
     pub timestamp_ms: Option<i64>,
 }
 
 impl Entry {
-    /// The GUID of the definition that the entry had at the first call.
+    /// The schema's GUID, which is computed at the first call and then cached.
     pub fn guid(&self) -> Guid {
         *self.guid.0.get_or_init(|| self.definition.guid())
     }
@@ -39,7 +40,7 @@ impl Entry {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Ids {
     pub entries: OrdMap<(i32, Subject, i32), Arc<Entry>>,
-    /// Built at its first use, and kept up to date from then on.
+    /// The index from GUIDs to schema ids. It is built at its first use, and then kept up to date.
     pub by_guid: Derived<OrdSet<(Guid, i32)>>,
     /// The highest id ever assigned.
     pub max: i32,
@@ -63,9 +64,9 @@ pub struct Registry {
     pub(crate) contexts: OrdSet<Context>,
     pub(crate) configs: OrdMap<Subject, Arc<Config>>,
     pub(crate) modes: OrdMap<Subject, Mode>,
-    /// By the bytes of their keys.
+    /// The associations between resources and subjects, by the bytes of their record keys.
     pub(crate) associations: OrdMap<Vec<u8>, Association>,
-    /// Spellings of live keys that differ from ours.
+    /// For each live `_schemas` key, the serializations in the log that differ from ours.
     pub(crate) spellings: OrdMap<Key, Vec<Vec<u8>>>,
 }
 
@@ -99,7 +100,7 @@ impl Registry {
         self.entries(subject).filter(|entry| !entry.deleted)
     }
 
-    /// A numbered version may be soft-deleted; the latest never is.
+    /// Looks up a version of a subject. One selected by number may be soft-deleted; the latest never is.
     pub(crate) fn entry(&self, subject: &Subject, version: VersionSelector) -> Option<&Entry> {
         match version {
             VersionSelector::Latest => self.live_entries(subject).next_back(),
@@ -117,13 +118,13 @@ impl Registry {
         Box::new(self.versions.values().map(|entry| &**entry).filter(|entry| scope.contains(&entry.subject)))
     }
 
-    /// The versions that have an id, ordered by subject.
+    /// The versions with this schema id, ordered by subject.
     pub(crate) fn entries_with_id(&self, context: &str, id: i32) -> impl Iterator<Item = &Entry> + use<'_> {
         let from = self.ids.get(context).map(|ids| ids.entries.range((id, Subject::default(), i32::MIN)..));
         from.into_iter().flatten().map(|(_, entry)| &**entry).take_while(move |entry| entry.id == id)
     }
 
-    /// The ids that have a GUID. Imports can give one schema several ids.
+    /// The schema ids with this GUID. Imports can give one schema several ids.
     pub(crate) fn ids_with_guid(&self, context: &str, guid: Guid) -> impl Iterator<Item = i32> + use<'_> {
         let range =
             self.ids.get(context).map(|ids| ids.guid_index().range((guid, i32::MIN)..=(guid, i32::MAX)));

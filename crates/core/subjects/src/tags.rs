@@ -8,7 +8,7 @@ use crate::{
     Decision, Entry, Error, ErrorCode, Metadata, Registry, RuleSet, SchemaRequest, Subject, VersionSelector,
 };
 
-/// The body of the request.
+/// The body of a request to edit a schema's tags.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct TagRequest {
@@ -52,7 +52,7 @@ fn entity_tags(list: &[Tags]) -> Result<Vec<EntityTags>, Error> {
 }
 
 impl Registry {
-    /// Responds as a registration does.
+    /// Registers a version again with edited tags, and returns the response of that registration.
     pub fn edit_tags(
         &self,
         subject: &Subject,

@@ -27,7 +27,7 @@ impl Logged {
         Ok(decision.response)
     }
 
-    /// What a new instance has after compaction has kept only the last record of each key, and no tombstone.
+    /// The state of a new instance after compaction has kept only the last record of each key, and no tombstone.
     fn compacted(&self) -> Self {
         let mut compacted = Self::default();
         for (index, record) in self.log.iter().enumerate() {

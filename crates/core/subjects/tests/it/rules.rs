@@ -1,4 +1,4 @@
-//! Rules that the recordings do not reach.
+//! Tests of registry behavior that the recorded Confluent responses do not cover.
 
 use headwater_subjects::{
     Deleted, ErrorCode, Mode, Record, Reference, SchemaRequest, Subject, VersionSelector,
