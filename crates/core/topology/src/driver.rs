@@ -19,7 +19,7 @@ pub type RawRecord = Record<Vec<u8>, Vec<u8>>;
 #[derive(Default)]
 struct Log {
     records: Vec<RawRecord>,
-    /// How many the test has read.
+    /// The number of the topic's records that the test has read.
     read: usize,
 }
 
@@ -42,7 +42,7 @@ pub struct TestDriver {
 }
 
 impl TestDriver {
-    /// As Java's driver by default: with caches, and with a commit after each record, which flushes them.
+    /// Creates a test driver with Java's defaults: record caches, and a commit after each record, which flushes them.
     pub fn new(topology: Topology) -> TestDriver {
         TestDriver {
             commits_each_record: true,
@@ -50,7 +50,7 @@ impl TestDriver {
         }
     }
 
-    /// Without caches, so that even the updates that one input record causes are all emitted.
+    /// Creates a test driver without record caches, so that all updates caused by one input record are emitted.
     pub fn without_cache(topology: Topology) -> TestDriver {
         TestDriver { commits_each_record: true, ..TestDriver::with_cache(topology, 0) }
     }

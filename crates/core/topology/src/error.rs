@@ -7,10 +7,10 @@ use crate::store::StoreError;
 
 pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// The mistakes in a topology, one sentence each.
+/// The errors found when building a topology.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BuildError {
-    /// Never empty.
+    /// One message for each error in the topology; never empty.
     pub mistakes: Vec<String>,
 }
 
@@ -22,7 +22,7 @@ impl fmt::Display for BuildError {
 
 impl std::error::Error for BuildError {}
 
-/// Why a task or a query failed. Except after the first two, the task must be discarded.
+/// The error of a task or a store query. Except after `BadRecord` and `Unavailable`, the task must be discarded.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Error {
@@ -43,21 +43,21 @@ pub enum Error {
 /// An input record that was rejected, with its bytes for a dead-letter topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BadRecord {
-    /// Its topic.
+    /// The rejected record's topic.
     pub topic: String,
-    /// Its partition.
+    /// The rejected record's partition.
     pub partition: i32,
-    /// Its offset.
+    /// The rejected record's offset.
     pub offset: i64,
-    /// Its timestamp in the topic.
+    /// The rejected record's timestamp in the topic.
     pub timestamp: i64,
-    /// Its key.
+    /// The rejected record's serialized key.
     pub key: Option<Vec<u8>>,
-    /// Its value.
+    /// The rejected record's serialized value.
     pub value: Option<Vec<u8>>,
-    /// Its headers.
+    /// The rejected record's headers.
     pub headers: Vec<Header>,
-    /// Why it was rejected.
+    /// The reason why the record was rejected.
     pub reason: String,
 }
 

@@ -20,7 +20,7 @@ pub trait Format<T>: Send + Sync + 'static {
     /// Appends the bytes of `value` to `out`.
     fn encode(&self, field: Field<'_>, value: &T, out: &mut Vec<u8>) -> Result<(), FormatError>;
 
-    /// The value of `bytes`.
+    /// Deserializes a key or value.
     fn decode(&self, field: Field<'_>, bytes: &[u8]) -> Result<T, FormatError>;
 
     /// How many bytes at the end of a key do not count for the choice of its partition.
@@ -29,35 +29,35 @@ pub trait Format<T>: Send + Sync + 'static {
     }
 }
 
-/// What is being serialized or deserialized.
+/// The context of a serialization or deserialization: the topic, key or value, and the headers.
 #[derive(Clone, Copy, Debug)]
 pub struct Field<'a> {
     /// The record's topic; for a store, its changelog topic.
     pub topic: &'a str,
-    /// The key or the value.
+    /// Whether the data is the record's key or its value.
     pub part: Part,
     /// The headers of an input record; empty elsewhere.
     pub headers: &'a [Header],
 }
 
 impl<'a> Field<'a> {
-    /// The key of a record without headers.
+    /// The serialization context for a key in `topic`, without headers.
     pub fn key(topic: &'a str) -> Field<'a> {
         Field { topic, part: Part::Key, headers: &[] }
     }
 
-    /// The value of a record without headers.
+    /// The serialization context for a value in `topic`, without headers.
     pub fn value(topic: &'a str) -> Field<'a> {
         Field { topic, part: Part::Value, headers: &[] }
     }
 }
 
-/// A part of a record.
+/// Selects the key or the value of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// Its key.
+    /// The record key.
     Key,
-    /// Its value.
+    /// The record value.
     Value,
 }
 
@@ -67,7 +67,7 @@ impl fmt::Display for Part {
     }
 }
 
-/// Why a format has no result.
+/// A serialization or deserialization error.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FormatError {
     /// The data does not fit the format.
@@ -165,7 +165,7 @@ pub struct TimeWindowed<F> {
 }
 
 impl<F> TimeWindowed<F> {
-    /// Needs the size of the windows because their end is not serialized.
+    /// Creates a format for time-windowed keys. It needs the window size, because the window's end is not serialized.
     pub fn new(key: F, size: Duration) -> Self {
         TimeWindowed { key, size_ms: to_ms(size) }
     }
@@ -248,7 +248,7 @@ impl<T: Data, F: Format<T>> ErasedFormat for Erased<T, F> {
 }
 
 impl AnyFormat {
-    /// Erases the type.
+    /// Wraps a typed format in a type-erased one.
     pub fn new<T: Data>(format: impl Format<T>) -> AnyFormat {
         let format = Arc::new(Erased(format, PhantomData));
         AnyFormat { format, type_id: TypeId::of::<T>(), type_name: type_name::<T>() }
@@ -282,7 +282,7 @@ impl AnyFormat {
         self.write(field, value, &mut bytes).map(|()| bytes)
     }
 
-    /// For bytes that the topology wrote itself, where a failure is fatal.
+    /// Deserializes bytes that the topology wrote itself, so a failure is fatal.
     pub(crate) fn read(&self, field: Field<'_>, bytes: &[u8]) -> Result<Value> {
         self.try_read(field, bytes).map_err(|error| {
             Error::Format(format!("A {} of {} cannot be deserialized: {error}", field.part, field.topic))
@@ -314,9 +314,9 @@ impl<T: Data> Format<T> for Retyped {
 /// The formats of the keys and values of one topic or store.
 #[derive(Clone)]
 pub struct Formats {
-    /// For keys.
+    /// The key format.
     pub key: AnyFormat,
-    /// For values.
+    /// The value format.
     pub value: AnyFormat,
 }
 

@@ -76,7 +76,7 @@ pub use window::{
     minutes, seconds,
 };
 
-/// What a program needs to define and test a topology.
+/// The imports that a program needs to define and test a topology.
 pub mod prelude {
     pub use crate::{
         Builder, Bytes, Clock, Format, GlobalTable, Json, KeyValueStore, Materialized, Number, Processor,
@@ -86,7 +86,7 @@ pub mod prelude {
     };
 }
 
-/// The programs of the manual are compiled and run.
+/// Runs the manual's code examples as doctests.
 #[cfg(doctest)]
 #[doc = include_str!("../../../../docs/process/streams-dsl.md")]
 struct Manual;

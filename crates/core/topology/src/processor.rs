@@ -12,9 +12,9 @@ use crate::window::{Window, to_ms};
 
 /// Processes records with keys `K` and values `V`. Each task has its own instance. An error fails the task.
 pub trait Processor<K, V>: Send + 'static {
-    /// The type of the keys that it forwards.
+    /// The type of the keys that the processor forwards.
     type Key: Data;
-    /// The type of the values that it forwards.
+    /// The type of the values that the processor forwards.
     type Value: Data;
 
     /// Runs before the task's first record, after its stores have been restored.
@@ -39,7 +39,7 @@ pub trait Processor<K, V>: Send + 'static {
     }
 }
 
-/// The task of a [`Processor`] that forwards keys `K` and values `V`.
+/// A [`Processor`]'s access to its task. The processor forwards keys `K` and values `V`.
 pub struct ProcessorContext<'a, 'b, K, V> {
     cx: &'a mut Context<'b>,
     node: &'a Node,
@@ -49,7 +49,7 @@ pub struct ProcessorContext<'a, 'b, K, V> {
 }
 
 impl<K: Data, V: Data> ProcessorContext<'_, '_, K, V> {
-    /// Processes a record downstream before it returns.
+    /// Forwards a record. Downstream operators process it before this call returns.
     pub fn forward(&mut self, record: Record<K, V>) -> Result<()> {
         Emitter::new(self.cx, self.node).emit(AnyRecord::from_typed(record, self.origin))
     }
@@ -61,7 +61,7 @@ impl<K, V> ProcessorContext<'_, '_, K, V> {
         self.cx.task.schedules.add(self.node.id, clock, to_ms(interval).max(1), self.cx.env.now_ms)
     }
 
-    /// Ends a schedule.
+    /// Cancels a scheduled punctuation.
     pub fn cancel(&mut self, schedule: Schedule) {
         self.cx.task.schedules.cancel(schedule);
     }
@@ -148,7 +148,7 @@ pub struct StoreId(pub(crate) usize);
 
 /// A store that can be connected to processors.
 pub trait StoreHandle {
-    /// Its id.
+    /// The store's id within its topology.
     fn id(&self) -> StoreId;
 }
 

@@ -3,7 +3,7 @@
 use std::any::{Any, type_name};
 use std::sync::Arc;
 
-/// What can be a key or a value.
+/// The types that can be a record's key or value.
 pub trait Data: Any + Clone + Send + Sync {}
 
 impl<T: Any + Clone + Send + Sync> Data for T {}
@@ -18,7 +18,7 @@ pub struct Record<K, V> {
     pub key: Option<K>,
     /// The value; `None` is a tombstone.
     pub value: Option<V>,
-    /// Milliseconds since 1970.
+    /// The record timestamp, in milliseconds since 1970.
     pub timestamp: i64,
     /// The headers in their order.
     pub headers: Vec<Header>,
@@ -44,17 +44,17 @@ impl<K, V> Record<K, V> {
 pub struct Value(Arc<dyn Any + Send + Sync>);
 
 impl Value {
-    /// Erases the type.
+    /// Wraps a key or value, erasing its type.
     pub fn new<T: Data>(value: T) -> Value {
         Value(Arc::new(value))
     }
 
-    /// Borrows it.
+    /// Borrows the wrapped value as a `T`.
     pub fn get<T: Data>(&self) -> &T {
         self.0.downcast_ref().unwrap_or_else(|| wrong_type(type_name::<T>()))
     }
 
-    /// Borrows it mutably.
+    /// Mutably borrows the wrapped value as a `T`, copying it first if it is shared.
     pub fn get_mut<T: Data>(&mut self) -> &mut T {
         if Arc::strong_count(&self.0) > 1 {
             *self = Value::new(self.get::<T>().clone());
@@ -63,7 +63,7 @@ impl Value {
         unique.downcast_mut().unwrap_or_else(|| wrong_type(type_name::<T>()))
     }
 
-    /// Unwraps it.
+    /// Returns the wrapped value as a `T`, copying it if it is shared.
     pub fn take<T: Data>(self) -> T {
         Arc::unwrap_or_clone(self.0.downcast().unwrap_or_else(|_| wrong_type(type_name::<T>())))
     }
@@ -116,7 +116,7 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// For what a punctuation emits.
+    /// The origin of a record that a punctuation emits, which has no input record.
     pub const NONE: Origin = Origin { topic: None, partition: -1, offset: -1 };
 }
 
@@ -127,9 +127,9 @@ pub struct AnyRecord {
     pub key: Option<Value>,
     /// The value; `None` is a tombstone.
     pub value: Option<Value>,
-    /// Milliseconds since 1970.
+    /// The record timestamp, in milliseconds since 1970.
     pub timestamp: i64,
-    /// The headers.
+    /// The record headers.
     pub headers: Headers,
     /// The row before this update, if an operator downstream needs it.
     pub(crate) old: Option<Value>,
@@ -143,7 +143,7 @@ impl AnyRecord {
         AnyRecord { key, value, timestamp, headers: Headers::default(), old: None, latest: true, origin }
     }
 
-    /// The cause of what is emitted because time has passed.
+    /// A placeholder input record for output that is triggered by time and not by a record.
     pub(crate) fn timer(timestamp: i64) -> AnyRecord {
         AnyRecord::new(None, None, timestamp, Origin::NONE)
     }

@@ -30,7 +30,7 @@ pub(crate) struct PlannedTopic {
     pub name: String,
     /// The index in [`Plan::written_topics`].
     pub written: Option<usize>,
-    /// For the test driver; `None` unless a user named the topic or it repartitions a stream.
+    /// The topic's formats, for the test driver; `None` unless a user named the topic or it repartitions a stream.
     pub formats: Option<Formats>,
 }
 
@@ -51,19 +51,19 @@ impl Plan {
 /// A connected part of a topology. One task runs it for each partition of its inputs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subtopology {
-    /// All topics that it reads. The `input` of a task's methods is an index into this.
+    /// All topics that the subtopology reads. The `input` of a task's methods is an index into this.
     pub inputs: Vec<String>,
-    /// The inputs that belong to the user.
+    /// The input topics that are not internal to the application.
     pub source_topics: Vec<String>,
-    /// The inputs that belong to the application.
+    /// The repartition topics that the subtopology reads.
     pub repartition_source_topics: Vec<InternalTopic>,
-    /// The repartition topics that it writes.
+    /// The repartition topics that the subtopology writes.
     pub repartition_sink_topics: Vec<String>,
-    /// The changelogs of its stores.
+    /// The changelog topics of the subtopology's stores.
     pub changelog_topics: Vec<InternalTopic>,
     /// Disjoint sets of inputs that must have the same number of partitions.
     pub copartition_groups: Vec<Vec<String>>,
-    /// Its stores, as indexes into [`Topology::stores`].
+    /// The subtopology's stores, as indexes into [`Topology::stores`].
     pub stores: Vec<usize>,
     pub(crate) nodes: Vec<NodeId>,
 }
@@ -71,11 +71,11 @@ pub struct Subtopology {
 /// A repartition or changelog topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InternalTopic {
-    /// Its name, which starts with the application id.
+    /// The topic name, which starts with the application id.
     pub name: String,
     /// The number of partitions, if the topology fixes it.
     pub partitions: Option<i32>,
-    /// Its topic configuration, sorted by name.
+    /// The topic configuration, sorted by name.
     pub configs: Vec<(String, String)>,
 }
 

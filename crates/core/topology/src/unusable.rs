@@ -9,17 +9,17 @@ use crate::record::Value;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Cause {
-    /// It cannot be deserialized, or has no valid timestamp.
+    /// The record cannot be deserialized, or has no valid timestamp.
     Unreadable,
-    /// At least one of its windows has closed.
+    /// At least one of the record's windows has closed.
     Late,
-    /// Its result cannot be stored or produced, for example because it is too large.
+    /// The record's result cannot be stored or produced, for example because it is too large.
     Unwritable,
-    /// It would make an aggregate exceed its type.
+    /// The record would make an aggregate overflow its type.
     Overflow,
-    /// Its key does not hash to its partition. It is still processed.
+    /// The record's key does not hash to its partition. The record is still processed.
     Misplaced,
-    /// It was deleted from its topic before it was read. Only its position is known.
+    /// The record was deleted from its topic before it was read. Only its position is known.
     Deleted,
 }
 
@@ -40,7 +40,7 @@ impl Cause {
 /// A record that cannot be used. `Display` gives a sentence with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UnusableRecord {
-    /// The kind of problem.
+    /// The reason why the record cannot be used.
     pub cause: Cause,
     /// The source record. Without watermarks, a record that was repartitioned has its position in the repartition topic.
     pub record: BadRecord,
@@ -67,9 +67,9 @@ impl fmt::Display for UnusableRecord {
 pub struct Refusal {
     /// The unchanged aggregate.
     pub aggregate: Option<Value>,
-    /// The kind of problem.
+    /// The reason why the aggregation rejected the record.
     pub cause: Cause,
-    /// The details.
+    /// The error message for the rejected record.
     pub reason: String,
 }
 

@@ -30,7 +30,7 @@ pub const fn days(count: u64) -> Duration {
     hours(count.saturating_mul(24))
 }
 
-/// Capped at 36 million years, so that sums of a few durations cannot overflow.
+/// Converts a duration to milliseconds, capped at 36 million years so that sums of a few durations cannot overflow.
 pub(crate) fn to_ms(duration: Duration) -> i64 {
     duration.as_millis().min(1 << 60) as i64
 }
@@ -38,9 +38,9 @@ pub(crate) fn to_ms(duration: Duration) -> i64 {
 /// A time interval in milliseconds since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Window {
-    /// Inclusive.
+    /// The window's start, inclusive.
     pub start: i64,
-    /// Exclusive for tumbling and hopping windows, inclusive for sliding and session windows.
+    /// The window's end: exclusive for tumbling and hopping windows, inclusive for sliding and session windows.
     pub end: i64,
 }
 
@@ -53,9 +53,9 @@ impl Window {
 /// The key of a windowed table.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Windowed<K> {
-    /// The key of the records.
+    /// The record key, without the window.
     pub key: K,
-    /// Their window.
+    /// The window that contains the aggregated records.
     pub window: Window,
 }
 
@@ -68,7 +68,7 @@ pub struct TimeWindows {
 }
 
 impl TimeWindows {
-    /// Each record is in one window.
+    /// Tumbling windows: each record is in exactly one window.
     pub fn tumbling(size: Duration) -> Self {
         TimeWindows::hopping(size, size)
     }
@@ -113,7 +113,7 @@ impl SlidingWindows {
     }
 }
 
-/// Periods of activity of a key.
+/// Session windows: a key's periods of activity, separated by an inactivity gap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SessionWindows {
     pub(crate) gap_ms: i64,
@@ -136,9 +136,9 @@ impl SessionWindows {
 /// Windows of a fixed size, which never merge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Windows {
-    /// Tumbling or hopping.
+    /// Tumbling or hopping windows.
     Time(TimeWindows),
-    /// Sliding.
+    /// Sliding windows.
     Sliding(SlidingWindows),
 }
 
@@ -164,22 +164,22 @@ pub struct Within {
 }
 
 impl Within {
-    /// The right record is at most `before` earlier or `after` later.
+    /// A join window in which the right stream's record is at most `before` earlier or `after` later than the left stream's.
     pub fn new(before: Duration, after: Duration) -> Self {
         Within { before_ms: to_ms(before), after_ms: to_ms(after), grace_ms: 0, eager: false }
     }
 
-    /// The right record is at most this much earlier or later.
+    /// A join window in which the two records' timestamps differ by at most `difference`.
     pub fn of(difference: Duration) -> Self {
         Within::new(difference, difference)
     }
 
-    /// The right record is not earlier, and at most this much later.
+    /// A join window in which the right stream's record is between zero and `after` later than the left stream's.
     pub fn after(after: Duration) -> Self {
         Within::new(Duration::ZERO, after)
     }
 
-    /// The right record is not later, and at most this much earlier.
+    /// A join window in which the right stream's record is between zero and `before` earlier than the left stream's.
     pub fn before(before: Duration) -> Self {
         Within::new(before, Duration::ZERO)
     }
@@ -202,12 +202,12 @@ impl Within {
 pub struct WindowedKeys {
     pub(crate) join: fn(Value, Window) -> Value,
     pub(crate) split: fn(&Value) -> (&dyn std::any::Any, Window),
-    /// Takes the size of the windows, or `None` for sessions.
+    /// Builds the windowed key format from the key format and the window size, which is `None` for sessions.
     pub(crate) format: fn(AnyFormat, Option<i64>) -> AnyFormat,
 }
 
 impl WindowedKeys {
-    /// For keys of the type `K`.
+    /// The conversions between keys of type `K` and `Windowed<K>`.
     pub fn of<K: Data>() -> WindowedKeys {
         WindowedKeys {
             join: |key, window| Value::new(Windowed { key: key.take::<K>(), window }),

@@ -22,7 +22,7 @@ fn accumulator<K: Data, V: Data, A: Data>(
     })
 }
 
-/// The first value is the aggregate.
+/// Adapts a reduce function to an aggregation, in which a key's first value is the initial aggregate.
 fn reducer<V: Data>(reduce: impl Fn(&mut V, &V) + Send + Sync + 'static) -> Accumulator {
     Arc::new(move |_, value, aggregate| match (aggregate, value) {
         (Some(mut aggregate), Some(value)) => {
@@ -33,7 +33,7 @@ fn reducer<V: Data>(reduce: impl Fn(&mut V, &V) + Send + Sync + 'static) -> Accu
     })
 }
 
-/// Unlike [`accumulator`], it also runs for a tombstone.
+/// An aggregator that adds `step` to a count. Unlike [`accumulator`], it also runs for a tombstone.
 fn counter(step: i64) -> Accumulator {
     Arc::new(move |_, _, mut count| {
         *count.as_mut()?.get_mut::<i64>() += step;
@@ -113,7 +113,7 @@ impl<'a, K: Data, V: Data> GroupedStream<'a, K, V> {
         Plan::reduce(self.0.handle, reducer(reduce)).table(store.into())
     }
 
-    /// Aggregates the values of each key: `add` adds each to what `init` made.
+    /// Aggregates the values of each key: `init` creates the aggregate, and `add` adds each value to it.
     pub fn aggregate<A: Data>(
         self,
         store: impl Into<Materialized>,

@@ -33,7 +33,7 @@ pub struct Builder(RefCell<Draft>);
 struct Draft {
     graph: Graph,
     flows: Vec<Flow>,
-    /// Later ones take precedence.
+    /// The default serialization formats of Rust types. Later entries take precedence.
     default_formats: Vec<AnyFormat>,
 }
 
@@ -126,12 +126,12 @@ impl Builder {
         self.graph(|graph| graph.rename(name, new_name));
     }
 
-    /// The topology, or a sentence for each mistake in it.
+    /// Builds the topology, or returns a message for each error in it.
     pub fn build(self) -> Result<Topology, BuildError> {
         self.0.into_inner().graph.build()
     }
 
-    /// `change` must not call user code, which could use this builder.
+    /// Modifies the operator graph. `change` must not call user code, which could use this builder.
     fn graph<T>(&self, change: impl FnOnce(&mut Graph) -> T) -> T {
         change(&mut self.0.borrow_mut().graph)
     }
@@ -165,7 +165,8 @@ impl<'a> Handle<'a> {
         self.app.0.borrow().flows[self.index].clone()
     }
 
-    /// The flow of the other side of a join or a merge. If that is of another builder, this one stands in for it.
+    /// The other input of a join or a merge. If it belongs to another builder, which is an error, this input is returned as a
+    /// placeholder.
     fn flow_of(self, other: Handle<'_>) -> Flow {
         if self.is_with(other.app) { other.flow() } else { self.flow() }
     }

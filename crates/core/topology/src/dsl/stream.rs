@@ -76,7 +76,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.map_values_with_key(move |_, value| map(value))
     }
 
-    /// Maps each value, with its key at hand.
+    /// Maps each value with a function that also receives the key.
     pub fn map_values_with_key<V2: Data>(
         self,
         map: impl Fn(Option<&K>, V) -> V2 + Send + Sync + 'static,
@@ -168,7 +168,7 @@ impl<'a, K: Data, V: Data> Stream<'a, K, V> {
         self.peek(look);
     }
 
-    /// The records of both streams.
+    /// Merges two streams into one.
     #[must_use]
     pub fn merge(self, other: Stream<'a, K, V>) -> Self {
         let other = self.handle.flow_of(other.handle);

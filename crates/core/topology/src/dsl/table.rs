@@ -88,7 +88,7 @@ impl<'a, K: Data, V: Data> Table<'a, K, V> {
         Table::new(self.handle.then::<K, V>(|graph, flow| graph.suppress(flow, name, options)))
     }
 
-    /// The updates; a deleted row is a tombstone.
+    /// The table's updates as a stream; a deleted row is a tombstone.
     pub fn to_stream(self) -> Stream<'a, K, V> {
         Stream::new(self.handle.then::<K, V>(|graph, flow| graph.to_stream(flow)))
     }

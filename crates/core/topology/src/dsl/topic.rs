@@ -12,12 +12,12 @@ use crate::record::Data;
 pub struct Topic<K, V>(AnyTopic, PhantomData<(K, V)>);
 
 impl<K: Data, V: Data> Topic<K, V> {
-    /// With the records' own timestamps, partitioned by key.
+    /// Describes a topic that uses the records' own timestamps and is partitioned by key.
     pub fn new(name: &str, key: impl Format<K>, value: impl Format<V>) -> Self {
         Topic(AnyTopic::new(name, super::formats(key, value)), PhantomData)
     }
 
-    /// Its name.
+    /// The topic name.
     pub fn name(&self) -> &str {
         &self.0.name
     }
@@ -47,7 +47,7 @@ impl<K: Data, V: Data> Topic<K, V> {
         self
     }
 
-    /// For writing: the partition is the result modulo the number of partitions.
+    /// Sets a custom partitioner: a record's partition is the result of `choose` modulo the number of partitions.
     #[must_use]
     pub fn partitioner(
         mut self,
@@ -57,7 +57,7 @@ impl<K: Data, V: Data> Topic<K, V> {
         self
     }
 
-    /// The topic for a [`Graph`](crate::graph::Graph).
+    /// The type-erased form of this topic, for a [`Graph`](crate::graph::Graph).
     pub fn erased(&self) -> &AnyTopic {
         &self.0
     }

@@ -27,7 +27,7 @@ pub struct Aggregation {
     ///
     /// Tumbling, hopping and session windows also pass tombstones to the function; the other aggregations drop them.
     pub inputs: Vec<(Flow, Accumulator)>,
-    /// Makes the first aggregate.
+    /// Creates the initial aggregate of a key.
     pub init: Initializer,
     /// The format of the aggregate.
     pub format: Option<AnyFormat>,
@@ -43,9 +43,9 @@ pub struct Aggregation {
 #[derive(Clone)]
 pub struct Regrouped(Flow);
 
-/// The times that follow from a kind of windows.
+/// The size, close delay and retention of an aggregation's windows.
 struct WindowTimes {
-    /// `None` for sessions.
+    /// The window size; `None` for session windows.
     size_ms: Option<i64>,
     closes_after_ms: i64,
     retention_ms: i64,

@@ -1,4 +1,5 @@
-//! Validates a graph, and decides what depends on all of it: names, old values, null keys.
+//! Validates an operator graph, and resolves the properties that depend on the whole graph: names, sending old values, and keeping null
+//! keys.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,7 +12,7 @@ use crate::topology::{Plan, PlannedTopic, Topology};
 const MAX_TOPIC_LENGTH: usize = 249;
 
 impl Graph {
-    /// The topology, or all mistakes in it.
+    /// Builds the topology, or returns all errors in it.
     pub fn build(mut self) -> Result<Topology, BuildError> {
         if self.sources.is_empty() && self.global_stores.is_empty() {
             self.mistake("The topology reads no topic.".to_owned());
@@ -98,7 +99,7 @@ impl Graph {
         if !is_legal(&self.application_id) {
             mistakes.push(format!("\"{}\" is not a valid application id. {RULE}", self.application_id));
         }
-        // A mistake above would show again in the names that are derived from it.
+        // An invalid name reported above would be reported again for the topic names derived from it.
         let real =
             topics.iter().zip(&self.topics).filter(|(_, draft)| !matches!(draft.kind, TopicKind::Subject(_)));
         let changelogs = self.stores.iter().filter_map(|store| store.spec.changelog.as_ref());
@@ -156,7 +157,7 @@ impl Graph {
         }
     }
 
-    /// Makes a table's updates carry the old row. Returns whether they can.
+    /// Makes a table's updates include the old value. Returns false if the table cannot supply it.
     fn send_old(&mut self, table: NodeId, required: bool) -> bool {
         let node = &self.nodes[table.0];
         let possible = node.send_old

@@ -40,7 +40,7 @@ impl Graph {
         let layout = Layout::Segmented(Segmented { shape, retention_ms, indexed: false });
         let mut window_store = |suffix: &str, formats| {
             let mut options = options.internal(suffix);
-            // Each key of these changelogs is unique, so there is nothing to compact.
+            // Each key in the changelogs of a join's window stores is unique, so there is nothing to compact.
             options.changelog_configs.insert("cleanup.policy".to_owned(), "delete".to_owned());
             self.add_internal_store(options, layout, formats)
         };

@@ -47,21 +47,21 @@ use crate::store::{Layout, Materialized, StoreSpec};
 pub use crate::unusable::Refusal;
 pub use crate::window::WindowedKeys;
 
-/// A topic that belongs to the user.
+/// A source or sink topic of the application, with erased key and value types.
 #[derive(Clone)]
 pub struct AnyTopic {
-    /// Its name.
+    /// The topic name.
     pub name: String,
-    /// Its formats.
+    /// The topic's key and value formats.
     pub formats: Formats,
-    /// For reading: replaces the timestamps of its records.
+    /// The timestamp extractor for records read from the topic.
     pub extractor: Option<TimestampExtractor>,
-    /// For writing: a number that chooses the partition, modulo the number of partitions.
+    /// The partitioner for records written to the topic. Its result is taken modulo the number of partitions.
     pub partitioner: Option<RecordFn<u32>>,
 }
 
 impl AnyTopic {
-    /// With the records' own timestamps, partitioned by key.
+    /// Describes a topic that uses the records' own timestamps and is partitioned by key.
     pub fn new(name: &str, formats: Formats) -> AnyTopic {
         AnyTopic { name: name.to_owned(), formats, extractor: None, partitioner: None }
     }
@@ -70,12 +70,12 @@ impl AnyTopic {
 /// A stream or a table in a [`Graph`].
 #[derive(Clone)]
 pub struct Flow {
-    /// Needed where keys are stored or repartitioned. An operator that may change the keys clears it.
+    /// The format for storing or repartitioning keys. An operator that may change the keys clears it.
     pub key_format: Option<AnyFormat>,
-    /// Needed where values are stored or repartitioned. An operator that may change the values clears it.
+    /// The format for storing or repartitioning values. An operator that may change the values clears it.
     pub value_format: Option<AnyFormat>,
     node: NodeId,
-    /// Whether the records may be in other partitions than their keys say.
+    /// Whether the keys may have changed, so that the records are no longer partitioned by key.
     key_changed: bool,
     /// For a windowed table: its keys, and how long after its end a window closes.
     windows: Option<(WindowedKeys, i64)>,
@@ -87,12 +87,12 @@ impl Flow {
         Flow { key_format, value_format, node, key_changed: false, windows: None }
     }
 
-    /// The same records at another node.
+    /// The output of the operator `node`, which keeps this stream's key and value formats.
     fn at(&self, node: NodeId) -> Flow {
         Flow { node, ..self.clone() }
     }
 
-    /// The same keys with other values at another node.
+    /// The output of the operator `node`, which keeps this stream's keys but changes its values.
     fn keys_at(&self, node: NodeId) -> Flow {
         Flow { value_format: None, ..self.at(node) }
     }
@@ -102,7 +102,7 @@ impl Flow {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Role {
     Stream,
-    /// Nowhere.
+    /// A table with no parent table from which its rows could be computed.
     Root,
     Mapped(NodeId),
     Suppressed(NodeId),
@@ -115,12 +115,12 @@ enum TopicKind {
     Repartition {
         partitions: Option<i32>,
     },
-    /// No topic, but a name for formats: that of another topic with a suffix.
+    /// A pseudo topic whose name is only passed to serializers: another topic's name with a suffix.
     Subject(TopicId),
 }
 
 struct DraftTopic {
-    /// For a repartition topic, without the application id.
+    /// The topic name; for a repartition topic, without the application id.
     name: String,
     kind: TopicKind,
     formats: Option<Formats>,
@@ -128,7 +128,7 @@ struct DraftTopic {
 
 struct DraftStore {
     options: Materialized,
-    /// Its names and its subtopology are set by `build`.
+    /// The store's description. Its names and its subtopology are set by `build`.
     spec: StoreSpec,
 }
 
@@ -142,17 +142,17 @@ pub struct Graph {
     topics: Vec<DraftTopic>,
     stores: Vec<DraftStore>,
     global_stores: Vec<StoreSpec>,
-    /// They are put into their nodes when it is known whether they may drop null keys.
+    /// The sinks of repartition topics. They are installed in their nodes once it is known whether they may drop null keys.
     repartition_sinks: Vec<(NodeId, Sink)>,
-    /// Left and outer joins of streams.
+    /// The left and outer joins of streams, which need records with null keys.
     need_null_keys: Vec<NodeId>,
     /// Tables whose updates must carry the old row.
     need_old: Vec<NodeId>,
-    /// Tables whose updates should carry it if that takes no additional store.
+    /// Tables whose updates should carry the old row if that takes no additional store.
     want_old: Vec<NodeId>,
     /// A node, and a table in which it looks up rows.
     lookups: Vec<(NodeId, NodeId)>,
-    /// Tables that need at least this much history, or with `None` must not be versioned; and the sentence otherwise.
+    /// Requirements on tables: a minimum history retention, or with `None` no versioning; and the error message for a violation.
     versioning: Vec<(NodeId, Option<i64>, String)>,
     copartitioned: Vec<(NodeId, NodeId)>,
     renames: BTreeMap<String, String>,
@@ -254,7 +254,7 @@ impl Graph {
         store
     }
 
-    /// A format that `user` needs, such as `The store "x"`.
+    /// Returns a key or value format, or records a build error if it is unknown. `user` names what needs it, such as `The store "x"`.
     fn require(&mut self, format: &Option<AnyFormat>, part: crate::Part, user: &str) -> AnyFormat {
         format.clone().unwrap_or_else(|| {
             self.mistake(format!(

@@ -148,7 +148,7 @@ impl Graph {
     }
 }
 
-/// Its records are kept until the application deletes what it has committed.
+/// Describes a repartition topic. Its records are kept until the application deletes those that it has committed.
 fn repartition_topic(name: String, partitions: Option<i32>) -> InternalTopic {
     let defaults = [("cleanup.policy", "delete"), ("retention.ms", "-1"), ("segment.bytes", "52428800")];
     internal_topic(

@@ -27,7 +27,7 @@ impl Graph {
         Flow::new(node, Some(topic.formats.clone()))
     }
 
-    /// Reads a topic whose timestamps come from `reader`. Unlike an extractor, it can make a record a bad record.
+    /// Reads a topic whose timestamps come from `reader`. Unlike a timestamp extractor, it can reject a record with an error.
     pub fn stream_with_timestamps(&mut self, topic: &AnyTopic, reader: super::TimestampReader) -> Flow {
         let flow = self.stream(topic);
         self.sources.last_mut().expect("just added").timestamp_reader = Some(reader);
@@ -71,7 +71,7 @@ impl Graph {
         result_of(stream, node, changes_keys)
     }
 
-    /// The records of two streams.
+    /// Merges two streams into one.
     pub fn merge(&mut self, first: &Flow, second: &Flow) -> Flow {
         let node = self.add("merge", Role::Stream, &[first.node, second.node], PassThrough);
         Flow { key_changed: first.key_changed || second.key_changed, ..first.at(node) }

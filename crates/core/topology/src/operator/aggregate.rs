@@ -9,7 +9,7 @@ use crate::store::StoreKey;
 use crate::task::{Context, WatermarkKind};
 use crate::window::{SessionWindows, TimeWindows, Window};
 
-/// What all aggregations have in common.
+/// The result table and functions that every aggregation operator has.
 pub(crate) struct Aggregator {
     pub table: NodeId,
     pub init: Initializer,
@@ -90,7 +90,7 @@ impl Aggregator {
             let timestamp =
                 if spec.has_sessions() { spec.segmented().time(key.stored()) } else { row.timestamp };
             let result = record.with(Some(spec.table_key(key.stored())?), Some(row.value));
-            // The record that closes a window is not its source.
+            // A window's final result must not be attributed to the input record that closed the window.
             let current = cx.task.current.take();
             cx.forward(table, AnyRecord { timestamp, ..result })?;
             cx.task.current = current;

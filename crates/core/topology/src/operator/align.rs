@@ -15,12 +15,13 @@ use crate::record::{AnyRecord, Header, Headers};
 use crate::store::{Layout, StoreKey};
 use crate::task::{Context, Provenance, WatermarkKind};
 
-/// The waiting records of one task.
+/// The time range and positions of the records that a task buffers to align a join's inputs.
 #[derive(Clone, Copy)]
 pub(crate) struct Held {
     pub earliest: i64,
     pub latest: i64,
-    /// The side and sequence number of the first one. A scan that starts there skips the tombstones of a store on disk.
+    /// The join side and sequence number of the first buffered record. A scan that starts there skips the tombstones of a store on
+    /// disk.
     first: (u8, i64),
     last_sequence: i64,
 }
@@ -35,12 +36,12 @@ impl Held {
     }
 }
 
-/// The time, the side and the sequence number.
+/// A buffered record's sort key: its source partition's time, its join side and its sequence number.
 type Position = (i64, u8, i64);
 
 pub(crate) struct Align {
     pub store: StoreId,
-    /// The first node keeps the [`Held`] of both.
+    /// The operator nodes of the two join sides. The first keeps the [`Held`] state of both.
     pub nodes: [NodeId; 2],
     pub formats: [Formats; 2],
     /// Whether the first side updates a table and was not repartitioned. The task has then read its records up to the time of

@@ -7,7 +7,7 @@ use crate::record::{AnyRecord, Headers, Origin, Value};
 use crate::store::StoreSpec;
 use crate::topology::Plan;
 
-/// In place of the old value's length: it equals the prior value.
+/// Written instead of the old value's length if the old value equals the prior value.
 const SAME_AS_PRIOR: [u8; 4] = (-2_i32).to_be_bytes();
 
 pub(super) struct Buffered {
@@ -37,7 +37,7 @@ impl Buffered {
         Ok(AnyRecord { old: read(&self.old)?, headers: self.headers.clone(), ..record })
     }
 
-    /// The size that counts against a limit of bytes, computed as Kafka Streams does.
+    /// The record's size for the suppression buffer's byte limit, computed as Kafka Streams does.
     pub fn size(&self, plan: &Plan) -> usize {
         let length = |value: &Option<Vec<u8>>| value.as_ref().map_or(0, Vec::len);
         let old = if self.old == self.prior { 0 } else { length(&self.old) };
@@ -67,7 +67,7 @@ impl Buffered {
         out
     }
 
-    /// Returns the record and its buffer time.
+    /// Decodes a buffered record and its buffer time from a changelog value.
     pub fn decode(plan: &Plan, spec: &StoreSpec, bytes: &[u8]) -> Result<(Buffered, i64)> {
         let parse = || {
             let mut reader = Reader(bytes);

@@ -32,10 +32,10 @@ use crate::processor::StoreId;
 use crate::record::{AnyRecord, Row, TopicId, Value};
 use crate::task::{Context, WatermarkKind};
 
-/// Computes something from a record.
+/// A user function of a record.
 pub type RecordFn<T> = Arc<dyn Fn(&AnyRecord) -> T + Send + Sync>;
 
-/// Computes something from the key and value of a row.
+/// A user function of a table row's key and value.
 pub type RowFn<T> = Arc<dyn Fn(&Value, &Value) -> T + Send + Sync>;
 
 /// Takes a record with the default timestamp, and its partition's time; returns its timestamp. A negative one drops the record.
@@ -43,7 +43,7 @@ pub type TimestampExtractor = Arc<dyn Fn(&AnyRecord, i64) -> i64 + Send + Sync>;
 
 /// Returns the timestamp of a source record, or why it is a bad record.
 pub type TimestampReader = RecordFn<Result<i64, crate::FormatError>>;
-/// Makes the aggregate of no records.
+/// Creates the initial value of an aggregate.
 pub type Initializer = Arc<dyn Fn() -> Option<Value> + Send + Sync>;
 
 /// Takes a record, the value to add or subtract, and the aggregate; returns the new aggregate.
@@ -55,11 +55,11 @@ pub type Joiner = Arc<dyn Fn(Option<&Value>, Option<Value>, Option<Value>) -> Op
 /// Which records a join emits without a match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum JoinKind {
-    /// None.
+    /// An inner join, which emits no unmatched records.
     Inner,
-    /// Those of the left side.
+    /// A left join, which emits the unmatched records of the left side.
     Left,
-    /// Those of both sides.
+    /// An outer join, which emits the unmatched records of both sides.
     Outer,
 }
 
@@ -133,12 +133,12 @@ pub(crate) trait Operator: Send + Sync {
         Ok(())
     }
 
-    /// The watermarks that it needs after a repartition.
+    /// The kind of watermarks that the operator needs after a repartition, if any.
     fn watermark_kind(&self) -> Option<WatermarkKind> {
         None
     }
 
-    /// Emits what is due at the node's stream time, without a new record.
+    /// Emits the results that are due at the operator's stream time, such as closed windows, without a new input record.
     fn emit_due(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
         Ok(())
     }

@@ -55,7 +55,7 @@ impl Operator for SlidingAggregate {
     }
 }
 
-/// The handling of one record.
+/// The state for adding one record to its sliding windows.
 struct Step<'a> {
     aggregator: &'a Aggregator,
     table: &'a Node,
@@ -86,7 +86,7 @@ impl Step<'_> {
             } else if row.timestamp < time {
                 (has_left, previous_time) = (true, Some(row.timestamp));
             } else {
-                // An earlier record had the same timestamp and made all these windows.
+                // An earlier record with the same timestamp has already created this record's sliding windows.
                 return Ok(());
             }
         }

@@ -79,7 +79,7 @@ pub(crate) struct Sink {
     pub partitioner: Option<RecordFn<u32>>,
     /// The bytes at the end of a key that its partition does not depend on.
     pub key_suffix: usize,
-    /// Set for a repartition topic unless a join downstream needs records without a key.
+    /// Whether to drop records with a null key. Set for a repartition topic unless a join downstream needs them.
     pub drop_null_keys: bool,
     pub has_provenance: bool,
 }
@@ -129,7 +129,7 @@ impl Operator for Sink {
     }
 }
 
-/// A source, a merge, a branch, or the table of an aggregation.
+/// An operator that forwards records unchanged: a source, a merge, a branch, or the table of an aggregation.
 pub(crate) struct PassThrough;
 
 impl Operator for PassThrough {

@@ -25,7 +25,7 @@ pub(crate) struct StreamJoin {
     pub kind: JoinKind,
     pub within: Within,
     pub joiner: Joiner,
-    /// Left, right.
+    /// The window stores of the join's left and right side.
     pub stores: [StoreId; 2],
     pub unmatched: Option<StoreId>,
 }
@@ -49,7 +49,7 @@ impl Operator for StreamJoinSide {
     }
 }
 
-/// The node that emits the results.
+/// The operator that emits the results of a stream-stream join.
 pub(crate) struct StreamJoinResult(pub Arc<StreamJoin>);
 
 impl Operator for StreamJoinResult {
@@ -196,7 +196,8 @@ impl StreamJoin {
         let Some(store) = self.unmatched else { return Ok(()) };
         let is_open = |timestamp: i64, side| self.is_open(timestamp, side, stream_time);
         cx.node(self.result).has_deferred_output |= cx.plan.uses_watermarks && cx.task.emit_interval_ms > 0;
-        // As in Kafka Streams, the next scan waits for the window of the last entry that this one saw, not of the first open one.
+        // As in Kafka Streams, the next scan for unmatched records waits until the window of the last entry scanned has closed, not
+        // that of the first open one.
         if cx.node(self.result).scan_time.is_some_and(|time| is_open(time, side)) || !cx.may_emit(self.result)
         {
             return Ok(());
@@ -227,7 +228,7 @@ impl StreamJoin {
         closed: Vec<(Vec<u8>, Vec<u8>)>,
         record: &AnyRecord,
     ) -> Result<()> {
-        // The record that closes a window is not the source of these.
+        // Unmatched join results must not be attributed to the input record that closed their window.
         let current = cx.task.current.take();
         for (stored_key, list) in closed {
             let (timestamp, side, key) = split_unmatched_key(&stored_key)?;
@@ -260,7 +261,7 @@ fn split_unmatched_key(stored: &[u8]) -> Result<(i64, Side, &[u8])> {
     Ok((timestamp, if side == 1 { Side::Left } else { Side::Right }, reader.0))
 }
 
-/// The values of a list, without their side bytes.
+/// Decodes a stored list of unmatched records into their values, without the bytes that mark the join side.
 fn items(list: &[u8]) -> Result<Vec<&[u8]>> {
     let mut reader = Reader(list);
     let count =

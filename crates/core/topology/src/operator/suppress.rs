@@ -19,7 +19,7 @@ use crate::window::{WindowedKeys, to_ms};
 /// How long [`Table::suppress`](crate::Table::suppress) holds updates back, and how many. By default the buffer has no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Suppressed {
-    /// `None` waits until the window closes.
+    /// How long updates are suppressed; `None` means until the window closes.
     pub(crate) time_limit_ms: Option<i64>,
     max_records: usize,
     max_bytes: usize,
@@ -66,7 +66,7 @@ pub(crate) struct SuppressBuffer {
 }
 
 impl SuppressBuffer {
-    /// A key that is already buffered keeps its time and its prior value.
+    /// Buffers an update. A key that is already buffered keeps its buffer time and its prior value.
     fn put(&mut self, plan: &Plan, key: Vec<u8>, time: i64, mut update: Buffered) {
         if let Some((_, buffered)) = self.entries.get_mut(&key) {
             self.bytes -= buffered.size(plan);
@@ -148,7 +148,8 @@ impl Operator for Suppress {
                 let record = update.to_record(spec, key)?;
                 cx.forward(node, record)?;
             }
-            // Only now, as in Kafka Streams: a join downstream that looks the key up still finds the prior row.
+            // Remove the buffered update only after forwarding it, as in Kafka Streams: a downstream join that looks up the key still
+            // finds the prior row.
             cx.node(node.id).buffer.remove_first(plan);
         }
     }

@@ -5,7 +5,7 @@ use crate::error::Result;
 use crate::record::{AnyRecord, Row, Value};
 use crate::task::Context;
 
-/// The resulting table.
+/// The result table of a table-table join.
 #[derive(Clone)]
 pub(crate) struct TableJoin {
     pub left: NodeId,
@@ -15,7 +15,7 @@ pub(crate) struct TableJoin {
 }
 
 impl TableJoin {
-    /// The result for the rows of one side and of the other.
+    /// Computes the join result from this side's row and the other side's.
     fn join(&self, side: Side, key: &Value, this: Option<Value>, other: Option<Value>) -> Option<Value> {
         let has_result = match (&this, &other) {
             (Some(_), Some(_)) => true,
@@ -40,7 +40,7 @@ impl Operator for TableJoin {
     }
 }
 
-/// Its only child is the resulting table.
+/// One input of a table-table join. Its only child is the result table.
 pub(crate) struct TableJoinSide(pub TableJoin, pub Side);
 
 impl Operator for TableJoinSide {

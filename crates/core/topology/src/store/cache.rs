@@ -14,9 +14,9 @@ use crate::record::{Headers, Origin, Value};
 const ENTRY_OVERHEAD: usize = size_of::<Entry>() + 80;
 
 pub(super) struct Entry {
-    /// Empty in a free slot.
+    /// The entry's store key; empty in a free cache slot.
     pub key: Box<[u8]>,
-    /// `None` if the key is known to be absent.
+    /// The cached value; `None` if the key is known to be absent.
     pub value: Option<Value>,
     pub timestamp: i64,
     pub origin: Origin,
@@ -25,9 +25,9 @@ pub(super) struct Entry {
     pub old: Option<Value>,
     /// While dirty: whether the changelog may have a value for the key.
     pub existed: bool,
-    /// Changed since it was last logged and emitted.
+    /// Whether the entry has changed since it was last written to the changelog and emitted.
     pub dirty: bool,
-    /// Changed since it was last written to the byte store.
+    /// Whether the entry has changed since it was last written to the underlying store.
     pub unwritten: bool,
     /// Whether the byte store may have the key.
     pub stored: bool,
@@ -40,12 +40,12 @@ pub(super) struct Entry {
 #[derive(Default)]
 pub(super) struct Cache {
     index: HashTable<u32>,
-    /// Built by the first call of [`Cache::windows`], which most stores never need.
+    /// The index of cached windows. It is built by the first call of [`Cache::windows`], which most stores never need.
     window_index: Option<WindowIndex>,
     entries: Vec<Entry>,
     free: Vec<usize>,
     dirty: Vec<usize>,
-    /// May also list entries that have been written since.
+    /// The slots whose changes are not in the underlying store yet. It may also list entries that have been written since.
     unwritten: Vec<usize>,
     /// The slot of the last access. A read is usually followed by a write of the same key.
     last: usize,
@@ -139,7 +139,7 @@ impl Cache {
         slot
     }
 
-    /// Accounts for the serialized size of an entry's value, which stands in for its size in memory.
+    /// Updates the cache size for an entry, using its value's serialized size as an estimate of its memory.
     pub fn resize(&mut self, slot: usize, value_size: usize) {
         let entry = &mut self.entries[slot];
         let values = value_size * (1 + usize::from(entry.old.is_some()));

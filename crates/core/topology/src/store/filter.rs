@@ -10,7 +10,7 @@ use crate::error::Result;
 /// Sixteen bits for each key give about 0.5 % false positives for each layer.
 const KEYS_PER_WORD: usize = 4;
 const FIRST_LAYER_WORDS: usize = 128;
-/// 1 MiB, or about half a million keys.
+/// The size limit of the Bloom filters: 1 MiB, or about half a million keys.
 const MAX_WORDS: usize = 1 << 17;
 
 /// Tells which reads of a window or session store cannot find anything.
@@ -26,14 +26,15 @@ pub struct WindowFilter {
 }
 
 impl WindowFilter {
-    /// Returns `None` if the store has no windows. Each key that is put into `store` afterwards must be [inserted](Self::insert).
+    /// Creates a store's Bloom filter; `None` if the store has no windows. Each key that is put into `store` afterwards must be
+    /// [inserted](Self::insert).
     pub fn open(spec: &StoreSpec, store: &dyn ReadStore) -> Result<Option<WindowFilter>> {
         let Layout::Segmented(_) = spec.layout else { return Ok(None) };
         let first_covered = query::segments(store, 0..=i64::MAX)?.last().map_or(0, |last| last + 1);
         Ok(Some(WindowFilter { first_covered, segments: BTreeMap::new() }))
     }
 
-    /// Adds a stored key.
+    /// Adds a store key to the Bloom filter.
     pub fn insert(&mut self, key: &[u8]) {
         let Some((segment, prefix)) = self.covered_prefix(key) else { return };
         let has_grown = self.segments.entry(segment).or_default().insert(hash(prefix));
@@ -79,7 +80,7 @@ fn hash(bytes: &[u8]) -> u64 {
 #[derive(Default)]
 struct Bloom {
     layers: Vec<Box<[u64]>>,
-    /// How many more keys the last layer takes.
+    /// The remaining capacity of the Bloom filter's last layer, in keys.
     room: usize,
 }
 
@@ -97,7 +98,7 @@ impl Bloom {
         self.layers.iter().rev().any(|layer| layer[hash as usize & (layer.len() - 1)] & bits == bits)
     }
 
-    /// Returns whether a layer was added.
+    /// Adds a key's hash, and returns whether the Bloom filter grew by a layer.
     fn insert(&mut self, hash: u64) -> bool {
         if self.contains(hash) {
             return false;

@@ -40,9 +40,9 @@ pub(crate) struct Segmented {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shape {
-    /// Ordered and expired by their start.
+    /// Fixed-size windows, which are ordered and expired by their start.
     Window { size_ms: i64 },
-    /// Ordered and expired by their end.
+    /// Session windows, which are ordered and expired by their end.
     Session,
 }
 
@@ -67,7 +67,7 @@ impl Segmented {
         if self.shape == Shape::Session { 16 } else { 12 }
     }
 
-    /// Splits a stored key into the serialized key and the tail.
+    /// Splits a store key into the serialized record key and its window suffix.
     pub fn split(self, stored: &[u8]) -> (&[u8], &[u8]) {
         stored[13..].split_at(stored.len() - 13 - self.tail_len())
     }
@@ -120,7 +120,7 @@ pub(crate) struct StoreKey {
 }
 
 impl StoreKey {
-    /// Starts over with the key that `write` appends. A segmented layout then needs [`StoreKey::set_window`].
+    /// Resets the buffer to the key that `write` appends. A segmented layout then needs [`StoreKey::set_window`].
     pub fn fill(&mut self, layout: Layout, write: impl FnOnce(&mut Vec<u8>) -> Result<()>) -> Result<()> {
         self.key_start = layout.prefix_len();
         self.bytes.clear();
@@ -134,7 +134,7 @@ impl StoreKey {
         Ok(())
     }
 
-    /// Starts over with a serialized key in several parts.
+    /// Resets the buffer to a serialized key given in several parts.
     pub fn set(&mut self, layout: Layout, parts: &[&[u8]]) {
         let filled = self.fill(layout, |out| {
             parts.iter().for_each(|part| out.extend_from_slice(part));
@@ -156,7 +156,7 @@ impl StoreKey {
         }
     }
 
-    /// Replaces what follows the serialized key.
+    /// Sets the segment and the window suffix of a store key.
     pub fn set_tail(&mut self, layout: Segmented, time: i64, rest: &[u8]) {
         self.bytes[1..9].copy_from_slice(&(time / layout.segment_ms()).to_be_bytes());
         self.bytes.truncate(self.key_end);
@@ -168,7 +168,7 @@ impl StoreKey {
         &self.bytes
     }
 
-    /// The serialized key after its length, which is never empty. Not for the key-value layout.
+    /// The serialized key including its length prefix, so the result is never empty. Not for the key-value layout.
     pub fn with_length(&self) -> &[u8] {
         &self.bytes[self.key_start - 4..self.key_end]
     }

@@ -8,7 +8,7 @@ use crate::error::{Error, Result};
 use crate::record::Value;
 use crate::window::Window;
 
-/// A result of a query.
+/// An entry returned by a state store query.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The serialized key, without the window.
@@ -31,7 +31,7 @@ impl Entry {
 /// A part of a scan of all entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Page {
-    /// In the order of the store.
+    /// The page's entries, in the store's key order.
     pub entries: Vec<Entry>,
     /// The cursor for the next page, unless this is the last.
     pub next: Option<Vec<u8>>,
@@ -194,7 +194,7 @@ pub(super) fn scan_segment(
     key.set_tail(layout, first, &[]);
     from.clear();
     from.extend_from_slice(key.stored());
-    // A sequence or a start follows the time, and neither is negative.
+    // 0x80 is an upper bound for the rest of the key: a sequence number or a session start follows the time, and neither is negative.
     key.set_tail(layout, last, &[0x80]);
     Ok(store.scan(from, Some(key.stored()), Order::Ascending, visit)?)
 }

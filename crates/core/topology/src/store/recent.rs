@@ -10,7 +10,7 @@ use super::layout::{Segmented, StoreKey};
 use crate::record::{Row, Value};
 use crate::window::Window;
 
-/// What follows the key in a stored key, which orders a key's windows: the time, then the sequence or the start.
+/// The suffix of a store key, which orders a record key's windows: the time, then the sequence number or the session start.
 type Position = (i64, [u8; 8]);
 
 #[derive(Clone)]
@@ -65,16 +65,16 @@ impl List {
 #[derive(Default)]
 pub(super) struct RecentWindows {
     lists: Cache,
-    /// Fingerprints of the keys of recent misses, by hash. Empty until the first.
+    /// Fingerprints of the keys of recent cache misses, indexed by hash. Empty until the first miss.
     missed: Vec<u16>,
 }
 
 impl RecentWindows {
-    /// The most windows after a requested range that are read to start a list.
+    /// The maximum number of windows after a requested range that are read in order to cache a key's windows.
     pub const MAX_READ_AHEAD: usize = 8;
     const MISSED_SLOTS: usize = 8_192;
 
-    /// Records a miss. Returns whether the key has probably missed a short time ago.
+    /// Records a cache miss. Returns whether the same key probably had another recent miss.
     pub fn record_miss(&mut self, key: &StoreKey) -> bool {
         self.missed.resize(Self::MISSED_SLOTS, 0);
         let hash = hash(key.with_length());
@@ -90,7 +90,7 @@ impl RecentWindows {
         self.lists.evict();
     }
 
-    /// The windows of a key in a range, if its list covers that.
+    /// The cached windows of a key in a time range; `None` if the cache does not cover the range.
     pub fn fetch(&mut self, key: &StoreKey, times: &RangeInclusive<i64>) -> Option<Vec<(Window, Row)>> {
         self.with_list(key, *times.start(), |list| list.select(times))
     }
@@ -102,7 +102,7 @@ impl RecentWindows {
         self.with_list(key, position.0, search).is_some_and(|found| found.is_err())
     }
 
-    /// Starts a list with all windows of a key from a time on.
+    /// Caches all windows of a key from the time `from` on.
     pub fn fill(&mut self, key: &StoreKey, from: i64, items: Vec<Item>) {
         let size = items.iter().map(|item| item.size).sum();
         let slot = self
@@ -113,7 +113,7 @@ impl RecentWindows {
         self.lists.resize(slot, size);
     }
 
-    /// Applies a put, or without a row a deletion.
+    /// Applies a store write to the cached windows; no row means a deletion.
     pub fn update(&mut self, layout: Segmented, key: &StoreKey, row: Option<Row>, value_size: usize) {
         let position = position(layout, key.stored());
         self.with_list(key, position.0, |list| {

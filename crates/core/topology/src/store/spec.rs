@@ -24,7 +24,7 @@ pub struct Materialized {
 }
 
 impl Materialized {
-    /// The name is that of the store in queries, and part of its changelog's name.
+    /// The default options for a store. Its name is used in queries, and is part of its changelog topic's name.
     pub fn new(name: impl Into<String>) -> Self {
         Materialized {
             name: name.into(),
@@ -43,7 +43,7 @@ impl Materialized {
         Materialized { in_memory: true, ..self }
     }
 
-    /// Emits and logs every update at once.
+    /// Disables the record cache, so that every update is emitted and written to the changelog immediately.
     #[must_use]
     pub fn without_cache(self) -> Self {
         Materialized { cached: false, ..self }
@@ -103,34 +103,34 @@ pub enum StoreKind {
     Window,
     /// One value for each key and session.
     Session,
-    /// The private state of a join or a suppression; none.
+    /// The private state of a join or a suppression, which cannot be queried.
     Internal,
 }
 
 /// A store of a topology.
 #[derive(Clone)]
 pub struct StoreSpec {
-    /// Its name, unique in the topology.
+    /// The store's name, unique in the topology.
     pub name: String,
-    /// The topic that restores it.
+    /// The changelog topic from which the store is restored.
     pub changelog: Option<String>,
-    /// Whether the topology asks for it to be kept in memory.
+    /// Whether the store is configured to be kept in memory.
     pub in_memory: bool,
-    /// The subtopology that owns it; `None` for a global store.
+    /// The subtopology that owns the store; `None` for a global store.
     pub subtopology: Option<usize>,
     pub(crate) layout: Layout,
     pub(crate) formats: Formats,
     pub(crate) internal: bool,
     pub(crate) cached: bool,
-    /// The topic name that its formats see: that of the changelog, even if there is none.
+    /// The topic name passed to the store's serializers: that of the changelog, even if logging is disabled.
     pub(crate) topic: String,
     /// The changelog's index among the written topics.
     pub(crate) changelog_id: Option<usize>,
     /// The table whose updates the cache emits.
     pub(crate) emitter: Option<NodeId>,
-    /// Set if the keys of that table are `Windowed`.
+    /// Set if the keys of the store's table are `Windowed`.
     pub(crate) windowed_keys: Option<WindowedKeys>,
-    /// Whether its retention counts from the task's watermark.
+    /// Whether the store's retention is measured from the task's watermark.
     pub(crate) follows_watermarks: bool,
 }
 
@@ -141,7 +141,7 @@ impl std::fmt::Debug for StoreSpec {
 }
 
 impl StoreSpec {
-    /// Which queries it supports.
+    /// The kind of store, which determines the queries that it supports.
     pub fn kind(&self) -> StoreKind {
         match self.layout {
             _ if self.internal => StoreKind::Internal,

@@ -19,14 +19,14 @@ use crate::record::{AnyRecord, Headers, Row, Value};
 use crate::task::Output;
 use crate::window::Window;
 
-/// What became of an update.
+/// The outcome of writing an update to a state store.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Put {
-    /// The cache will emit it.
+    /// The update is in the record cache, which will emit it later.
     Cached,
-    /// `latest` is false if a versioned store has a newer version.
+    /// The update was written to the store. `latest` is false if a versioned store has a newer version.
     Stored { latest: bool },
-    /// It is older than the history of a versioned store.
+    /// The update is older than the history retention of a versioned store.
     Expired,
 }
 
@@ -121,10 +121,10 @@ impl State {
         self.get_as_of(key, i64::MAX)
     }
 
-    /// Only a versioned store takes the time into account.
+    /// Reads a key's row as of a timestamp. Only a versioned store uses the timestamp.
     pub fn get_as_of(&mut self, key: &StoreKey, as_of: i64) -> Result<Option<Row>> {
         if let Layout::Versioned { .. } = self.spec.layout {
-            // Before the history only the latest version counts, because others may have been removed.
+            // For a time before the history retention, only the latest version is considered, because older ones may have been removed.
             let bound = if as_of < self.writer.retained_from() { i64::MAX } else { as_of };
             let version = versioned::version_at(&*self.store, key.stored(), bound)?;
             let version = version.filter(|(timestamp, stored)| *timestamp <= as_of && !stored.is_empty());
@@ -247,7 +247,8 @@ impl State {
             return Ok(found);
         }
         self.misses += u64::from(self.recent.is_some());
-        // A list has no upper bound. The lagging side of a join reads ranges in the past, and gets one only if few windows follow.
+        // A key's cached windows must include all later ones. The lagging side of a join reads past ranges, which are cached only if
+        // few windows follow.
         let end = if self.recent.is_some() { i64::MAX } else { *times.end() };
         let mut later = 0;
         let mut items = self.scan_windows(key, &(*times.start()..=end), |item| {
@@ -258,7 +259,8 @@ impl State {
             items.truncate(items.len() - later);
             return Ok(items.into_iter().map(|item| (item.window, item.row)).collect());
         };
-        // One side of a one-to-many join reads each key once. Its list would collect all the other side's records for no reader.
+        // One side of a one-to-many join reads each key once. Caching its windows would collect all the other side's records, which are
+        // never read.
         if items.is_empty() && self.cache.is_none() && !recent.record_miss(key) {
             return Ok(Vec::new());
         }
@@ -266,7 +268,7 @@ impl State {
         Ok(recent.fetch(key, &times).expect("just filled"))
     }
 
-    /// Stops after the first window for which `continues` returns false.
+    /// Reads a key's windows in a time range, and stops after the first one for which `continues` returns false.
     fn scan_windows(
         &mut self,
         key: &mut StoreKey,
@@ -370,7 +372,7 @@ impl State {
         if self.cache().evict() { Eviction::Done } else { Eviction::NeedsFlush }
     }
 
-    /// Removes what is past the retention. The cache must have been flushed.
+    /// Removes the store's entries that are past the retention. The cache must have been flushed.
     pub fn expire(&mut self) -> Result<()> {
         self.write_through()?;
         let keep_from = self.keep_from.min(self.readable_from());
@@ -425,7 +427,8 @@ impl State {
         (entry.value, entry.timestamp, entry.origin) = (record.value.take(), record.timestamp, record.origin);
         entry.headers = std::mem::take(&mut record.headers);
         entry.updates = entry.updates.wrapping_add(1);
-        // Measuring at powers of two tracks a growing aggregate within a factor of two, at a constant cost per update.
+        // Measuring the serialized size whenever the update count is a power of two tracks a growing aggregate within a factor of two,
+        // at a constant cost per update.
         if entry.updates.is_power_of_two() {
             encode(&self.spec, &mut self.scratch, entry.value.as_ref(), entry.timestamp)?;
             cache.resize(slot, self.scratch.len());
@@ -490,7 +493,7 @@ impl State {
         Ok(Row { value: self.spec.read_value(value)?, timestamp })
     }
 
-    /// Logs the value in `scratch`, or a tombstone.
+    /// Writes the serialized value in `scratch`, or a tombstone, to the changelog.
     fn log(&mut self, output: &mut Output, key: &[u8], present: bool, timestamp: i64, headers: Headers) {
         let headers = self.watermark_headers.take().unwrap_or(headers);
         log(output, &self.spec, self.index, key, present.then(|| &self.scratch[8..]), timestamp, headers);

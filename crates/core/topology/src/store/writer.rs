@@ -12,9 +12,9 @@ pub(super) const WATERMARK_HEADER: &str = "__headwater.watermark";
 pub(super) struct Writer {
     layout: Layout,
     pub observed: i64,
-    /// The retention counts from no later time than this.
+    /// The task's watermark, which caps the time from which retention is measured.
     pub watermark: i64,
-    /// What is older has been removed.
+    /// The time before which expired entries have been removed from the store.
     expired_before: i64,
     scratch: Vec<u8>,
 }
@@ -51,7 +51,7 @@ impl Writer {
         put_or_delete(store, key, value)
     }
 
-    /// Adds a version. Returns false if it is older than the history.
+    /// Adds a version to a versioned store. Returns false if it is older than the history retention.
     pub fn write_version(
         &mut self,
         store: &mut dyn Store,
@@ -64,7 +64,8 @@ impl Writer {
         }
         self.observed = self.observed.max(timestamp);
         if value.is_none() && versioned::is_only_value_since_deletion(&*store, key.stored(), timestamp)? {
-            // Kafka Streams then keeps no tombstone, so a late record becomes the latest.
+            // If a tombstone deletes a key's only value at the same timestamp, Kafka Streams does not keep the tombstone, so a late
+            // record becomes the latest version.
             store.delete(&versioned::version_key(key.stored(), timestamp))?;
             return Ok(true);
         }
@@ -130,7 +131,7 @@ impl Restorer {
     /// The changelog does not say which closed windows an emit-on-close aggregation has emitted, so they are kept this much longer.
     const UNEMITTED_MS: i64 = 86_400_000;
 
-    /// For one partition of this store.
+    /// Creates a restorer for one partition of a store.
     pub fn new(spec: &StoreSpec) -> Restorer {
         let (layout, topic) = (spec.layout, spec.topic.clone());
         let margin_ms = match layout {
@@ -150,7 +151,7 @@ impl Restorer {
         }
     }
 
-    /// Applies one record. No store keeps its headers.
+    /// Applies one changelog record to the store. Its headers are not stored.
     pub fn apply(
         &mut self,
         store: &mut dyn Store,

@@ -1,4 +1,4 @@
-//! What an operator can do while it handles a record: forward, read and update tables, write to topics.
+//! The context in which an operator handles a record: it can forward records, read and update tables, and write to topics.
 
 use std::collections::BTreeMap;
 
@@ -14,15 +14,15 @@ use crate::topology::Plan;
 use crate::unusable::{Cause, Refusal, UnusableRecord};
 use crate::window::Window;
 
-/// What one node remembers in one task. None of it survives a restart.
+/// The in-memory state of one operator in one task. None of it survives a restart.
 pub(crate) struct NodeState {
     /// The largest timestamp that the node has seen, or its watermark.
     pub stream_time: i64,
     /// The wall-clock time before which closed windows are not looked for.
     pub next_emit_ms: i64,
-    /// Whether it has to look for closed windows before the next commit.
+    /// Whether the operator must look for closed windows before the next commit.
     pub has_deferred_output: bool,
-    /// For an alignment: the records that wait.
+    /// The buffered records, if the operator aligns the inputs of a join by time.
     pub held: Option<Held>,
     /// For a join whose records wait in a store: the timestamp that decides when or where the next scan starts.
     pub scan_time: Option<i64>,
@@ -51,21 +51,21 @@ pub(crate) struct TaskState {
     pub partition: i32,
     pub emit_interval_ms: i64,
     pub stream_time: i64,
-    /// By [`NodeId`].
+    /// The state of each operator, indexed by [`NodeId`].
     pub nodes: Vec<NodeState>,
     pub stores: Vec<State>,
     /// The index in `stores` by [`StoreId`].
     pub store_indexes: Vec<usize>,
     pub output: Output,
     pub schedules: Schedules,
-    /// Committed with the offsets.
+    /// Named operator state that is committed in the offset metadata.
     pub metadata: BTreeMap<String, i64>,
     pub metadata_changed: bool,
     pub commit_requested: bool,
     pub dropped_records: u64,
-    /// `None` unless the runtime reports them.
+    /// The records that operators could not use; `None` unless the runtime reports them.
     pub unusable: Option<Vec<UnusableRecord>>,
-    /// Of the input record that is being processed.
+    /// The source position of the input record that is being processed.
     pub current: Option<Provenance>,
     /// Set if watermarks close the windows, and not the timestamps of records.
     pub watermark: Option<i64>,
@@ -132,7 +132,7 @@ impl Context<'_> {
         }
     }
 
-    /// `time` is what made the record late.
+    /// Reports a late record. `time` is the stream time that made it late.
     pub fn report_late(&mut self, record: &AnyRecord, time: i64) {
         let delay_ms = time - record.timestamp;
         self.report(record, Cause::Late, || format!("It is {delay_ms} ms late, and its window has closed."));
@@ -179,7 +179,8 @@ impl Context<'_> {
         self.observe(node, time).max(time)
     }
 
-    /// Whether a node may look for closed windows now. If so, it may again after the emit interval. If not, it does at the commit.
+    /// Whether an operator may scan for closed windows now, which is allowed once per emit interval. A denied scan runs at the next
+    /// commit.
     pub fn may_emit(&mut self, node: NodeId) -> bool {
         let (now_ms, interval_ms) = (self.env.now_ms, self.task.emit_interval_ms);
         let state = self.node(node);
@@ -241,7 +242,7 @@ impl Context<'_> {
 
     /// Stores an update of a table, and forwards it unless the cache or the closing of its window will.
     ///
-    /// With a `window`, the record has the key without it.
+    /// If `window` is given, the record's key does not include the window.
     pub fn update(
         &mut self,
         table: &Node,

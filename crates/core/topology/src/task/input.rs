@@ -12,15 +12,15 @@ use crate::topology::Plan;
 /// A consumed record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct InputRecord<'a> {
-    /// Its offset.
+    /// The record's offset.
     pub offset: i64,
-    /// Its timestamp in the topic.
+    /// The record's timestamp in the topic.
     pub timestamp: i64,
-    /// Its key.
+    /// The record's serialized key.
     pub key: Option<&'a [u8]>,
-    /// Its value.
+    /// The record's serialized value.
     pub value: Option<&'a [u8]>,
-    /// Its headers.
+    /// The record's headers.
     pub headers: Vec<Header>,
 }
 
@@ -162,9 +162,10 @@ impl Queue {
 
 pub(super) struct Inputs {
     pub queues: Vec<Queue>,
-    /// Queues with records but no head, in the order in which that came about.
+    /// The input queues whose first record still has to be deserialized, in the order in which they reached that state.
     headless: VecDeque<usize>,
-    /// A binary min-heap of the queues with a head. It sifts as Java's `PriorityQueue` does, so that ties fall the same way.
+    /// A binary min-heap of the input queues by their first record's timestamp. It sifts like Java's `PriorityQueue`, so that ties are
+    /// broken the same way.
     heap: Vec<(i64, usize)>,
     pub dropped: u64,
 }
@@ -188,7 +189,7 @@ impl Inputs {
         queue.push(record);
     }
 
-    /// The head with the smallest timestamp and its source, unless the task has to wait for a partition.
+    /// Takes the next record in timestamp order across the inputs, with its source, unless the task has to wait for a partition.
     pub fn next(
         &mut self,
         plan: &Plan,
@@ -224,7 +225,7 @@ impl Inputs {
 
     fn must_wait(&mut self, now_ms: i64, max_idle_ms: i64) -> bool {
         let empty = self.queues.iter_mut().filter(|queue| queue.head.is_none());
-        // All are visited, so that their idle periods run at the same time.
+        // Check every empty partition without short-circuiting, so that their `max.task.idle.ms` periods run concurrently.
         max_idle_ms >= 0 && empty.fold(false, |wait, queue| wait | !queue.has_idled(now_ms, max_idle_ms))
     }
 

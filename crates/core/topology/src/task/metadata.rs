@@ -21,7 +21,7 @@ pub(super) const EARLIEST_HELD: &str = "headwater:held";
 pub struct OffsetMetadata {
     /// The largest timestamp before the offset, or −1.
     pub partition_time: i64,
-    /// What the runtime has passed to [`Task::offset_metadata`](super::Task::offset_metadata).
+    /// The extra bytes that the runtime passed to [`Task::offset_metadata`](super::Task::offset_metadata).
     pub extension: Vec<u8>,
     pub(super) operators: BTreeMap<String, i64>,
 }
@@ -41,7 +41,7 @@ pub(super) fn encode(partition_time: i64, operators: &BTreeMap<String, i64>, ext
 }
 
 impl OffsetMetadata {
-    /// `None` for other metadata, such as the empty text after an offset reset.
+    /// Decodes a committed offset's metadata; `None` for another format, such as the empty string after an offset reset.
     pub fn decode(metadata: &str) -> Option<OffsetMetadata> {
         let bytes = STANDARD.decode(metadata).ok()?;
         let mut reader = Reader(&bytes);

@@ -33,9 +33,9 @@ use crate::unusable::UnusableRecord;
 /// The settings of a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TaskConfig {
-    /// The memory for the caches of all its stores. With zero, every update is logged and emitted at once.
+    /// The memory for the record caches of all the task's stores. With zero, every update is logged and emitted at once.
     pub cache_bytes: usize,
-    /// How long it waits for an input that has caught up while another has records (`max.task.idle.ms`). With −1 it does not even
+    /// How long the task waits for an input that has caught up while another has records (`max.task.idle.ms`). With −1 it does not even
     /// wait for an input that lags.
     pub max_idle_ms: i64,
     /// How often, at most, outer joins and emit-on-close aggregations look for closed windows.
@@ -48,12 +48,12 @@ impl Default for TaskConfig {
     }
 }
 
-/// What a task needs from outside while it runs.
+/// The clock and the global stores that the runtime supplies to a task.
 #[derive(Clone, Copy)]
 pub struct Environment<'a> {
     /// The wall clock, in milliseconds since 1970.
     pub now_ms: i64,
-    /// In the order of [`Topology::global_stores`].
+    /// The global stores, in the order of [`Topology::global_stores`].
     pub global_stores: &'a [&'a dyn ReadStore],
 }
 
@@ -64,14 +64,14 @@ pub struct CommitOffset {
     pub input: usize,
     /// The next offset to process.
     pub offset: i64,
-    /// For [`Task::resume`], in the format of Kafka Streams.
+    /// The offset's metadata, in the format of Kafka Streams. [`Task::resume`] reads it.
     pub metadata: String,
 }
 
 /// Counters since the task was created, and gauges.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TaskMetrics {
-    /// Input records.
+    /// The number of input records processed.
     pub processed_records: u64,
     /// Records that an operator dropped because they were late or lacked a key or value; once for each closed window.
     pub dropped_records: u64,
@@ -101,7 +101,7 @@ pub struct Task {
 }
 
 impl Task {
-    /// Takes the restored stores in the order of [`Subtopology::stores`].
+    /// Creates a task from its restored stores, given in the order of [`Subtopology::stores`].
     pub fn new(
         topology: &Topology,
         subtopology: usize,
@@ -170,7 +170,8 @@ impl Task {
     pub fn resume(&mut self, input: usize, offset: i64, metadata: &str) {
         let queue = &mut self.inputs.queues[input];
         queue.committed = Some(offset);
-        // Kafka Streams restarts these sequences at zero, and can then overwrite a stored record with the same key and timestamp.
+        // Derive the stores' sequence numbers from the offset. Kafka Streams restarts them at zero, and can then overwrite a stored
+        // record with the same key and timestamp.
         for store in &mut self.state.stores {
             store.sequence = store.sequence.wrapping_add(offset as i32);
         }
@@ -227,7 +228,8 @@ impl Task {
 
     /// Processes up to `max_records` records in the order of their timestamps, each with its stream-time punctuations.
     ///
-    /// Returns how many; fewer if the queues are empty or the task waits for an input. Applying a watermark counts as one.
+    /// Returns the number of records processed, which is lower if the queues are empty or the task waits for an input. Applying a
+    /// watermark counts as one.
     pub fn process(&mut self, env: Environment<'_>, max_records: usize) -> Result<usize> {
         self.start(env)?;
         if self.has_due_watermark() {
@@ -268,7 +270,7 @@ impl Task {
                 node.operator.emit_due(cx, node)?;
             }
         }
-        // A processor can update a store that has already had its turn.
+        // Repeat until no cache is dirty, because a processor can update a store that was already flushed.
         while cx.task.stores.iter().any(State::is_dirty) {
             self.flush_order.iter().try_for_each(|index| cx.flush_cache(*index))?;
         }
@@ -287,7 +289,7 @@ impl Task {
     fn start(&mut self, env: Environment<'_>) -> Result<()> {
         if !std::mem::replace(&mut self.started, true) {
             let cx = &mut Context { plan: &self.topology.0, task: &mut self.state, env };
-            // Children first, so that a processor can forward while it initializes.
+            // Start child operators first, so that a processor can forward records while it initializes.
             for node in self.nodes.iter().rev().map(|node| cx.plan.node(*node)) {
                 node.operator.start(cx, node)?;
             }
@@ -369,7 +371,7 @@ impl Task {
         self.state.stores.into_iter().map(|state| state.store).collect()
     }
 
-    /// Its counters and gauges.
+    /// The task's counters and gauges.
     pub fn metrics(&self) -> TaskMetrics {
         let stores = &self.state.stores;
         TaskMetrics {

@@ -9,11 +9,11 @@ use crate::topology::Plan;
 /// How the producer chooses a record's partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Partitioning<'a> {
-    /// This partition.
+    /// The record goes to this partition.
     Fixed(i32),
-    /// By Kafka's murmur2 hash of these bytes.
+    /// The partition is chosen by Kafka's murmur2 hash of these bytes.
     Hash(&'a [u8]),
-    /// This number modulo the number of partitions.
+    /// The partition is this number modulo the number of partitions.
     Modulo(u32),
     /// Any partition; the key is null.
     Any,
@@ -22,21 +22,21 @@ pub enum Partitioning<'a> {
 /// A record for the producer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutputRecord<'a> {
-    /// Its topic.
+    /// The destination topic.
     pub topic: &'a str,
     /// The topic's index in [`Topology::written_topics`](crate::Topology::written_topics), unless it was chosen for this record.
     pub topic_id: Option<usize>,
     /// For a changelog record, the index of its store in the task.
     pub changelog_of: Option<usize>,
-    /// Its partition.
+    /// How the record's partition is chosen.
     pub partitioning: Partitioning<'a>,
-    /// Its key.
+    /// The record's serialized key.
     pub key: Option<&'a [u8]>,
-    /// Its value.
+    /// The record's serialized value.
     pub value: Option<&'a [u8]>,
-    /// Its timestamp.
+    /// The record's timestamp.
     pub timestamp: i64,
-    /// Its headers.
+    /// The record's headers.
     pub headers: &'a [Header],
 }
 
@@ -47,7 +47,7 @@ pub(crate) enum Destination {
 
 #[derive(Clone, Copy)]
 pub(crate) enum Route {
-    /// By the key without this many bytes at its end.
+    /// Partitions by the key, excluding its last `suffix` bytes.
     Key {
         suffix: usize,
     },

@@ -13,7 +13,7 @@ pub(crate) struct Provenance {
     /// The largest timestamp of the source partition up to the record.
     pub time: i64,
     pub origin: Origin,
-    /// Kept only for dead letters.
+    /// The source record's timestamp and bytes, kept only for dead letters.
     pub original: Option<Arc<Original>>,
 }
 
@@ -30,12 +30,12 @@ impl Original {
 }
 
 impl Provenance {
-    /// For a record that a cache, a timer or a watermark emits.
+    /// The source position for a record that a cache, a timer or a watermark emits.
     pub fn of(record: &AnyRecord) -> Provenance {
         Provenance { time: record.timestamp, origin: record.origin, original: None }
     }
 
-    /// Writes everything before the value.
+    /// Writes the source record information that precedes a value in a repartition topic.
     pub fn write(&self, has_value: bool, out: &mut Vec<u8>) {
         out.extend(self.time.to_be_bytes());
         out.extend(self.origin.topic.map_or(-1, |topic| topic.0 as i32).to_be_bytes());
@@ -50,7 +50,7 @@ impl Provenance {
         out.push(has_value.into());
     }
 
-    /// Returns the provenance and the value.
+    /// Splits a repartition topic's value into the source record information and the actual value.
     pub fn split(bytes: &[u8]) -> Option<(Provenance, Option<&[u8]>)> {
         let mut reader = Reader(bytes);
         let time = reader.i64()?;

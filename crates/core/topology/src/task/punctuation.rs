@@ -1,8 +1,8 @@
-//! The schedules of a task's processors.
+//! The punctuation schedules of a task's processors.
 
 use crate::operator::NodeId;
 
-/// The clock of a schedule.
+/// The clock that drives a punctuation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock {
     /// The largest timestamp that the task has processed. The first punctuation follows the first record; later ones are aligned
@@ -40,7 +40,7 @@ impl Queue {
         }
     }
 
-    /// The queue is not empty.
+    /// Removes the punctuation that is due first. The queue must not be empty.
     fn pop(&mut self) -> Entry {
         let (first, mut at) = (self.0.swap_remove(0), 0);
         loop {
@@ -61,7 +61,7 @@ impl Queue {
 
 #[derive(Default)]
 pub(crate) struct Schedules {
-    /// One for each [`Clock`].
+    /// The scheduled punctuations, in one queue for each [`Clock`].
     queues: [Queue; 2],
     count: u64,
 }

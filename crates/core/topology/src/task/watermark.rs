@@ -8,12 +8,12 @@ use crate::error::Result;
 /// A task that lags keeps this many watermarks; a further one replaces the last.
 const MAX_PENDING: usize = 16;
 
-/// What a watermark permits.
+/// The purpose of an event-time watermark.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WatermarkKind {
-    /// Closing windows and removing them from stores.
+    /// A watermark for closing windows and removing them from stores.
     Windows,
-    /// Releasing the records that wait in a [`Graph::align`](crate::graph::Graph::align).
+    /// A watermark for releasing the records that wait in a [`Graph::align`](crate::graph::Graph::align).
     Alignment,
 }
 
@@ -21,22 +21,22 @@ pub enum WatermarkKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WatermarkSpec {
-    /// The subtopology.
+    /// The index of the subtopology that needs the watermarks.
     pub subtopology: usize,
-    /// What it needs them for.
+    /// The purpose of the subtopology's watermarks.
     pub kind: WatermarkKind,
-    /// The user's topics whose time counts.
+    /// The source topics whose timestamps determine the watermark.
     pub source_topics: Vec<String>,
-    /// The repartition topics that other subtopologies read on the way, each after those that feed it.
+    /// The repartition topics that other subtopologies read between the source topics and this one, each after those that feed it.
     pub intermediate_topics: Vec<String>,
 }
 
 /// States that all records up to a time are before given offsets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Watermark {
-    /// What it permits.
+    /// The purpose of the watermark.
     pub kind: WatermarkKind,
-    /// The time of the source partitions.
+    /// The event time that the source partitions have reached.
     pub time: i64,
     /// Indexes of inputs, each with the offset that the task has to reach first.
     pub end_offsets: Vec<(usize, i64)>,

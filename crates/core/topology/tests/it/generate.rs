@@ -14,7 +14,7 @@ enum Kind {
 struct Defined {
     name: String,
     kind: Kind,
-    /// Set if it is versioned.
+    /// The history retention, if this is a versioned table.
     history: Option<usize>,
     /// Kafka Streams fails where a record from a punctuation needs a topic or a partition.
     punctuated: bool,
@@ -95,7 +95,7 @@ impl Generator {
     fn pick(&mut self, kinds: &[Kind]) -> Option<Defined> {
         let fitting: Vec<_> =
             self.defined.iter().filter(|node| kinds.contains(&node.kind) && !node.terminal).collect();
-        // The newest is preferred, which makes chains.
+        // Prefer the newest stream or table as the input, which produces chains of operators.
         if self.random.one_in(2) || fitting.is_empty() {
             fitting.last().copied().cloned()
         } else {

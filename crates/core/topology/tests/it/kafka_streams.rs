@@ -38,7 +38,7 @@ impl Oracle {
         Oracle { output: BufReader::new(process.stdout.take().expect("a pipe")), process }
     }
 
-    /// Both transcripts, if they differ.
+    /// Runs a case on Kafka Streams and on this crate, and returns both outputs if they differ.
     fn difference(&mut self, case: &Case) -> Option<[Vec<String>; 2]> {
         let script: String = case.lines().flat_map(|line| [line, "\n"]).collect();
         self.process.stdin.as_mut().expect("a pipe").write_all(script.as_bytes()).expect("the oracle runs");
@@ -53,7 +53,7 @@ impl Oracle {
         (theirs != ours).then_some([theirs, ours])
     }
 
-    /// Removes the definitions and input that the difference does not need.
+    /// Minimizes a failing case by removing the operators and input that are not needed to reproduce the difference.
     fn shrink(&mut self, case: &mut Case, [theirs, ours]: &[Vec<String>; 2]) {
         let common = theirs.iter().zip(ours).take_while(|(theirs, ours)| theirs == ours);
         case.input.truncate(

@@ -1,4 +1,4 @@
-//! What `build()` and the test driver say about mistakes.
+//! Tests of the error messages of `build()` and of the test driver.
 
 use headwater_topology::prelude::*;
 

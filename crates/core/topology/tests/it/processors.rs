@@ -76,7 +76,7 @@ fn a_processor_sees_its_source_and_only_the_stores_that_it_was_given() {
     assert_eq!(error, "A processor uses the store \"mine\", which was not passed to process().");
 }
 
-/// Ticks twice.
+/// A processor whose punctuation runs twice.
 struct Ticker(u32);
 
 impl Processor<String, String> for Ticker {

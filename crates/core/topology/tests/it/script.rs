@@ -104,7 +104,7 @@ type WindowedRows<'a> = Table<'a, Windowed<String>, String>;
 enum Defined<'a> {
     Stream(Strings<'a>),
     Table(Rows<'a>),
-    /// With the size of its windows, unless they are sessions.
+    /// A windowed table with its window size, which is `None` for sessions.
     Windowed(WindowedRows<'a>, Option<Duration>),
     Global(GlobalTable<'a, String, String>),
 }
@@ -493,7 +493,7 @@ fn print(topic: &str, mut records: Vec<RawRecord>) -> Vec<String> {
     lines.collect()
 }
 
-/// A dot is a zero byte.
+/// Formats bytes for the script output, with a dot for a zero byte.
 pub fn escape(bytes: Option<&[u8]>) -> String {
     let byte = |byte: &u8| match byte {
         b'-' | b'0'..=b'9' | b'a'..=b'z' => char::from(*byte).to_string(),

@@ -33,13 +33,14 @@ fn final_tables(driver: &mut TestDriver) -> Tables {
 
 #[test]
 fn final_tables_do_not_depend_on_the_cache() {
-    // These see a table's intermediate states, or the timestamps of its updates.
+    // Operators that see a table's intermediate states, or the timestamps of its updates, give other results with a cache.
     let sees_updates = |definitions: &[String], line: &String| {
         let words = Line::new(line).words;
         let table_lookup = words[0] == "join"
             && !line.contains("before=")
             && !definitions.iter().any(|it| it.starts_with(&format!("table {}", words[2])));
-        // As in Kafka Streams, this one keeps a stale row if a left row moves to a missing key and changes again before the response.
+        // As in Kafka Streams, an inner foreign-key join keeps a stale row if a left row moves to a missing key and changes again
+        // before the response.
         let inner_foreign_key_join = words[0] == "foreign-key-join" && !line.contains("+left");
         let operator = ["to-stream", "suppress", "regroup", "process"].contains(&words[0]);
         operator || table_lookup || inner_foreign_key_join || line.contains("history")
@@ -79,7 +80,8 @@ fn final_tables_do_not_depend_on_the_cache() {
 fn a_restart_from_the_changelogs_changes_no_output() {
     for seed in seeds(300) {
         let case = generate::case(seed);
-        // Stream times and schedules start over, so late records and punctuations differ, as does the moment of an outer join's scan.
+        // A restart resets stream times and schedules, so late records and punctuations differ, as does the time of an outer join's
+        // scan.
         let restarts_matter = ["process", "+extractor", "to-stream", "join", "regroup"];
         let has = |word: &str| case.definitions.iter().any(|line| line.contains(word));
         if restarts_matter.into_iter().any(has)
@@ -177,7 +179,7 @@ fn a_cached_aggregate_is_neither_serialized_nor_copied_for_each_record() {
     task.flush(at(0)).expect("flushed");
     let logged: Vec<_> = task.output().map(|record| (record.value, record.timestamp)).collect();
     assert_eq!(logged, [(Some(&1000_i64.to_be_bytes()[..]), 999)]);
-    // It is measured at 1, 2, 4 … 512 updates, and written once.
+    // The aggregate is serialized to measure its size at 1, 2, 4 … 512 updates, and once more to be written.
     assert_eq!((FORMAT_CALLS.load(Ordering::Relaxed), CLONES.load(Ordering::Relaxed)), (11, 0));
 }
 
@@ -280,7 +282,7 @@ fn a_cached_session_is_extended_at_the_end_of_its_gap() -> Result<(), Error> {
     Ok(())
 }
 
-/// A task with a store of each layout, after these timestamps.
+/// A task with a store of each layout, which has processed records with these timestamps.
 fn task_with_all_layouts(timestamps: impl IntoIterator<Item = i64>) -> (Task, Topology) {
     let define = |app: &Builder| {
         let stream = app.stream(&topic("in"));

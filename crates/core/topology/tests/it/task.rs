@@ -32,7 +32,7 @@ pub fn add(task: &mut Task, input: usize, offset: i64, timestamp: i64, value: &[
     );
 }
 
-/// Processes all that it can, and returns the values of the output.
+/// Lets the task process all records that it can, and returns the output values.
 fn run(task: &mut Task, now_ms: i64) -> String {
     task.process(at(now_ms), usize::MAX).expect("processed");
     let values = task.output().flat_map(|record| record.value.unwrap_or_default().to_vec()).collect();
