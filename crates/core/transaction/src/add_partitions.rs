@@ -17,7 +17,7 @@ impl Shard {
         request: AddPartitions,
     ) -> Decision {
         let known = match self.get(&request.transactional_id) {
-            // Checked before the epoch, because the producer may already have its next one.
+            // The prepared state is checked before the producer epoch, because the producer may already have its next epoch.
             Some(known) if known.state.is_prepared() => {
                 return Decision::answer(ticket, ErrorCode::ConcurrentTransactions);
             }

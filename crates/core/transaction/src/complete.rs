@@ -20,7 +20,7 @@ impl Shard {
             Some(known) => {
                 answered(self.write(context, known.completed(context), EventKind::Completed), ticket, ())
             }
-            // A duplicate notification.
+            // A duplicate notification that the transaction's markers are written.
             None => Decision::answer(ticket, ()),
         }
     }

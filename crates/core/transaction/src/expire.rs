@@ -11,7 +11,7 @@ use crate::state::{Shard, markers};
 use crate::timers::TimerKey;
 use crate::transaction::{Transaction, TransactionState};
 
-/// The maximum number of ids removed in one pass.
+/// The maximum number of expired transactional ids removed in one pass.
 const MAX_EXPIRED: usize = 1_000;
 
 /// The retry delay for a timed-out transaction that waits for a new producer id.

@@ -103,7 +103,7 @@ impl Transaction {
     ) -> Outcome<(ProducerIdAndEpoch, ProducerEpoch)> {
         let epoch = self.producer.epoch;
         if self.producer.is_exhausted() {
-            // The error code that Kafka's exception maps to.
+            // Kafka throws an exception for an exhausted producer epoch, which maps to this error code.
             return Err(ErrorCode::UnknownServerError.into());
         }
         let next = ProducerIdAndEpoch::new(self.producer.id, epoch.0 + 1);

@@ -14,7 +14,7 @@ use crate::state::Shard;
 use crate::timers::TimerKey;
 use crate::transaction::ProducerIdAndEpoch;
 
-/// The inputs of a decision other than the state and the operation.
+/// The context of a coordinator operation: the configuration, the clocks and the cluster metadata.
 pub type Context<'a> = headwater_coordinator::Context<'a, TransactionConfig>;
 
 /// The outcome of a transaction operation.
@@ -113,7 +113,7 @@ pub struct MarkersWritten {
 /// Writes a no-op record. The response waits for its commit, which proves that this node is still the coordinator.
 #[derive(Clone, Debug)]
 pub struct ConfirmLeadership {
-    /// Selects the coordinator.
+    /// The transactional id that selects the coordinator.
     pub transactional_id: String,
 }
 
@@ -124,7 +124,7 @@ pub struct DescribeTransaction {
     pub transactional_id: String,
 }
 
-/// Work outside of the coordinator.
+/// An action that the broker performs for the transaction coordinator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Send transaction markers to the partitions.

@@ -45,9 +45,9 @@ pub enum TransactionState {
     PrepareCommit = 2,
     /// The abort is decided, and markers are being written.
     PrepareAbort = 3,
-    /// All partitions have their marker.
+    /// All partitions of the transaction have their commit marker.
     CompleteCommit = 4,
-    /// All partitions have their marker.
+    /// All partitions of the transaction have their abort marker.
     CompleteAbort = 5,
 }
 

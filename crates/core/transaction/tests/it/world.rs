@@ -32,7 +32,7 @@ pub struct World {
 }
 
 impl World {
-    /// With this level of `transaction.version` finalized.
+    /// Creates a test coordinator with this level of `transaction.version` finalized.
     pub fn new(version: i16) -> Self {
         let mut world = Self {
             shard: Shard::default(),
