@@ -13,12 +13,12 @@ pub(crate) struct AuditLog {
     started: Tick,
     node_id: String,
     buffer: Mutex<Buffer>,
-    /// Wakes the writer.
+    /// Wakes the task that writes events to the audit topic.
     pub(crate) recorded: Notify,
 }
 
 impl AuditLog {
-    /// `None` without `headwater.audit.enable`.
+    /// Creates the audit log; `None` unless `headwater.audit.enable` is set.
     pub(crate) fn new(runtime: &Runtime, config: &NodeConfig) -> Option<Arc<Self>> {
         let Value::Integer(rate) = config.value("headwater.audit.max.events.per.second") else {
             unreachable!("the setting is an int with a default")

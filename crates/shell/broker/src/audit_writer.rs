@@ -56,7 +56,7 @@ pub(crate) async fn run(broker: Arc<Broker>) {
     }
 }
 
-/// Gives [`run`] a moment to write everything, while the partitions still accept appends.
+/// Waits briefly for [`run`] to write the queued audit events, while the partitions still accept appends.
 pub(crate) async fn flush(broker: &Broker) {
     let Some(log) = &broker.audit else { return };
     log.buffer().advance(u64::MAX);

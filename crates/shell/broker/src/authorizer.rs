@@ -180,7 +180,7 @@ impl AclAuthorizer {
     }
 }
 
-/// What the authorizers of all clients share.
+/// The authorization rules and state that all clients of a node share.
 struct NodeRules {
     rules: StandardAuthorizer,
     protected: ProtectedResources,

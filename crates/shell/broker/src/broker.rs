@@ -50,7 +50,7 @@ pub struct Broker {
     pub(crate) added_partitions: BatchSenders<AddedPartitions>,
     /// Replication traffic to and from other brokers, and its throttles.
     pub(crate) copies: ReplicationTraffic,
-    /// For topics with `headwater.schema.validation`.
+    /// Validates the records of topics with `headwater.schema.validation`.
     pub(crate) schema_validation: SchemaValidation,
     /// Lets only one task at a time fetch a new block of producer ids.
     pub(crate) refilling: Permits,

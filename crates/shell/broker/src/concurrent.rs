@@ -1,10 +1,11 @@
-//! Runs the parts of one request side by side.
+//! Runs the per-item futures of one request concurrently.
 
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::Poll;
 
-/// The most parts that are in progress at once. It bounds the work of one wake-up, and is well below a coordinator's queue.
+/// The maximum number of futures in progress at once. It bounds the work of one wake-up, and is well below a coordinator's queue
+/// capacity.
 const WINDOW: usize = 512;
 
 /// Starts the futures in order, each without waiting for the ones before it, and returns their outputs in that order.

@@ -30,7 +30,7 @@ pub const REFUSABLE: &[ApiKey] = &[
 /// The longest injected delay.
 const MAX_DELAY: Duration = Duration::from_secs(600);
 
-/// The rules of a node.
+/// The fault injection rules of a node.
 #[derive(Debug, Default)]
 pub struct Faults(Vec<Rule>);
 
@@ -73,7 +73,7 @@ impl fmt::Display for BadRule {
 impl std::error::Error for BadRule {}
 
 impl Faults {
-    /// Reads rules.
+    /// Parses fault injection rules.
     ///
     /// # Errors
     /// The error of the first invalid rule.

@@ -77,7 +77,7 @@ impl LogLevel {
         (LogLevel::Warn, "WARN"),
     ];
 
-    /// The level of a name, which must be in capitals.
+    /// Parses an uppercase log level name.
     #[must_use]
     pub fn of(name: &str) -> Option<LogLevel> {
         Self::ALL.iter().find(|(_, known)| *known == name).map(|(level, _)| *level)
@@ -88,7 +88,7 @@ impl LogLevel {
         Self::ALL.iter().find(|(level, _)| *level == self).map_or("", |(_, name)| name)
     }
 
-    /// All names, in the order of the alphabet.
+    /// The names of all log levels, in alphabetical order.
     pub fn names() -> impl Iterator<Item = &'static str> {
         Self::ALL.iter().map(|(_, name)| *name)
     }
@@ -135,7 +135,7 @@ struct State {
     apply: Option<Apply>,
 }
 
-/// The levels of a running node.
+/// The log levels of a running node.
 pub struct Loggers(Mutex<State>);
 
 impl Default for Loggers {

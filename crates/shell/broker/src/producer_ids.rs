@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 
 use headwater_base::ProducerId;
 
-/// The block in use.
+/// The block of producer ids from which this broker currently allocates.
 #[derive(Debug, Default)]
 pub struct ProducerIds {
     block: Mutex<Block>,

@@ -23,14 +23,15 @@ use headwater_storage::partition::{Partition, Refused};
 
 /// The most bytes of batches that wait for validation. A larger batch counts as this much.
 const MAX_WAITING_BYTES: u64 = 128 << 20;
-/// A small batch counts as this much, which bounds the number of waiting batches.
+/// The minimum size charged for a batch that awaits validation, which bounds the number of waiting batches.
 const MIN_BATCH_BYTES: u64 = 4 << 10;
 const MAX_WAITING_BATCHES: usize = (MAX_WAITING_BYTES / MIN_BATCH_BYTES) as usize;
-/// The validator bounds the work for one record; this bounds it for a batch.
+/// The time limit for validating one batch. The validator itself limits only the work per record.
 const MAX_BATCH_TIME: Duration = Duration::from_secs(5);
-/// The most records that one refusal names.
+/// The maximum number of record errors reported for one rejected batch.
 const MAX_RECORD_ERRORS: usize = 100;
-/// A message can quote names from a schema, and a string in a Produce response has at most 32,767 bytes.
+/// The size limit of a validation error message. It can quote names from a schema, and a string in a Produce response has at most
+/// 32,767 bytes.
 const MAX_MESSAGE_BYTES: usize = 1000;
 /// A thread keeps a buffer for decompressed records up to this size.
 const MAX_KEPT_BUFFER_BYTES: usize = 4 << 20;
@@ -59,9 +60,9 @@ pub trait BatchCheck {
 /// Why a record is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Violation {
-    /// Its schema is not registered, or not for this topic. A newer record of the schemas topic could change that.
+    /// The record's schema is not registered, or not for this topic. A newer record of the schemas topic could change that.
     Unregistered(String),
-    /// It has no schema id, or does not fit its schema.
+    /// The record has no schema id, or does not match its schema.
     Invalid(String),
 }
 
@@ -76,7 +77,7 @@ pub(crate) struct Installed {
     pub(crate) validator: Arc<dyn RecordValidator>,
     threads: OnceLock<Option<IoPool>>,
     waiting_bytes: Permits,
-    /// Asks the follower to read to the end of the schemas topic.
+    /// Requests that the task which reads the schemas topic catch up with the log end.
     catch_ups: mpsc::Sender<CatchUp>,
     /// The schemas topic has been read to its end once.
     pub(crate) is_loaded: AtomicBool,
@@ -92,7 +93,7 @@ pub(crate) struct Admission {
 enum Verdict {
     Valid,
     Refused(Refused),
-    /// Final only if the validator is up to date.
+    /// The record's schema is not registered. This is final only if the validator has the latest schemas.
     Unregistered(Refused),
 }
 
@@ -104,13 +105,13 @@ fn refused(code: ErrorCode, message: String) -> Refused {
     Refused { message: Some(message), ..Refused::code(code) }
 }
 
-/// All producers retry after this code, and know that nothing was written.
+/// Rejects a batch with NOT_ENOUGH_REPLICAS: all producers retry it, and know that nothing was written.
 fn retry_later(cause: &str) -> Refused {
     refused(ErrorCode::NotEnoughReplicas, format!("The batch cannot be validated now: {cause}."))
 }
 
 impl SchemaValidation {
-    /// Returns the requests for the task that follows the schemas topic.
+    /// Installs the validator. Also returns the queue of catch-up requests for the task that reads the schemas topic.
     pub(crate) fn install(
         &self,
         validator: Arc<dyn RecordValidator>,
@@ -123,7 +124,7 @@ impl SchemaValidation {
         (Arc::clone(self.0.get_or_init(|| Arc::new(installed))), requests)
     }
 
-    /// `None` if the batch needs no validation.
+    /// Admits a batch to the validation queue; `None` if the batch needs no validation.
     pub(crate) fn admit(&self, partition: &Partition, bytes: usize) -> Result<Option<Admission>, Refused> {
         let Some(strategy) = partition.schema_validation() else { return Ok(None) };
         let Some(installed) = self.0.get() else {
@@ -150,7 +151,7 @@ impl Installed {
 
     async fn catch_up(&self) -> Result<(), Refused> {
         let (reply, outcome) = oneshot::channel();
-        // If the follower has ended, the reply is dropped.
+        // If the task that reads the schemas topic has ended, the reply channel is dropped.
         let _ = self.catch_ups.send(reply).await;
         outcome
             .await
@@ -227,7 +228,7 @@ impl Job {
         })
     }
 
-    /// `None` if the records cannot be read.
+    /// Validates a batch's records against their schemas; `None` if the records cannot be read.
     fn check(&self, batch: &[u8], scratch: &mut Scratch, space: &mut Vec<u8>) -> Option<Verdict> {
         let max_bytes = self.partition.settings().topic.max_message_bytes;
         let batch = BatchView::parse(batch).ok().filter(|it| it.bytes().len() <= max_bytes as usize)?;

@@ -78,7 +78,8 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
     }
 }
 
-/// Counts one check as silence, and returns the broker's total. After each half of the timeout, the broker is probed.
+/// Adds one check interval to the broker's time without heartbeats, and returns the total. After each half of the timeout, the broker
+/// is probed.
 fn advance(server: &Arc<SharedServer>, broker: &BrokerRegistration, timeout: Duration) -> Duration {
     let silence = server.silences.advance(broker.id, CHECK_INTERVAL);
     let halves = |time: Duration| (2 * time.as_millis()).checked_div(timeout.as_millis());
@@ -117,7 +118,7 @@ async fn check(server: &Arc<SharedServer>, image: &Image) {
     }
 }
 
-/// Ends the silence of a broker that responds to ApiVersions on its inter-broker listener.
+/// Sends ApiVersions to a broker's inter-broker listener. A response resets the broker's failover timeout.
 async fn probe(server: Arc<SharedServer>, broker: BrokerRegistration, timeout: Duration) {
     let Some(endpoint) = broker.listeners.get(&server.config.file().listeners.inter_broker) else { return };
     let timeout_ms = timeout.as_millis() as u64;

@@ -8,7 +8,7 @@ use headwater_records::control::TransactionMarker;
 pub struct TransactionEnd {
     pub producer_id: ProducerId,
     pub producer_epoch: ProducerEpoch,
-    /// Committed, or aborted.
+    /// True if the transaction is committed, false if it is aborted.
     pub committed: bool,
     /// The leader epoch of the coordinator's partition.
     pub coordinator_epoch: i32,

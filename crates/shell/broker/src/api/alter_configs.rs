@@ -51,7 +51,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Asks the controller; one result for each resource.
+/// Submits the new configurations to the controller. Returns one result for each resource.
 async fn decide(
     controller: &ControllerChannel,
     asked: &[&Asked],

@@ -55,7 +55,7 @@ fn check(request: &ControllerRequest<'_>, message: &ApiVersionsRequest) -> Resul
     let is_misrouted = message.cluster_id.as_ref().is_some_and(|cluster_id| {
         *cluster_id != request.server.cluster_id || message.node_id != request.server.node_id.0
     });
-    // Kafka's controllers do not check this.
+    // Kafka's controllers do not check the cluster id and node id that the client expects.
     if is_misrouted && request.peer.scope == Scope::Broker {
         Err(ErrorCode::RebootstrapRequired)
     } else {

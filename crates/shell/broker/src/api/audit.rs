@@ -14,7 +14,7 @@ use crate::shared_server::SharedServer;
 pub(super) struct AuditedRequest {
     log: Arc<AuditLog>,
     peer: Rc<Peer>,
-    /// `None` once they are recorded.
+    /// The requested changes; `None` once they are in the audit log.
     changes: Option<Changes>,
 }
 

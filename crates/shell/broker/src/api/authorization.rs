@@ -41,7 +41,7 @@ impl<B> Request<'_, B> {
         if allowed { Ok(()) } else { Err(ErrorCode::TopicAuthorizationFailed) }
     }
 
-    /// For requests that need an operation on the cluster as a whole.
+    /// Authorizes an operation on the cluster resource.
     ///
     /// # Errors
     /// CLUSTER_AUTHORIZATION_FAILED, as the top-level error.

@@ -18,7 +18,7 @@ use crate::broker::Broker;
 
 pub const ROW: Row = Row { key: ApiKey::ConsumerGroupHeartbeat, decides: ApiHandler::Broker(handle) };
 
-/// The feature that must be finalized.
+/// The feature that enables the consumer group protocol.
 const GROUP_VERSION: &str = "group.version";
 
 /// Whether groups of the consumer protocol are served (`KafkaApis.isConsumerGroupProtocolEnabled`).

@@ -23,9 +23,9 @@ pub const ROW: Row = Row { key: ApiKey::DescribeClientQuotas, decides: ApiHandle
 /// How a filter component matches one part of a quota entity.
 #[derive(Clone, Copy)]
 enum Match<'a> {
-    /// This name, or the default entity.
+    /// Matches the entity with this name, or the default entity if `None`.
     Exact(Option<&'a str>),
-    /// Any name.
+    /// Matches an entity with any name.
     Specified,
 }
 
@@ -51,7 +51,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     Ok(request.answerer.now(&answer))
 }
 
-/// The components by type of entity.
+/// Validates the components of a quota filter and indexes them by entity type.
 fn filter(components: &[ComponentData]) -> Result<BTreeMap<&str, Match<'_>>, ApiError> {
     let invalid = |message: String| ApiError::new(ErrorCode::InvalidRequest, message);
     let mut filter = BTreeMap::new();

@@ -36,7 +36,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     if message.transactional_id.is_empty() {
         return Ok(request.answerer.now(&response(Err(ErrorCode::InvalidRequest))));
     }
-    // Clients retry this error.
+    // While commits are paused, return CONCURRENT_TRANSACTIONS, which clients retry.
     if message.committed && request.broker.commit_pause.is_active(request.broker.runtime.now()) {
         return Ok(request.answerer.now(&response(Err(ErrorCode::ConcurrentTransactions))));
     }

@@ -78,7 +78,7 @@ fn late(reply: Reply, by: Duration) -> Reply {
 /// Builds the error response to a request, decoding the body if necessary.
 type Refuse = fn(&ResponseEncoder, i16, &[u8]) -> Result<Reply, DecodeError>;
 
-/// For responses with a single error code.
+/// Makes the error response builder for an API whose response has a single error code.
 macro_rules! plain {
     ($response:ident) => {
         |answerer, error_code, _| Ok(answerer.now(&$response { error_code, ..$response::default() }))

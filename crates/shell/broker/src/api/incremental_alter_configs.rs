@@ -54,7 +54,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }))
 }
 
-/// Asks the controller; one result for each resource.
+/// Submits the configuration changes to the controller. Returns one result for each resource.
 async fn decide(
     controller: &ControllerChannel,
     asked: &[&Asked],

@@ -1,6 +1,6 @@
 //! ListGroups (key 16), versions 0–5: the groups that this broker coordinates, as far as the client may describe them.
 //!
-//! v4 by states · v5 by types.
+//! v4 filter by group state · v5 filter by group type.
 
 use std::rc::Rc;
 

@@ -1,6 +1,6 @@
 //! ListTransactions (key 66), versions 0–2: the transactions that this broker coordinates.
 //!
-//! v1 by how long they run · v2 by a regular expression over the transactional ids.
+//! v1 filter by transaction duration · v2 filter by a regular expression over the transactional ids.
 //!
 //! Unlike in Kafka, one state filter pauses commits for a backup (`commit_pause.rs`). It needs ALTER on the cluster.
 

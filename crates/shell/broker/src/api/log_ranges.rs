@@ -13,7 +13,7 @@ use crate::request::{Piece, Response};
 const COPY_BYTES: u64 = 32 * 1024;
 /// The most bytes copied per response. Otherwise thousands of small ranges would hold all of `fetch.max.bytes` in memory.
 pub(super) const COPY_ALL_BYTES: u64 = 4 * 1024 * 1024;
-/// How much of a cold range an I/O thread reads at a time.
+/// How many bytes of an uncached log range an I/O thread reads at a time.
 const WARM_BYTES: usize = 256 * 1024;
 /// How many bytes are read ahead after an uncached range.
 const NEXT_BYTES: u64 = 4096;
@@ -26,7 +26,7 @@ pub(super) enum RecordPayload {
 }
 
 impl RecordPayload {
-    /// The field of the response. A file range is added to `slices`, for [`splice`].
+    /// Converts the payload to a response's `records` field. A file range is added to `slices`, for [`splice`].
     pub(super) fn into_records(self, slices: &mut Vec<LogSlice>) -> Records {
         match self {
             RecordPayload::Nothing => Records::Bytes(Vec::new()),
@@ -48,7 +48,8 @@ impl RecordPayload {
     }
 }
 
-/// Reads a small range, as long as there is room for copies. With `cached`, `None` if that would wait for the disk.
+/// Copies a small log range while the response's copy budget lasts; other ranges stay file ranges. With `cached`, returns `None` if the
+/// range would need a disk read.
 pub(super) fn carry(
     slice: &LogSlice,
     left: &mut u64,

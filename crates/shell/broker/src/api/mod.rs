@@ -111,7 +111,7 @@ pub use answer::{Answer, ResponseEncoder};
 /// The role that serves a listener.
 #[derive(Clone)]
 pub enum Server {
-    /// The broker.
+    /// The node's broker role serves the listener.
     Broker(Arc<Broker>),
     /// The controller. The node may lack the broker role, or its broker may not have started yet.
     Controller(Arc<SharedServer>),
@@ -143,7 +143,7 @@ type Handle<B> = fn(&Request<'_, B>, &mut [u8]) -> Result<Reply, Close>;
 /// The role that handles an API, and the handler.
 #[derive(Clone, Copy)]
 pub enum ApiHandler {
-    /// The broker: its partitions, groups and sessions. A controller's listener does not serve it.
+    /// The broker handles the API with its partitions, groups and sessions. A controller listener does not serve it.
     Broker(for<'a> fn(&Request<'a>, &mut [u8]) -> Result<Reply, Close>),
     /// The active controller. A broker forwards the request to it and relays the response.
     Controller(Handle<NoBroker>),

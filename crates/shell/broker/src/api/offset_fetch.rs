@@ -135,7 +135,7 @@ fn name_by_id(image: &Image, answer: &mut OffsetFetchResponseGroup) {
     });
 }
 
-/// Before version 2 only partitions can carry an error.
+/// Builds a group's error response. Before OffsetFetch v2 only partitions can carry an error.
 fn refused(
     version: i16,
     group_id: String,

@@ -56,7 +56,7 @@ const TOPIC_IDS_FROM: i16 = 13;
 struct Terms<'a> {
     /// `None` if the `acks` value is invalid.
     acks: Option<Acks>,
-    /// The batches are for exact copies.
+    /// Whether the request's batches are for topics that are exact copies of other topics.
     is_copied: bool,
     transactional_id: Option<&'a str>,
     /// The request has transactional batches but no transactional id that the client is authorized to use.

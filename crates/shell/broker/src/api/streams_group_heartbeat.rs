@@ -126,7 +126,7 @@ fn topics_of(topology: &Topology) -> Vec<&str> {
     all.map(String::as_str).filter(|topic| seen.insert(*topic)).collect()
 }
 
-/// Creates none of the topics unless the client may create all. The error is for the status.
+/// Creates a streams group's internal topics, or none unless the client may create all. An error is reported in the heartbeat's status.
 async fn create_internal_topics(
     broker: &Arc<Broker>,
     peer: &Rc<Peer>,
@@ -145,7 +145,7 @@ async fn create_internal_topics(
         return Err("Creation failed: the controller did not respond".to_owned());
     };
     let failure = |topic: &CreatableTopicResult| match ErrorCode::from_code(topic.error_code) {
-        // Another member was first.
+        // TOPIC_ALREADY_EXISTS means that another member created the topic first.
         ErrorCode::None | ErrorCode::TopicAlreadyExists => None,
         error => Some(format!("{} ({})", topic.name, topic.error_message.as_deref().unwrap_or(error.name()))),
     };

@@ -31,7 +31,7 @@ pub(super) struct VerifiedAppend {
 }
 
 impl VerifiedAppend {
-    /// `None` if the transaction is open in the log.
+    /// Starts to verify the batch's transaction; `None` if the transaction is already open in the log.
     pub(super) fn start(
         partition: &Partition,
         transactional_id: &str,

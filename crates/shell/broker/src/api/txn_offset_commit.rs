@@ -3,8 +3,8 @@
 //! v3 member id and generation (KIP-447) · v4 TRANSACTION_ABORTABLE · v5 adds the offsets to the transaction (KIP-890) ·
 //! v6 topic ids, GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
 //!
-//! They are transactional records in the group's partition of `__consumer_offsets`, so the transaction's coordinator is asked
-//! first, as for the records of a producer.
+//! The offsets are transactional records in the group's partition of `__consumer_offsets`, so the transaction coordinator is asked
+//! first, as for a producer's records.
 
 use std::sync::Arc;
 

@@ -37,9 +37,9 @@ type MeterKey = (QuotaKind, String, String);
 pub struct ClientQuotas {
     runtime: Runtime,
     windows: Windows,
-    /// False with `headwater.not.enforced=client.quotas`.
+    /// Whether client quotas are enforced; false with `headwater.not.enforced=client.quotas`.
     is_enforced: bool,
-    /// Zero while no client has a quota; changes with each change of the quotas.
+    /// The version of the quota configuration: zero while no client has a quota, and different after each change.
     generation: AtomicU64,
     changes: AtomicU64,
     quotas: ArcSwap<QuotasImage>,
@@ -71,7 +71,7 @@ struct Known {
 }
 
 impl ClientQuotas {
-    /// Starts without quotas.
+    /// Creates the quota manager, initially without quotas.
     #[must_use]
     pub fn new(runtime: &Runtime, config: &NodeConfig) -> Arc<Self> {
         let (count, seconds) = config.quota_windows();

@@ -63,7 +63,7 @@ pub fn recycle(mut buffer: Vec<u8>) {
 pub struct BadLength {
     /// The length that the peer announced.
     pub announced: i32,
-    /// The largest that is allowed (`socket.request.max.bytes`).
+    /// The largest allowed frame length (`socket.request.max.bytes`).
     pub allowed: i32,
 }
 

@@ -18,7 +18,7 @@ use crate::tls::Tls;
 /// The back-off after a failed accept, for example when the process is out of file descriptors.
 const ACCEPT_REST: Duration = Duration::from_millis(100);
 
-/// Accepts until the task is dropped.
+/// Accepts connections on a listener until the task is dropped.
 pub(crate) async fn accept(
     server: Server,
     listener: Listener,

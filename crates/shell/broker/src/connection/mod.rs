@@ -66,7 +66,7 @@ const MAX_ROUNDS: usize = 32;
 /// Why a connection ended.
 #[derive(Debug)]
 pub enum Ended {
-    /// The peer closed it.
+    /// The peer closed the connection.
     ByPeer,
     /// The socket failed.
     Socket(io::Error),
@@ -281,7 +281,7 @@ impl Connection {
     }
 
     fn may_read(&self) -> bool {
-        // A large frame has memory that others may wait for, so it is read to its end.
+        // A large frame holds reserved memory that other connections may wait for, so it is read to its end.
         let is_paused = self.next_slot.is_some() || self.responses.is_muted();
         let is_stranger = self.login.is_some() && self.peer.session.is_none();
         if is_stranger && !(self.responses.is_empty() && self.output.is_empty()) {

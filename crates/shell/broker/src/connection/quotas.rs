@@ -233,7 +233,7 @@ fn is_protected(config: &NodeConfig, listener: &str) -> bool {
         || (config.listeners.inter_broker == *listener && brokers.count() > 1)
 }
 
-/// `i32::MAX` means unlimited.
+/// Whether a configured maximum is a real limit; `i32::MAX` means unlimited.
 fn is_limit(most: usize) -> bool {
     most < i32::MAX as usize
 }
@@ -288,7 +288,7 @@ impl Counts {
     }
 }
 
-/// A connection that is counted, until this is dropped.
+/// Counts a connection toward the connection limits until dropped.
 #[derive(Debug)]
 pub struct Admission {
     quotas: Arc<ConnectionQuotas>,

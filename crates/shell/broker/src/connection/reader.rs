@@ -26,9 +26,9 @@ enum Large {
 pub(super) enum Read<T> {
     /// Data was read.
     Got(T),
-    /// Nothing yet; it is worth trying again at once.
+    /// No data was read, but the read can be retried immediately.
     Again,
-    /// Nothing yet; the task is woken when there is something.
+    /// No data was read; the task is woken when data arrives.
     Blocked,
     /// The other end has closed the connection.
     Closed,
@@ -161,7 +161,7 @@ impl RequestReader {
     }
 }
 
-/// Reads once.
+/// Performs one read from the transport.
 pub(super) fn receive(
     transport: &Transport,
     cx: &mut Context<'_>,

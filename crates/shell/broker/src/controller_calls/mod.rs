@@ -16,7 +16,7 @@ use headwater_transaction::{Outcome, ProducerIdAndEpoch, Refusal, Shard};
 use crate::broker::Broker;
 
 impl Broker {
-    /// Asks a transaction coordinator; once more with a new producer id if it needs one.
+    /// Submits an operation to a transaction coordinator, and repeats it with a new producer id if the coordinator needs one.
     ///
     /// # Errors
     /// The error to return to the client.

@@ -179,7 +179,7 @@ impl<S: CoordinatorService> Driver<S> {
 
     fn release(&mut self, released: Release<S::Machine>) {
         match released {
-            // The connection may be closed.
+            // The send fails if the client's connection has closed, which is harmless.
             Release::Reply(sender, reply) => drop(sender.send(Ok(reply))),
             Release::Ended(sender) => drop(sender.send(Ok(()))),
             Release::Effect(effect) => {
@@ -193,7 +193,7 @@ impl<S: CoordinatorService> Driver<S> {
         }
     }
 
-    /// Decides on all deadlines that are due.
+    /// Handles all expired timers of the state machine.
     async fn expire(&mut self) -> Result<(), ErrorCode> {
         let now_ms = self.now_ms();
         while self.machine.next_deadline_ms().is_some_and(|deadline| deadline <= now_ms) {
@@ -266,7 +266,7 @@ impl<S: CoordinatorService> Driver<S> {
             Ok(()) => Ok(None),
             Err(Failure::Refused(error)) => {
                 if let Some(sender) = self.waiting.remove(&ticket) {
-                    // The connection may be closed.
+                    // The send fails if the client's connection has closed, which is harmless.
                     let _ = sender.send(Err(error));
                 }
                 Ok(Some(error))
@@ -342,7 +342,7 @@ impl<S: CoordinatorService> Driver<S> {
         Ok(())
     }
 
-    /// The records as batches.
+    /// Encodes coordinator records into record batches.
     fn encode<'r>(
         &self,
         records: &'r [<S::Machine as Machine>::Record],

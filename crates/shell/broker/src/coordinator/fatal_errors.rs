@@ -23,7 +23,7 @@ use headwater_transaction::{ConfirmLeadership, Outcome, ProducerIdAndEpoch, Refu
 use super::groups::GroupCoordinators;
 use super::transactions::TransactionCoordinators;
 
-/// How long the proof may take before the client is sent to look up its coordinator again.
+/// How long a coordinator may take to confirm its leadership before the client is told to look up its coordinator again.
 const CONFIRM_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// A coordinator result that may be fatal to a producer, its transaction or a static member.

@@ -25,7 +25,7 @@ use crate::live_config::LiveConfig;
 
 /// The topic that holds groups and offsets.
 pub const OFFSETS_TOPIC: &str = "__consumer_offsets";
-/// A user who is evicted returns with the next heartbeat.
+/// The maximum number of users whose groups are cached. An evicted user is added again by the next heartbeat.
 const MAX_USERS_WITH_GROUPS: usize = 10_000;
 
 /// The group coordinators of this node.
@@ -167,7 +167,7 @@ impl CoordinatorService for GroupService {
         }
     }
 
-    /// Resolves regular expressions on the directory's threads.
+    /// Resolves regex subscriptions on the log directory's threads.
     fn carry_out(
         &self,
         effect: RegexJob,

@@ -54,7 +54,7 @@ impl InternalTopic {
         let answer = controller.ask(request).await.map_err(|error| error.error_code())?;
         let Some(result) = answer.topics.into_iter().next() else { return Ok(()) };
         match ErrorCode::from_code(result.error_code) {
-            // Another request was faster.
+            // TOPIC_ALREADY_EXISTS means that another request created the topic first.
             ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
             error => {
                 if let Some(unlogged) = LINES.admit(runtime.now()) {

@@ -116,7 +116,8 @@ pub trait CoordinatorService: Send + Sync + 'static {
 pub struct Subject {
     /// The group, or the transactional id.
     pub key: String,
-    /// `None` for a self-contained record. The other records of a key form a unit and are deleted in this order.
+    /// The record's position in the deletion order of its group or transactional id, whose records form a unit; `None` for a
+    /// self-contained record.
     pub part: Option<u8>,
 }
 

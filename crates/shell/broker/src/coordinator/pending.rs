@@ -19,7 +19,7 @@ pub(super) struct Pending<T> {
     batches: VecDeque<Batch<T>>,
     /// The sequence number of the first pending batch.
     first: u64,
-    /// The last batch of each key that has one.
+    /// For each key with uncommitted batches, the sequence number of the last one.
     last: BTreeMap<String, u64>,
     /// The last batch that may affect any key.
     last_of_all: Option<u64>,

@@ -45,7 +45,7 @@ impl RebalanceLog {
         events.push_back((now, reason.to_owned()));
     }
 
-    /// In Prometheus' text format, oldest first within a group.
+    /// Formats the rebalance events in Prometheus' text format, oldest first within a group.
     #[must_use]
     pub fn report(&self, now: Tick, wall_clock_ms: i64) -> String {
         const NAME: &str = "headwater_group_rebalance_time_ms";

@@ -23,7 +23,7 @@ pub(super) type ReplySender = oneshot::Sender<Result<Reply, ErrorCode>>;
 pub(super) struct Request<M: Machine> {
     pub(super) operation: BoxedOperation<M>,
     pub(super) sender: ReplySender,
-    /// When it was put into the queue.
+    /// When the request was queued.
     pub(super) sent: Tick,
     /// The verification that allows the operation's records to open a transaction in the partition.
     pub(super) verification: Option<Verification>,

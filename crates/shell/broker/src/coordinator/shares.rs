@@ -120,7 +120,7 @@ impl CoordinatorService for ShareService {
     ) -> LocalBoxFuture<'static, Outcome<Shard>> {
         let (Effect::DeleteRecordsBefore(offset), partition) = (effect, surroundings.partition);
         if let Err(error) = partition.delete_records(offset) {
-            // The next interval tries again.
+            // Pruning is retried after the next interval.
             tracing::warn!(partition = %partition.name, code = error.name(), "cannot prune share state");
         }
         Box::pin(async { outcome(Pruned) })

@@ -116,7 +116,7 @@ impl<K: OperationKind> BatchSenders<K> {
     }
 }
 
-/// The task for one broker.
+/// The task that sends batched operations to one broker.
 struct BatchSender {
     runtime: Runtime,
     link: Rc<LinkConfig>,

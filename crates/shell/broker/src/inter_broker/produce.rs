@@ -55,7 +55,7 @@ pub(crate) struct InternalProducer<'a> {
 }
 
 impl InternalProducer<'_> {
-    /// One attempt with `acks=all`.
+    /// Makes one attempt to produce a batch with `acks=all`.
     pub(crate) async fn produce(
         &self,
         topic: &str,

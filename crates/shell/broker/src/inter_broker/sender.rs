@@ -17,7 +17,7 @@ use super::RemoteBroker;
 use super::courier::{MAX_RESPONSE_BYTES, QUEUE, RECONNECT_MS, SETUP_MS};
 use crate::tls::links::LinkSecurity;
 
-/// Requests without a response on one connection.
+/// The maximum number of in-flight requests on one connection.
 const MAX_IN_FLIGHT: usize = 64;
 
 struct Call {
@@ -34,7 +34,7 @@ pub(crate) struct InterBrokerSender {
 }
 
 impl InterBrokerSender {
-    /// `name` becomes part of the client id.
+    /// Creates a sender of inter-broker requests. `name` becomes part of the client id.
     pub(crate) fn new(runtime: Runtime, config: &NodeConfig, security: LinkSecurity, name: &str) -> Self {
         let client_id = format!("broker-{}-{name}", config.node_id);
         Self { runtime, client_id, timeout: config.request_timeout(), security, queues: Mutex::default() }

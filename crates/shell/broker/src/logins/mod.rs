@@ -19,13 +19,13 @@ use delegation::DelegationTokens;
 pub(crate) struct Logins {
     /// The OAUTHBEARER validators, by listener name.
     pub(crate) validators: BTreeMap<String, Arc<Validator>>,
-    /// `None` without `delegation.token.secret.key`.
+    /// Delegation token authentication; `None` unless `delegation.token.secret.key` is set.
     pub(crate) delegation_tokens: Option<DelegationTokens>,
     pub(crate) failures: failures::AuthenticationFailures,
 }
 
 impl Logins {
-    /// Signed tokens are rejected until [`Self::start`] has run.
+    /// Creates the node's authentication state. Signed tokens are rejected until [`Self::start`] has run.
     pub(crate) fn new(config: &NodeConfig) -> Self {
         let validators = config.listeners.bound.iter().filter_map(|listener| {
             let validation = config.logins(&listener.name)?.bearer.clone()?;

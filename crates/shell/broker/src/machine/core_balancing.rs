@@ -17,7 +17,7 @@ const WORTH_IT: Busy = 300;
 /// Which active connections migrate, and the target core.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Migration {
-    /// All connections.
+    /// All active connections migrate to this core.
     All(usize),
     /// Every other connection. The first stays, because a core's only connection gains nothing by moving.
     EveryOther(usize),

@@ -170,7 +170,7 @@ pub struct Request {
     pub session_id: i32,
     /// The session epoch that the client names.
     pub epoch: i32,
-    /// True since version 13.
+    /// Whether the request identifies topics by id, as Fetch does from version 13.
     pub uses_topic_ids: bool,
     /// Partitions that the request lists.
     pub partitions: Vec<Wanted>,
@@ -206,7 +206,7 @@ impl FetchSessions {
     /// Determines a request's partitions and response type. `random` provides the id of a new session.
     ///
     /// # Errors
-    /// The three session errors of the table above.
+    /// FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH or FETCH_SESSION_TOPIC_ID_ERROR.
     pub fn begin(
         &mut self,
         now_ms: u64,
@@ -404,7 +404,7 @@ mod tests {
             assert_eq!(context == Context::Sessionless, i >= 100, "{i}");
         }
         assert_eq!(sessions.len(), 100);
-        // After the eviction time the oldest makes room.
+        // After the eviction time, the oldest session is evicted for a new one.
         let (context, _) =
             sessions.begin(EVICTION_MS + 20_000, 1, request(0, 0, vec![want(0, 0)])).expect("opens");
         assert!(matches!(context, Context::Full(_)));

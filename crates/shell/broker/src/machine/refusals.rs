@@ -37,7 +37,7 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    /// How often and how long ago, in words.
+    /// Describes how often the access was denied, and how long ago.
     #[must_use]
     pub fn frequency(&self, now_ms: i64) -> String {
         let seconds = now_ms.saturating_sub(self.last_ms).max(0) / 1_000;

@@ -60,7 +60,7 @@ pub struct ListenerMetrics {
 #[derive(Debug)]
 pub struct Metrics {
     pub(crate) cores: Vec<Arc<CoreMetrics>>,
-    /// In the order of the configuration.
+    /// The metrics of each listener, in configuration order.
     pub listeners: Vec<ListenerMetrics>,
     pub(crate) windows: Windows,
     /// When the process began to serve, as monotonic and wall-clock time.

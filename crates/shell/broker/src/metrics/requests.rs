@@ -100,7 +100,7 @@ pub struct ApiMetrics {
     pub request_bytes: Counter,
     /// The sum of response sizes.
     pub response_bytes: Counter,
-    /// The times, in the order of [`Phase::ALL`].
+    /// One latency histogram per request phase, in the order of [`Phase::ALL`].
     pub times: [Histogram; Phase::ALL.len()],
 }
 
@@ -111,7 +111,7 @@ pub enum Phase {
     Total,
     /// Waiting for the requests that came in the same read.
     RequestQueue,
-    /// In the handler.
+    /// The time spent in the request handler.
     Local,
     /// Waiting for a sync, for data, for the controller.
     Remote,

@@ -35,7 +35,7 @@ use super::report::{self, Observed, Sink};
 use crate::tls::Tls;
 use request::{Head, Refusal};
 
-/// Connections at a time; more are closed at once.
+/// The maximum number of concurrent HTTP connections; further ones are closed immediately.
 pub const MAX_CLIENTS: usize = 16;
 /// The size limit for the request line and headers.
 pub const MAX_HEAD: usize = 8 * 1024;
@@ -87,7 +87,7 @@ impl Endpoint {
         self.phase.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Serves until the task is dropped.
+    /// Serves HTTP requests until the task is dropped.
     pub async fn serve(self: Arc<Self>, runtime: Runtime, listener: Listener) {
         let clients = Rc::new(Cell::new(0));
         loop {

@@ -33,7 +33,8 @@ fn missing_in_quorum(status: QuorumStatus, must_vote: bool) -> Option<&'static s
     }
 }
 
-/// A replica that a reassignment is still adding does not count: the partition is complete without it.
+/// Whether the node's replica is missing from the ISR. A replica that a reassignment is still adding does not count: the partition is
+/// complete without it.
 fn is_lagging(partition: &Partition, node: NodeId) -> bool {
     !partition.isr.contains(&node) && !partition.adding_replicas.contains(&node)
 }

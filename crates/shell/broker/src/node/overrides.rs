@@ -29,7 +29,7 @@ pub(super) async fn resolve(
     Ok(limits)
 }
 
-/// Follows the configuration. Where a name cannot be resolved the limits stay as they are.
+/// Applies changes of the per-address connection limits. If a host name cannot be resolved, the previous limits stay.
 pub(super) async fn follow(broker: Arc<Broker>) {
     let mut changes = broker.config.subscribe();
     let mut known = broker.config.file().network.max_connections_per_ip_overrides.clone();

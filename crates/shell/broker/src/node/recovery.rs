@@ -47,9 +47,9 @@ pub struct StoppedNode {
     config: QuorumConfig,
 }
 
-/// What a recovery from this node would keep.
+/// The plan for recovering the quorum from this node, including the metadata that would be kept.
 pub struct RecoveryPlan {
-    /// The end of its metadata log. The node with the highest epoch, and then the highest offset, loses least.
+    /// The end of this node's metadata log. Recovery from the node with the highest epoch, and then the highest offset, loses least.
     pub end: LogEnd,
     /// When the last record of that log was written, in milliseconds since 1970.
     pub last_record_ms: i64,
@@ -66,15 +66,15 @@ pub struct RecoveryPlan {
 
 /// A voter that a recovery removes.
 pub struct FormerVoter {
-    /// Its node id.
+    /// The voter's node id.
     pub id: NodeId,
-    /// Its controller listener.
+    /// The address of the voter's controller listener.
     pub address: HostPort,
     reply: Reply,
 }
 
 impl FormerVoter {
-    /// Whether it runs, or may run.
+    /// Whether the voter is running, or may be running.
     #[must_use]
     pub fn responds(&self) -> bool {
         self.reply != Reply::Absent

@@ -188,7 +188,7 @@ impl ActiveController {
         self.controller.image().cluster.brokers().filter(|it| !it.fenced).map(|it| it.id).collect()
     }
 
-    /// Decides, appends and applies.
+    /// Runs a controller decision, appends its records to the metadata log and applies them.
     async fn decide<A>(
         &mut self,
         replica: &mut Replica,

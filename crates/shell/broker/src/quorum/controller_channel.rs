@@ -37,7 +37,7 @@ const MAX_RESPONSE_BYTES: usize = 64 << 20;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Location {
     Unknown,
-    /// On this node: no connection is needed.
+    /// The active controller is on this node, so no connection is needed.
     Here,
     There {
         id: NodeId,
@@ -47,7 +47,7 @@ pub(super) enum Location {
     },
 }
 
-/// Cheap to clone, and can be used from any core.
+/// A channel for requests to the active controller. Cheap to clone, and usable from any core.
 #[derive(Clone)]
 pub struct ControllerChannel {
     heartbeats: mpsc::Sender<Box<dyn Call>>,

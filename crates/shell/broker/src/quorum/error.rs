@@ -39,7 +39,7 @@ pub enum QuorumError {
     },
     /// The cluster uses features that this version lacks. The list is never empty.
     Missing(Vec<Missing>),
-    /// Like `Missing`, but the controllers are other nodes, and only they can lower the levels.
+    /// The cluster uses features that this version lacks. The controllers are other nodes, and only they can lower the levels.
     MissingInCluster(Vec<Missing>),
     /// The first records of a new cluster, or those of a new leader, cannot be decided.
     Activation(String),

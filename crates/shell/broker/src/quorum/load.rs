@@ -54,7 +54,7 @@ pub(super) fn load(disk: Arc<dyn Disk>, config: &QuorumConfig, now: Now) -> Resu
     drop(loader.take_images());
     let bootstrap = bootstrap(&*disk, config, loader.image())?;
     if raft.is_only_voter() {
-        // Before the election writes anything.
+        // Check the feature levels before the election writes anything.
         check_features(loader.image(), &bootstrap, config)?;
         let snapshot = snapshot.map_or_else(|| "none".to_owned(), |id| id.to_string());
         tracing::info!(snapshot, replayed_from = %from, %log_end, topics = loader.image().topics.len(), "metadata loaded");
@@ -108,7 +108,7 @@ fn load_snapshot(
     Ok(None)
 }
 
-/// Changes nothing if the snapshot cannot be used.
+/// Loads one metadata snapshot. The loader is unchanged if the snapshot cannot be used.
 fn load_one(
     disk: &dyn Disk,
     id: SnapshotId,

@@ -45,7 +45,7 @@ impl MetadataLoader {
         }
     }
 
-    /// The first image, as a change from nothing.
+    /// The first metadata image, as a delta from the empty image.
     pub(super) fn first(&self) -> Loaded {
         let (image, base) = (self.loader.image().clone(), Image::default());
         Loaded { changes: image.changes_since(&base), image, base }

@@ -171,7 +171,7 @@ impl MetadataLog {
         Ok(())
     }
 
-    /// Drops everything: the log begins and ends with a snapshot. Gives the other snapshots, to be removed.
+    /// Empties the log and restarts it at a snapshot's end offset. Returns the other snapshots, for removal.
     pub(super) fn restart_at(
         &mut self,
         snapshot: SnapshotInfo,
@@ -182,7 +182,7 @@ impl MetadataLog {
         Ok(before.iter().map(|info| info.id).filter(|id| *id != snapshot.id).collect())
     }
 
-    /// Lets the log begin at `offset` and gives the segments and snapshots that are not needed any more, to be removed.
+    /// Advances the log start to `offset`, and returns the obsolete segments and snapshots, for removal.
     pub(super) fn advance_start(
         &mut self,
         offset: Offset,

@@ -36,7 +36,7 @@ impl Publication {
     }
 }
 
-/// Carries out publications until the driver is gone.
+/// Publishes queued metadata images and responses until the quorum driver ends.
 pub(super) async fn run(
     mut queue: mpsc::Receiver<Publication>,
     mut subscribers: Vec<Box<dyn Subscriber>>,

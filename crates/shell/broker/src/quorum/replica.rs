@@ -1,7 +1,7 @@
 //! This node's replica of the metadata log: the raft machine with its log, `quorum-state` and the snapshots. Every node has one,
 //! whether it leads, votes or observes.
 //!
-//! It steps the machine and carries out its actions. It does not know what the records mean.
+//! The replica runs the Raft state machine and executes its actions. It does not interpret the records.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -38,7 +38,7 @@ const SYNC_AGAIN: Duration = Duration::from_millis(100);
 pub(super) struct ProposedBatch {
     pub info: Batch,
     pub records: Vec<MetadataRecord>,
-    /// Size in the log.
+    /// The batch's size in the log, in bytes.
     pub bytes: u64,
     /// The controller state after this batch.
     pub controller: Controller,

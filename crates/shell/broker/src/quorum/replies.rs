@@ -99,7 +99,7 @@ impl Replies {
                     if error.kind() != io::ErrorKind::NotFound {
                         tracing::error!(snapshot = %id, %error, "cannot read a metadata snapshot for another node");
                     }
-                    // If it was removed there is a newer one, which the next fetch names.
+                    // If the snapshot was removed there is a newer one, which the next Fetch response names.
                     partition.error_code = ErrorCode::SnapshotNotFound.code();
                 }
             }

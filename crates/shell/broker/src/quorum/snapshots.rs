@@ -91,7 +91,7 @@ impl Snapshots {
         self.writing.is_none() && self.has_news(log) && (by_bytes || self.deadline(log) <= now)
     }
 
-    /// True if there is a new snapshot.
+    /// Registers a completed snapshot with the log. Returns true if there was one.
     fn take_written(&mut self, log: &mut MetadataLog) -> bool {
         match self.written.take() {
             Some(Ok(info)) => {

@@ -27,7 +27,7 @@ pub struct QuorumStatus {
 #[derive(Clone, Debug)]
 pub struct QuorumDescription {
     pub epoch: LeaderEpoch,
-    /// Records below it are committed; `None` until the epoch is established.
+    /// The high watermark of the metadata log; `None` until the leader's epoch is established.
     pub high_watermark: Option<Offset>,
     pub voters: VoterSet,
     /// The replication progress of each replica.

@@ -108,7 +108,7 @@ pub(crate) fn decode_snapshot(bytes: &[u8]) -> Result<StoredSnapshot, String> {
     Ok(StoredSnapshot { header: reader.header().clone(), records })
 }
 
-/// Size and time of a checkpoint. One whose header cannot be read counts as endlessly old.
+/// The size and timestamp of a snapshot file. A snapshot with an unreadable header is treated as infinitely old.
 pub(crate) fn snapshot_info(disk: &dyn Disk, id: SnapshotId) -> Result<SnapshotInfo, QuorumError> {
     /// The first batch fits in this, in bytes: a quorum has a handful of voters.
     const HEAD_BYTES: usize = 64 << 10;

@@ -31,7 +31,7 @@ struct Leaving {
     log_end_offset: Offset,
 }
 
-/// Runs as long as the node does.
+/// Hands over the partitions of impaired replicas, for as long as the node runs.
 pub(crate) async fn run(broker: Arc<Broker>) {
     let directories = broker.storage.data.all();
     let mut watches: Vec<_> = directories.map(|directory| Box::pin(watch(&broker, directory))).collect();
@@ -116,7 +116,7 @@ fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::Part
     })
 }
 
-/// Sends one request for all. The result is by topic id and partition index.
+/// Sends one request to leave the ISR of all these partitions. The results are keyed by topic id and partition index.
 async fn leave(broker: &Broker, leaving: &[Leaving]) -> BTreeMap<(Uuid, i32), HandoverOutcome> {
     let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
     for Leaving { partition, .. } in leaving {

@@ -16,7 +16,7 @@ use crate::broker::Broker;
 /// The interval between checks for replicas that have caught up or are lagging.
 const INTERVAL: Duration = Duration::from_millis(200);
 
-/// A proposal that the controller has not decided.
+/// A proposed ISR change that awaits the controller's decision.
 struct Proposed {
     partition: Arc<Partition>,
     epoch: LeaderEpoch,
@@ -25,7 +25,7 @@ struct Proposed {
     expands: bool,
 }
 
-/// Runs as long as the node does.
+/// Proposes ISR changes to the controller, for as long as the node runs.
 pub(crate) async fn run(broker: Arc<Broker>) {
     let mut proposed: Vec<Proposed> = Vec::new();
     let mut images = broker.quorum.images();

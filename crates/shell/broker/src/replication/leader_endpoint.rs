@@ -21,7 +21,7 @@ use headwater_runtime::Runtime;
 
 /// The defaults of `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
 const SETUP: (u64, u64) = (10_000, 30_000);
-/// The first batch comes whole, however large it is.
+/// Fetch responses have no size limit, because the leader returns the first batch whole, however large.
 const MAX_RESPONSE_BYTES: usize = i32::MAX as usize;
 
 /// Which end of a log is asked for (`ListOffsetsRequest`).
@@ -71,7 +71,7 @@ impl LeaderEndpoint {
         Self { runtime: runtime.clone(), link: Rc::new(link), destination: Destination::new(leader), node_id }
     }
 
-    /// The leader may listen elsewhere after a restart.
+    /// Updates the leader's address, which may change after a restart.
     pub(super) fn move_to(&mut self, leader: &HostPort) {
         if self.destination.address() != leader {
             self.destination = Destination::new(leader.clone());

@@ -44,7 +44,7 @@ struct Assignment {
 }
 
 impl Assignment {
-    /// Whether it has a partition, or an epoch of one, that was not followed `before`.
+    /// Whether this assignment has a partition or leader epoch that `before` lacks.
     fn adds_to(&self, before: &Self) -> bool {
         self.partitions
             .iter()

@@ -43,7 +43,7 @@ pub(super) struct ReplicaFetcher {
     /// The partitions of this round that are fetched below their log end.
     purposes: BTreeMap<TopicIdPartition, Purpose>,
     lines: LineLimit,
-    /// For errors of single partitions, so that other lines do not hide them.
+    /// A separate log rate limit for partition errors, so that other log lines do not suppress them.
     error_lines: LineLimit,
 }
 

@@ -1,11 +1,12 @@
-//! Lets a request leave work that is done when its connection closes.
+//! Lets a request register a callback that runs when its connection closes.
 
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
 type OnClose = Box<dyn FnOnce() + Send + Sync>;
 
-/// Clones share the hook, so it survives reauthentication and a move to another core. It runs when the last clone is dropped.
+/// A callback for a connection's close. Clones share it, so it survives reauthentication and a move to another core. It runs when the
+/// last clone is dropped.
 #[derive(Clone, Debug, Default)]
 pub struct CloseHook(Arc<OnceLock<Registered>>);
 

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 pub struct LastHeard(Arc<AtomicI64>);
 
 impl LastHeard {
-    /// The next request is sent after this time.
+    /// Records a lower bound for the time at which the client sends its next request.
     pub fn set(&self, wall_ms: i64) {
         self.0.store(wall_ms, Ordering::Relaxed);
     }

@@ -18,7 +18,7 @@ pub struct Peer {
     pub address: SocketAddr,
     /// The address in the format that ACLs use.
     pub host: Arc<str>,
-    /// Name of the listener that accepted it.
+    /// The name of the listener that accepted the connection.
     pub listener: Arc<str>,
     /// Whether the listener is a broker listener or a controller listener.
     pub scope: Scope,

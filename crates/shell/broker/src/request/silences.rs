@@ -17,14 +17,15 @@ struct Silence {
     duration: Duration,
 }
 
-/// A heartbeat without a response. The broker cannot send the next one, so it is not silent until this is dropped.
+/// A guard for a heartbeat that awaits its response. The broker cannot send the next one meanwhile, so its failover timeout is paused
+/// until this is dropped.
 pub(crate) struct PendingHeartbeat {
     silences: Silences,
     broker: NodeId,
 }
 
 impl Silences {
-    /// Ends the silence of `broker`.
+    /// Records a heartbeat from `broker`, which resets its time without heartbeats.
     pub(crate) fn heartbeat(&self, broker: NodeId) -> PendingHeartbeat {
         let mut silences = lock(&self.0);
         let silence = silences.entry(broker).or_default();
@@ -32,7 +33,7 @@ impl Silences {
         PendingHeartbeat { silences: self.clone(), broker }
     }
 
-    /// Adds `elapsed` to the silence of `broker`, and returns the sum.
+    /// Adds `elapsed` to the time since `broker` last sent a heartbeat, and returns the total.
     pub(crate) fn advance(&self, broker: NodeId, elapsed: Duration) -> Duration {
         let mut silences = lock(&self.0);
         let silence = silences.entry(broker).or_default();

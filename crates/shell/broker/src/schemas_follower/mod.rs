@@ -54,7 +54,7 @@ async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc:
             Err(_) => {}
         }
         for reply in replies.drain(..) {
-            // Its connection may have ended.
+            // The requesting client's connection may have closed.
             let _ = reply.send(outcome.clone());
         }
         last_outcome = outcome;

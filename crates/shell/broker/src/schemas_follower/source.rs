@@ -21,7 +21,7 @@ use crate::inter_broker::RemoteBroker;
 const READ_BYTES: i32 = 1 << 20;
 /// The timeout for connecting and for each request. Batches with an unknown schema id wait this long for their retriable error.
 const TIMEOUT_MS: u64 = 5_000;
-/// The last version with topic names.
+/// The last Fetch version with topic names.
 const FETCH_VERSION: i16 = 12;
 /// From version 5 on, a new leader returns OFFSET_NOT_AVAILABLE until its high watermark is current.
 const LIST_OFFSETS_VERSION: i16 = 6;

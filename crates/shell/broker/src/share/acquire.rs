@@ -15,7 +15,7 @@ use headwater_storage::partition::{FetchBound, NotCached, Offsets, ParkedFetch, 
 use super::LeaderSharePartition;
 use super::batches::{Walk, WalkError, Walked};
 
-/// How often one call reads on after it has found only records that must wait. Then other requests get their turn.
+/// The maximum number of reads in one call that finds only records that cannot be delivered yet. Other requests run after that.
 const MAX_READS: usize = 16;
 /// Acquired records are copied into a batch of their own if they are less than this part of the batches that hold them.
 const SPARSE_DIVISOR: i64 = 4;
@@ -34,7 +34,7 @@ pub(crate) struct Demand<'a> {
 /// Acquired records.
 pub(crate) struct Delivery {
     pub(crate) acquired: Vec<AcquiredRecords>,
-    /// The whole batches that hold them.
+    /// The complete batches that contain the acquired records.
     pub(crate) slice: LogSlice,
     /// The acquired records alone, to be sent instead of `slice`.
     pub(crate) extract: Option<Vec<u8>>,
@@ -46,7 +46,7 @@ impl Delivery {
     }
 }
 
-/// Where to read next, and how.
+/// The position and bound of a share partition's next read.
 #[derive(Clone, Copy)]
 struct Next {
     position: FetchPosition,
@@ -61,7 +61,8 @@ impl LeaderSharePartition {
         self.log.offsets(self.leader_epoch).map_err(deposed)
     }
 
-    /// Parks the fetch. `None` while the partition loads, checks for an offset reset, or its window is full.
+    /// Registers the fetch as waiting and returns where to read. `None` while the partition loads, checks for an offset reset, or has a
+    /// full in-flight window.
     fn next(&self, parked: &Arc<ParkedFetch>) -> Result<Option<Next>, ErrorCode> {
         self.park(parked);
         let log_start = self.offsets()?.log_start;

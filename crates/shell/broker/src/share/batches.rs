@@ -38,7 +38,7 @@ fn corrupt(error: impl ToString) -> WalkError {
     WalkError::Corrupt(error.to_string())
 }
 
-/// The first batches of a range.
+/// The first record batches of a log range, with their file positions.
 pub(super) struct Walked {
     pub(super) batches: Vec<LogBatch>,
     pub(super) places: Places,
@@ -75,7 +75,7 @@ impl Places {
 
 pub(super) struct Walk<'a> {
     slice: &'a LogSlice,
-    /// Present if reads must not wait for the disk.
+    /// The runtime for page cache checks; set only if reads must not block on the disk.
     cached: Option<&'a Runtime>,
     max_decompressed_bytes: usize,
     /// The position of the current batch in the file, and its size; 0 before the first.
@@ -103,7 +103,7 @@ impl<'a> Walk<'a> {
         usize::try_from(self.slice.position + self.slice.len - self.position).unwrap_or(usize::MAX)
     }
 
-    /// `len` bytes at the current position. If they have to be read, up to `read_len` are.
+    /// Returns `len` bytes at the current file position. If they are not buffered, reads up to `read_len` bytes.
     fn bytes(&mut self, len: usize, read_len: usize) -> Result<&[u8], WalkError> {
         if self.position + len as u64 > self.buffer_position + self.buffer.len() as u64 {
             self.buffer.resize(read_len.max(len).min(self.bytes_left()), 0);
@@ -226,7 +226,8 @@ impl<'a> Walk<'a> {
     }
 }
 
-/// The abort marker is not part of it: as in Apache Kafka, a consumer acquires it like a commit marker and acknowledges it as a gap.
+/// Whether a batch belongs to an aborted transaction. The abort marker does not: as in Apache Kafka, a consumer acquires it like a
+/// commit marker and acknowledges it as a gap.
 fn is_part_of(batch: &BatchHeader, transaction: &AbortedTransaction) -> bool {
     batch.producer_id == transaction.producer_id
         && (transaction.first_offset..transaction.last_offset).contains(&batch.base_offset)

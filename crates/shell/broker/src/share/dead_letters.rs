@@ -22,9 +22,9 @@ use super::{LeaderSharePartition, ShareContext};
 use crate::inter_broker::{InternalProducer, PRODUCE_TIMEOUT};
 
 const CONSENT: &str = "errors.deadletterqueue.group.enable";
-/// A batch of letters is sent when it has about this size, and so much of the source is read at once.
+/// The approximate size of a batch of dead-letter records, and of one read from the source partition.
 const BATCH_BYTES: usize = 256 * 1024;
-/// About the size of a letter's headers.
+/// The approximate size of a dead-letter record's headers.
 const HEADER_BYTES: usize = 256;
 
 /// The key and the value of a record.
@@ -33,7 +33,7 @@ type Content = (Option<Vec<u8>>, Option<Vec<u8>>);
 struct Letter<'a> {
     offset: Offset,
     due: &'a DeadLetter,
-    /// `None` if the group does not copy records, or the record is no longer in the log.
+    /// The original key and value; `None` if the group does not copy records, or the record is no longer in the log.
     copy: Option<Content>,
 }
 
@@ -43,7 +43,7 @@ struct Writer<'a> {
     destination: TopicIdPartition,
 }
 
-/// Writes a letter for each offset, and returns when all are committed.
+/// Writes a dead-letter record for each offset, and returns when all are committed.
 ///
 /// # Errors
 /// The reason, for the log.
@@ -95,7 +95,7 @@ impl ShareContext {
     }
 }
 
-/// The partition for the letters, if the topic may be used. Creates the topic if the broker's settings allow it.
+/// The target partition in the dead-letter topic, if that topic may be used. Creates the topic if the broker's settings allow it.
 async fn destination(
     context: &ShareContext,
     name: &str,
@@ -174,14 +174,15 @@ fn read_records(log: &Arc<Partition>, from: Offset) -> Result<(BTreeMap<Offset, 
         Ok(())
     };
     match copy() {
-        // The record that consumers could not read gets a letter without a copy.
+        // A corrupt record gets a dead-letter record without its key and value.
         Ok(()) | Err(WalkError::Corrupt(_)) => Ok((records, end)),
         Err(error) => Err(format!("cannot read the record: {error:?}")),
     }
 }
 
 impl Writer<'_> {
-    /// Halves a batch that the topic finds too large. A single record that is too large gets a letter without its copy.
+    /// Sends dead-letter records, halving a batch that is too large for the topic. A single oversized record is sent without the
+    /// original key and value.
     async fn send(&self, letters: &[Letter<'_>]) -> Result<(), String> {
         let mut parts = vec![(letters, true)];
         while let Some((part, with_copies)) = parts.pop() {
@@ -204,7 +205,7 @@ impl Writer<'_> {
         let (source, now_ms) = (self.source, self.source.now().wall_ms);
         let (partition, mut builder) =
             (source.key.partition.0.to_string(), BatchBuilder::new(BatchOptions::default()));
-        // With these, a reader can tell whether the offset still has the same record.
+        // The topic id and leader epoch let a reader check whether the offset still holds the same record.
         let topic_id = source.key.topic_id.to_string();
         let leader_epoch = source.leader_epoch.0.to_string();
         for Letter { offset, due, copy } in letters {

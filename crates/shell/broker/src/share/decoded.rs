@@ -9,9 +9,9 @@ use headwater_base::{LeaderEpoch, Offset, TopicIdPartition};
 use headwater_records::{BatchBuilder, BatchHeader, Header, Record};
 use headwater_runtime::sync::lock;
 
-/// For all share partitions together. The oldest batches are evicted first.
+/// The capacity of the decoded batch cache, for all share partitions together. The oldest batches are evicted first.
 const CAPACITY_BYTES: usize = 32 << 20;
-/// A smaller batch is cheap enough to decode for each delivery.
+/// The minimum record count of a cached batch. A smaller batch is cheap enough to decode for each delivery.
 const MIN_RECORDS: usize = 16;
 
 /// The leader epoch and the checksum distinguish the batches at one offset before and after a truncation or compaction.

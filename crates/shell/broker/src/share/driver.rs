@@ -124,7 +124,7 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// Expires what is due and starts what the machine asks for. Returns when its next deadline is.
+    /// Handles expired timers and starts pending state writes and dead letters. Returns the share partition's next deadline.
     fn start_work(&mut self) -> Result<Option<i64>, ErrorCode> {
         let work = self.partition.step(|active, now| {
             let is_due =
@@ -178,7 +178,7 @@ impl<'a> Driver<'a> {
         if error == ErrorCode::CoordinatorNotAvailable { Ok(()) } else { Err(ErrorCode::NotLeaderOrFollower) }
     }
 
-    /// Without a topic the group has turned dead letters off since they were due.
+    /// Writes pending dead letters. `topic` is `None` if the group has disabled dead letters since they became due.
     fn write_dead_letters(
         &self,
         topic: Option<DeadLetterTopic>,

@@ -61,7 +61,7 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
 async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredState, ErrorCode> {
     let current = partition.leader_epoch;
     let read = ReadState { key: partition.key.clone(), leader_epoch: current };
-    // First, because the read replaces the stored epoch.
+    // Get the stored leader epoch first, because reading the share state overwrites it.
     let previous = if current.0 > 0 { stored_leader_epoch(partition).await? } else { current };
     let state = persist(partition, read.clone()).await?;
     let Some(epoch) = state.written_in(previous, current, partition.offsets()?.log_end) else {
@@ -129,7 +129,8 @@ async fn persist<O: StateOperation>(
     }
 }
 
-/// Where a group begins that has no start offset. With no record as young as `by_duration` asks, that is the end.
+/// Resolves `share.auto.offset.reset` for a group without a start offset. If no record is recent enough for `by_duration`, the result
+/// is the log end.
 async fn resolve_start(partition: &LeaderSharePartition, reset: OffsetReset) -> Result<Offset, ErrorCode> {
     let offsets = partition.offsets()?;
     match reset {

@@ -57,9 +57,9 @@ pub(crate) struct ShareContext {
     decoded: DecodedBatches,
     pub(crate) coordinators: Arc<ShareCoordinators>,
     pub(crate) metrics: ShareMetrics,
-    /// For share coordinators. Responses come in order, so a slow dead-letter topic must not share their connections.
+    /// Sends requests to share coordinators. Responses arrive in order, so a slow dead-letter topic must not share these connections.
     state_sender: InterBrokerSender,
-    /// For the leaders of other partitions.
+    /// Sends requests to the leaders of partitions on other brokers.
     leader_sender: InterBrokerSender,
 }
 

@@ -1,6 +1,6 @@
 //! One share partition at its leader: the machine under a short lock, and the requests that wait for it.
 //!
-//! Requests step the machine on their own cores. What takes time is left to the partition's task (`driver.rs`).
+//! Requests update the state machine on their own cores. Slow work is left to the partition's task (`driver.rs`).
 //!
 //! Waiting fetches form a queue. A step that leaves something to acquire wakes only the first; that one wakes the next after it has
 //! acquired, or when it ends. So an acknowledgement costs the same with one consumer and with hundreds.
@@ -38,7 +38,8 @@ struct State {
     /// Members that have fetched and whose sessions are open.
     members: BTreeSet<Arc<str>>,
     fetches: VecDeque<Arc<ParkedFetch>>,
-    /// Back-offs carried between loads: set while this partition is loading, and again after it is closed as unused.
+    /// The records' redelivery back-offs, kept across reloads of the share partition. Set while it is loading, and again after it is
+    /// closed as unused.
     kept: Option<KeptBackoffs>,
 }
 
@@ -53,7 +54,7 @@ pub(super) struct KeptBackoffs {
 enum Phase {
     Loading,
     Active(Box<Active>),
-    /// Requests get this error.
+    /// The share partition is closed, and requests fail with this error.
     Closed(ErrorCode),
 }
 
@@ -67,7 +68,7 @@ pub(super) struct Active {
     pub(super) has_unstored_count: bool,
     /// A member has joined, and nothing is acquired until the task has checked for an offset reset.
     pub(super) awaits_reset_check: bool,
-    /// In monotonic milliseconds.
+    /// The time of the last share fetch, in monotonic milliseconds.
     last_fetch_ms: Option<i64>,
     /// The pending state write and dead letters for the partition's task to start.
     pub(super) write: Option<StateWrite>,
@@ -190,14 +191,15 @@ impl LeaderSharePartition {
     pub(super) fn settings(&self) -> ShareSettings {
         let server = &self.context.server;
         let mut settings = ShareSettings::of(&server.image(), &server.config.groups().share, &self.key.group);
-        // A record that is already in the dead-letter topic gets no letter: the group would reject that one too, without end.
+        // Do not dead-letter a record that is already in the dead-letter topic: the group would reject the copy too, in an endless
+        // loop.
         if settings.dead_letters.take_if(|topic| topic.name == self.log.name.topic).is_some() {
             settings.partition.dead_letters = false;
         }
         settings
     }
 
-    /// Whether it belongs to this replica and its current leader epoch.
+    /// Whether this share partition belongs to the given replica and its current leader epoch.
     pub(super) fn serves(&self, log: &Arc<Partition>) -> bool {
         Arc::ptr_eq(&self.log, log) && log.leader_epoch() == self.leader_epoch
     }
@@ -329,7 +331,7 @@ impl LeaderSharePartition {
         pending.unwrap_or_else(|error| PendingAcknowledgement::Done(Err(error.into())))
     }
 
-    /// Puts a fetch into the queue, unless it is there.
+    /// Adds a fetch to the partition's wait queue, unless it is already queued.
     pub(super) fn park(&self, fetch: &Arc<ParkedFetch>) {
         let mut state = lock(&self.state);
         if !state.fetches.iter().any(|parked| Arc::ptr_eq(parked, fetch)) {
@@ -345,7 +347,7 @@ impl LeaderSharePartition {
         state.wake_first_fetch();
     }
 
-    /// `None` unless the partition is loaded.
+    /// The share partition's statistics; `None` unless it is loaded.
     pub(crate) fn stats(&self) -> Option<PartitionStats> {
         match &lock(&self.state).phase {
             Phase::Active(active) => Some(active.machine.stats()),

@@ -59,7 +59,8 @@ pub(crate) trait StateOperation:
     fn output(response: <Self::Request as Request>::Response) -> Result<Self::Output, ErrorCode>;
 }
 
-/// All five requests name a group and have a list of topics with partitions; ours have one of each.
+/// Defines the five share state operations. Each request names a group and lists topics with partitions; this broker sends one
+/// partition per request.
 macro_rules! state_operations {
     ($($operation:ty => $output:ty = $without_state:expr, $module:ident::{$request:ident, $topic:ident},
         |$it:ident| {$($field:ident: $value:expr),*}, |$result:ident| $read:expr;)*) => {
@@ -160,7 +161,7 @@ impl ShareContext {
         let index = self.coordinators.partition_for(&key.to_string());
         let Some((topic_id, index)) = topic_id.zip(index) else {
             let topic = self.coordinators.service.topic();
-            // A failure is logged there, and the next attempt repeats the creation.
+            // `ensure` logs a failure, and the next attempt tries to create the topic again.
             let _ = topic.ensure(&self.partitions, &self.server.quorum, &self.server.runtime).await;
             return Err(ErrorCode::CoordinatorNotAvailable);
         };
@@ -199,7 +200,8 @@ impl ShareContext {
         }
     }
 
-    /// For a broker whose user has only CLUSTER_ACTION, which ListOffsets does not accept: the end of the current leader epoch.
+    /// The end offset of the current leader epoch. Used if the broker's principal has only CLUSTER_ACTION, which ListOffsets does not
+    /// accept.
     async fn log_end_offset(
         &self,
         leader: RemoteBroker,

@@ -17,7 +17,7 @@ const DEFAULT_MAX_BACKOFF_MS: i64 = 60_000;
 pub(super) enum OffsetReset {
     Earliest,
     Latest,
-    /// Milliseconds before now.
+    /// Starts at the timestamp that is this many milliseconds in the past.
     ByDuration(i64),
 }
 

@@ -6,7 +6,7 @@ use headwater_tls::Validity;
 
 const HOUR_MS: i64 = 3_600_000;
 const DAY_MS: i64 = 24 * HOUR_MS;
-/// Warnings begin this long before the end, or at the last quarter of a shorter lifetime.
+/// Warnings begin this long before a certificate expires, or in the last quarter of a shorter lifetime.
 const NOTICE_MS: i64 = 30 * DAY_MS;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -16,7 +16,7 @@ enum Stage {
     Expired,
 }
 
-/// When each listener or link was last warned of.
+/// The last certificate expiry warning for each listener or outgoing connection.
 #[derive(Default)]
 pub(super) struct ExpiryWarnings(BTreeMap<String, (Validity, Stage, i64)>);
 

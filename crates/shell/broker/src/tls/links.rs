@@ -17,9 +17,9 @@ use super::contents;
 /// The security settings for outgoing connections.
 #[derive(Clone, Debug, Default)]
 pub struct Links {
-    /// To the other brokers.
+    /// The security settings for connections to other brokers.
     pub brokers: LinkSecurity,
-    /// To the controllers.
+    /// The security settings for connections to controllers.
     pub controllers: LinkSecurity,
 }
 

@@ -34,7 +34,7 @@ pub(crate) struct Tls {
 }
 
 impl Tls {
-    /// Whether this was built from the given settings and file contents.
+    /// Whether this TLS configuration was built from the given settings and file contents.
     pub(crate) fn is_made_of(&self, encryption: &ListenerEncryption, files: u64) -> bool {
         *self.made_of == *encryption && self.files == files
     }

@@ -15,7 +15,7 @@ pub(super) struct Ends<'a> {
 }
 
 /// # Errors
-/// Which handshake fails, and why.
+/// Tests TLS handshakes with the current and the new certificates. The error says which handshake fails, and why.
 pub(super) fn check(runtime: &Runtime, current: &Ends<'_>, next: &Ends<'_>) -> Result<(), String> {
     let connect = |client: &Ends<'_>, server: &Ends<'_>| {
         // Each node has its own host name.

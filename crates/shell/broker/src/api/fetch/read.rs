@@ -15,7 +15,7 @@ use crate::machine::fetch_session::{PartitionKey, Wanted};
 pub(super) struct Reads {
     /// One result per requested partition.
     pub(super) partitions: Vec<PartitionRead>,
-    /// Bytes of records altogether.
+    /// The total size of the records read, in bytes.
     pub(super) bytes: u64,
     /// The readable bytes, whether or not they fit this response, capped per partition at `partition_max_bytes`.
     pub(super) available: u64,

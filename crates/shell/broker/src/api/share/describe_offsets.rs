@@ -113,7 +113,7 @@ async fn describe_partition(
     if start_offset >= Offset::ZERO && finished >= 0 {
         described.lag = (shares.end_offset(topic, id).await?.0 - start_offset.0 - finished).max(0);
     } else if start_offset == Offset::ZERO {
-        // The first fetch found the partition empty. Kafka describes no start offset until there is a record.
+        // The group's first fetch found the partition empty. Kafka reports no start offset until the partition has a record.
         match shares.end_offset(topic, id).await? {
             Offset::ZERO => described.start_offset = Offset::NONE.0,
             end => described.lag = end.0,

@@ -45,7 +45,8 @@ pub(super) async fn initialize_subscribed(
         })
     });
     let mut errors = errors_of(&partitions, join_all(calls).await);
-    // A new topic fails as a whole. Otherwise the retry would take its remaining partitions for added ones.
+    // If one partition of a new topic fails, all of them fail. Otherwise the retry would treat the rest as partitions added to a known
+    // topic.
     for (&topic, indexes) in partitions.iter().filter(|(topic, _)| !known.contains_key(*topic)) {
         if let Some(error) = indexes.iter().find_map(|index| errors.get(&(topic, *index)).copied()) {
             errors.extend(indexes.iter().map(|index| ((topic, *index), error)));
@@ -103,7 +104,7 @@ async fn record_initialization(
     if let Err(error) =
         broker.groups.ask(StateInitialized { group: group.to_owned(), succeeded, failed }).await
     {
-        // The group still lists them as initializing, so a heartbeat will initialize them again.
+        // The group still lists these partitions as initializing, so a heartbeat will initialize them again.
         errors.extend(each(partitions).map(|partition| (partition, error)));
     }
     errors

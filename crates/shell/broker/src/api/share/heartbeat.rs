@@ -29,7 +29,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     };
     let (broker, group) = (Arc::clone(request.broker), message.group_id.clone());
     let decided = broker.groups.ask(ShareGroupHeartbeat { request: message, caller });
-    // A task of its own, so that the initialization also runs if the connection closes before the response.
+    // Use a separate task, so that the share state is initialized even if the connection closes before the response.
     let (sender, response) = oneshot::channel();
     request.broker.runtime.spawn_detached("share group heartbeat", async move {
         let (response, initialization) = match decided.await {

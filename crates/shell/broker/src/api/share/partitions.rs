@@ -1,4 +1,4 @@
-//! What ShareFetch and ShareAcknowledge have in common: the session's key, acknowledgements, and the leader hints of KIP-951.
+//! Code shared by ShareFetch and ShareAcknowledge: the session key, acknowledgements, and the leader hints of KIP-951.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

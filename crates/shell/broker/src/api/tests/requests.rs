@@ -61,7 +61,7 @@ pub(super) use message;
 pub(super) struct Named {
     pub topic: &'static str,
     pub topic_id: Uuid,
-    /// Also the transactional id.
+    /// The group id, also used as the transactional id.
     pub group: &'static str,
 }
 

@@ -27,9 +27,9 @@ const NODE: &str = include_str!("../../../testdata/tls/node.pem");
 const AUTHORITY: &str = include_str!("../../../testdata/tls/authority.pem");
 /// `O=Example, Inc.,CN=alice`, signed by the CA.
 const ALICE: &str = include_str!("../../../testdata/tls/alice.pem");
-/// Signed by the CA, but expired.
+/// A certificate that is signed by the CA but has expired.
 const EXPIRED: &str = include_str!("../../../testdata/tls/expired.pem");
-/// Claims to be alice, but is not signed by the CA.
+/// A certificate for alice that is not signed by the CA.
 const MALLORY: &str = include_str!("../../../testdata/tls/mallory.pem");
 
 /// A client of a listener with TLS, and the node's end of the connection.

@@ -142,8 +142,8 @@ impl<S: CoordinatorService> Loading<'_, S> {
         load(partition, self.service.load_buffer_bytes(), state).await
     }
 
-    /// Moves the keys. Retries temporary failures such as a full disk, because the partner would serve the groups without their
-    /// offsets.
+    /// Moves misplaced groups or transactional ids to their correct partition. Retries temporary failures such as a full disk, because
+    /// that partition would otherwise serve the groups without their offsets.
     async fn hand_over(
         &mut self,
         keys: &BTreeSet<Arc<str>>,
@@ -162,7 +162,8 @@ impl<S: CoordinatorService> Loading<'_, S> {
             let moved = match self.read(other, none()).await {
                 Ok(theirs) => self.copy_and_delete(keys, &ours, &theirs, other).await,
                 Err(LoadError::Resigned) => Err(ErrorCode::NotLeaderOrFollower),
-                // The partner cannot be loaded, so it does not serve the keys either. They stay here until it is repaired.
+                // The target partition cannot be loaded, so it does not serve the misplaced keys either. They stay here until it is
+                // repaired.
                 Err(LoadError::Failed(_)) => break,
             };
             let Err(error) = moved else {

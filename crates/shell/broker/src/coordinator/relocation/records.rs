@@ -1,4 +1,4 @@
-//! The records of some keys that a compaction would keep, and what has to be written to move them.
+//! Collects the latest records of misplaced groups or transactional ids, and computes the writes that move them to another partition.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -22,7 +22,7 @@ use crate::broker::Broker;
 use crate::coordinator::{OFFSETS_TOPIC, TRANSACTIONS_TOPIC};
 
 const PARTITIONS: i32 = 3;
-/// One moves from partition 2 to 0, and the other the opposite way.
+/// Two group ids: relocation moves one from partition 2 to 0, and the other from 0 to 2.
 const GROUPS: [&str; 2] = ["orders", "orderq"];
 const PRODUCER: ProducerId = ProducerId(7);
 

@@ -18,7 +18,7 @@ pub struct Head {
     pub token: String,
     /// Whether the client supports chunked encoding.
     pub chunks: bool,
-    /// False for HEAD.
+    /// Whether the response needs a body; false for a HEAD request.
     pub wants_body: bool,
 }
 
@@ -35,7 +35,7 @@ impl Refusal {
     const VERSION: Refusal = Refusal("505 HTTP Version Not Supported", "only HTTP/1.1 and HTTP/1.0\n");
 }
 
-/// Reads a head.
+/// Reads the HTTP request line and headers.
 ///
 /// # Errors
 /// Stream errors, including EOF before the head is complete.

@@ -1,4 +1,4 @@
-//! The backlog and the omissions of the audit log.
+//! Metrics for the audit log's queued and omitted events.
 
 use super::text::{Kind, Text};
 use crate::broker::Broker;

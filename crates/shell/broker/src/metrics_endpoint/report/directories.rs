@@ -1,4 +1,4 @@
-//! Log directories: online or not, how full, how fast their syncs.
+//! Log directory metrics: online state, disk usage and sync latency.
 
 use std::path::Path;
 

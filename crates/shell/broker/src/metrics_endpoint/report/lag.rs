@@ -66,7 +66,7 @@ pub(super) async fn write<S: Sink>(out: &mut Out<'_, S>, broker: &Broker) -> io:
     Ok(())
 }
 
-/// `None` for a partition that this node does not lead.
+/// The lag of a committed offset; `None` for a partition that this node does not lead.
 fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
     let (_, topic, index, committed) = &of;
     let name = TopicPartition { topic: topic.to_string(), partition: PartitionIndex(*index) };

@@ -30,7 +30,7 @@ const PIECE_BYTES: usize = 32 * 1024;
 /// The sources of the metrics.
 #[derive(Clone)]
 pub struct Observed {
-    /// Requests, partitions, metadata.
+    /// The source of request, partition and metadata metrics.
     pub broker: Arc<Broker>,
     /// Log directories.
     pub data: Arc<DataDirectories>,

@@ -1,4 +1,4 @@
-//! Requests by API: how many, how long, which errors.
+//! Request metrics per API: counts, latencies and errors.
 
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::api::ApiKey;

@@ -16,11 +16,11 @@ struct Row {
     labels: [String; 3],
     start_offset: Offset,
     lag: i64,
-    /// `None` while the group has no consumer here.
+    /// The share partition's statistics; `None` while the group has no consumer on this broker.
     stats: Option<PartitionStats>,
 }
 
-/// The name after `headwater_share_partition_`, the kind, the help, and the value of a sample.
+/// A metric family: its name after `headwater_share_partition_`, type, help text and value function.
 type Family = (&'static str, Kind, &'static str, fn(&Row) -> Option<i64>);
 
 #[rustfmt::skip]

@@ -15,7 +15,7 @@ const LOOK_AT_ONCE: usize = 512;
 
 /// A snapshot of all topics on this node.
 pub struct Seen {
-    /// Sorted by name.
+    /// The topics, sorted by name.
     pub topics: Vec<SeenTopic>,
     /// Counts of all topics, those that are gone included.
     pub all: Counts,
@@ -74,7 +74,7 @@ impl SeenTopic {
     }
 }
 
-/// A family of counts by topic.
+/// A metric family with one counter per topic.
 struct ByTopic {
     name: &'static str,
     help: &'static str,
@@ -124,7 +124,7 @@ const BY_TOPIC: &[ByTopic] = &[
     },
 ];
 
-/// A family of numbers by partition.
+/// A metric family with one value per partition.
 struct ByPartition {
     name: &'static str,
     help: &'static str,

@@ -23,7 +23,7 @@ const LATE_AFTER_MS: i64 = 5 * 60_000;
 struct Oldest {
     partition: TopicPartition,
     producer_id: ProducerId,
-    /// Empty where no coordinator here knows the producer.
+    /// The transactional id; empty if no coordinator on this broker knows the producer.
     transactional_id: String,
     age_ms: i64,
 }

@@ -12,7 +12,8 @@ use headwater_base::properties;
 use headwater_log::disk::{Disk, read_whole, replace_whole};
 use headwater_runtime::{ListenOptions, Listener, Runtime};
 
-/// Holds a line for each listener: `CONTROLLER=41234`. Where it is missing or damaged the next start chooses anew.
+/// The file with the controller listeners' ports, one per line: `CONTROLLER=41234`. If it is missing or damaged, the next start chooses
+/// new ports.
 pub const FILE: &str = ".headwater_controller_port";
 /// The read limit, larger than any valid file.
 const MAX_BYTES: u64 = 64 << 10;

@@ -35,7 +35,7 @@ use accept::{Acceptors, Tasks};
 
 /// Threads that bring cold ranges of logs into the page cache.
 const COLD_READ_THREADS: usize = 4;
-/// Cold reads that may wait for such a thread.
+/// The maximum number of queued reads of uncached log ranges.
 const COLD_READ_QUEUE: usize = 4_096;
 
 /// Options that the embedding program sets, in addition to the node's configuration.
@@ -98,7 +98,7 @@ pub async fn start_with(
         listeners.into_iter().partition(|(bound, _)| bound.scope == Scope::Controller);
     let mut tasks =
         Tasks(shared.logins.start(runtime, &config, &shared.quorum).await.map_err(NodeError::Certificate)?);
-    // Before the quorum is reached, since an expired certificate may be what keeps the node from it.
+    // Start certificate renewal before connecting to the quorum, because an expired certificate may prevent that connection.
     tasks.0.extend(renew_certificates(&shared, &bound, &metrics.endpoint));
     let mut of_controller = Tasks(acceptors.accept(&Server::Controller(Arc::clone(&shared)), of_controller));
     if config.roles.controller {

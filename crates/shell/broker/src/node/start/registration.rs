@@ -28,7 +28,7 @@ use crate::silent_brokers;
 const ASK_AGAIN: Duration = Duration::from_millis(50);
 /// The retry delay after a temporary rejection, such as while the previous process's session is still active.
 const REGISTER_AGAIN: Duration = Duration::from_millis(500);
-/// Lost replicas in one request. The controller writes a record for each.
+/// The maximum number of lost replicas reported in one request. The controller writes a record for each.
 const LOST_PER_REQUEST: usize = 2_000;
 /// How long a single node waits for its own metadata to show it as unfenced.
 const IMAGE_WAIT: Duration = Duration::from_secs(10);

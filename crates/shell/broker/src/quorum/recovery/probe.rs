@@ -22,11 +22,11 @@ const MAX_RESPONSE_BYTES: usize = 1 << 20;
 /// The result of probing an address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Reply {
-    /// Nothing, another cluster, or a node without the voter's data.
+    /// The address has no process, a node of another cluster, or a node without the voter's data.
     Absent,
-    /// The controller.
+    /// The expected controller responded, with its epoch and leader.
     Present { epoch: LeaderEpoch, leader: NodeId },
-    /// Something that rejects this node's TLS or SASL settings, or is no controller. It may be the voter.
+    /// The peer rejects this node's TLS or SASL settings, or is not a controller. It may still be the voter.
     Unclear(String),
 }
 

@@ -2,8 +2,8 @@
 //!
 //! v2 the acquire mode `record_limit` (KIP-1206); renewals, which fetch nothing (KIP-1222).
 //!
-//! The two halves run side by side, and each partition has an error code for each. The response waits for both. A fetch that finds
-//! nothing is woken by an append, by an expired lock or back-off, and, unlike in Kafka, by a release.
+//! Acknowledging and fetching run concurrently, and each partition has an error code for each. The response waits for both. A fetch
+//! that finds no records is woken by an append, by an expired lock or back-off, and, unlike in Kafka, by a release.
 
 mod response;
 
@@ -30,7 +30,7 @@ pub const ROW: Row = Row { key: ApiKey::ShareFetch, decides: ApiHandler::Broker(
 /// One partition of the session.
 struct Source {
     id: TopicIdPartition,
-    /// `None` if the request failed for it before it was read.
+    /// The share partition; `None` if the request failed for this partition before any read.
     partition: Option<Arc<LeaderSharePartition>>,
     outcome: Result<Option<Delivery>, ErrorCode>,
 }
@@ -157,7 +157,7 @@ fn advance_session(
 }
 
 impl ShareFetch {
-    /// Acquires until it has records, every partition has failed, or the time is over.
+    /// Tries to acquire records until some are acquired, every partition has failed, or `max_wait` has passed.
     async fn wait(mut self, max_wait: Duration) -> Self {
         let runtime = self.broker.runtime.clone();
         let deadline = runtime.now() + max_wait;
@@ -187,7 +187,7 @@ impl ShareFetch {
         }
     }
 
-    /// One pass over the partitions. `fetch.min.bytes` does not hold for the last one.
+    /// Tries once to acquire records from each partition. The last attempt ignores `fetch.min.bytes`.
     fn try_acquire(&mut self, mode: ReadMode, is_last: bool) -> Result<(), NotCached> {
         let (request, max_bytes) = (self.acquire.clone(), self.max_bytes);
         let mut demand = Demand { request, max_bytes, min_one_batch: true, mode, parked: &self.parked };
@@ -206,7 +206,8 @@ impl ShareFetch {
             let Some(partition) = &source.partition else { continue };
             source.outcome = match partition.acquire(&demand) {
                 Ok(outcome) => outcome,
-                // The response has records already. The session rotates, so this partition will be the first in turn.
+                // Skip the uncached partition, because the response already has records. The session rotates its partitions, so a later
+                // fetch reads this one first.
                 Err(NotCached) if !demand.min_one_batch => continue,
                 Err(NotCached) => return Err(NotCached),
             };
@@ -222,7 +223,7 @@ impl ShareFetch {
         Ok(())
     }
 
-    /// Leaves the queues of all partitions, once.
+    /// Removes this fetch from the wait queues of its partitions, if it is still waiting.
     fn unpark(&mut self) {
         if std::mem::take(&mut self.is_waiting) {
             self.sources.iter().filter_map(|it| it.partition.as_ref()).for_each(|it| it.unpark(&self.parked));
@@ -230,7 +231,7 @@ impl ShareFetch {
     }
 }
 
-/// A connection that closes drops its waiting fetch, which must not take the wake-up of another one with it.
+/// A closing connection drops its waiting fetch, which must pass any wake-up on to the next waiting fetch.
 impl Drop for ShareFetch {
     fn drop(&mut self) {
         self.unpark();
