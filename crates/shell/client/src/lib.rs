@@ -64,7 +64,7 @@ pub mod admin;
 pub mod config;
 pub mod consumer;
 mod error;
-// Public only because it was released; programs do not need it.
+// The `machine` module is public only because an earlier release exported it; applications do not need it.
 #[doc(hidden)]
 pub mod machine;
 mod net;

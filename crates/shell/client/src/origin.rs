@@ -18,7 +18,7 @@ impl TopicOrigins {
     /// The name of the topic setting.
     pub const SETTING: &str = "headwater.copy.origin";
 
-    /// Parses the setting. An invalid value names no origin.
+    /// Parses `headwater.copy.origin`. An invalid value yields no origin topics.
     #[must_use]
     pub fn parse(text: &str) -> Self {
         let origin = |text: &str| {

@@ -34,7 +34,7 @@ pub enum DiscontinuityKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Discontinuity {
-    /// The partition.
+    /// The partition whose log no longer matches the position.
     pub partition: TopicPartition,
     /// The cause of the discontinuity.
     pub kind: DiscontinuityKind,

@@ -168,7 +168,7 @@ async fn modern_patterns_of_the_coordinator(world: World) -> Outcome {
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment().len() == 2).await?;
     create(&world, format!("{prefix}-b"), 3).await?;
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment().len() == 5).await?;
-    // From a pattern to names and back.
+    // Switch the subscription from a pattern to topic names and back.
     consumer.subscribe(&[format!("{prefix}-c")]).map_err(text)?;
     poll_until(&[&consumer], &mut seen, |_| consumer.assignment() == [at(&format!("{prefix}-c"), 0)]).await?;
     consumer.subscribe_re2(&format!("{prefix}-b")).map_err(text)?;

@@ -272,7 +272,7 @@ async fn shared_producer_of_many_threads(world: World) -> Outcome {
             let mut outcome = Ok(());
             for number in 0..500 {
                 let record = Record::new(&topic, format!("{word}{number:03}"));
-                // One in a hundred is waited for.
+                // Wait for the acknowledgement of every hundredth record.
                 let sent = match number % 100 {
                     0 => producer.send(record).await.map(|_| ()),
                     _ => producer.enqueue(record).await.map(drop),

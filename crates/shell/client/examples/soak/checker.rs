@@ -19,9 +19,9 @@ pub struct Name {
 pub enum SendOutcome {
     /// No result, or an unknown outcome.
     Unknown,
-    /// Written, at this offset where it is known.
+    /// The record was acknowledged, with its offset if known.
     Acknowledged(Option<i64>),
-    /// Certainly not written.
+    /// The record was definitely not written.
     Refused,
 }
 

@@ -37,7 +37,7 @@ use crate::net::together::together;
 /// A change of a feature's level.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FeatureUpdate {
-    /// The feature.
+    /// The name of the feature.
     pub feature: String,
     /// The new level; 0 disables the feature.
     pub level: i16,
@@ -75,7 +75,7 @@ impl Admin {
                 let link = self.cluster.route(&Target::Any, deadline).await?;
                 let known = link.ready().await?.offered(ApiKey::DescribeCluster).is_some();
                 if !known && !include_fenced_brokers && !self.cluster.config().controllers {
-                    // Brokers before Kafka 2.8.
+                    // Brokers before Kafka 2.8 lack DescribeCluster, so use a Metadata request.
                     return self.cluster.refresh(&Topics::None, false, deadline).await.map(of_metadata);
                 }
                 let request = DescribeClusterRequest { include_fenced_brokers, ..Default::default() };

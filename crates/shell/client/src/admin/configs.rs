@@ -20,7 +20,7 @@ use crate::net::routing::Target;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(i8)]
 pub enum ResourceType {
-    /// A topic.
+    /// A topic's configuration.
     Topic = 2,
     /// A broker, or with the empty name all brokers.
     Broker = 4,
@@ -28,7 +28,7 @@ pub enum ResourceType {
     BrokerLogger = 8,
     /// A subscription to client metrics.
     ClientMetrics = 16,
-    /// A group.
+    /// A group's configuration.
     Group = 32,
 }
 

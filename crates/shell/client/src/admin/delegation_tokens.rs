@@ -29,15 +29,15 @@ pub struct DelegationToken {
     pub hmac: Vec<u8>,
     /// The principal that a client with this token acts as.
     pub owner: Principal,
-    /// The principal that created it.
+    /// The principal that created the token.
     pub requester: Principal,
-    /// Other principals that may renew it.
+    /// Other principals that may renew the token.
     pub renewers: Vec<Principal>,
-    /// When it was created.
+    /// When the token was created.
     pub issued_ms: i64,
-    /// When it expires unless it is renewed.
+    /// When the token expires unless it is renewed.
     pub expiry_ms: i64,
-    /// The latest time to which it can be renewed.
+    /// The latest time to which the token can be renewed.
     pub max_ms: i64,
 }
 

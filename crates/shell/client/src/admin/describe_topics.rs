@@ -41,7 +41,7 @@ pub struct TopicDescription {
 /// The description of a partition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PartitionDescription {
-    /// Index inside the topic.
+    /// The partition index.
     pub index: i32,
     /// Node id of the leader, if there is one.
     pub leader: Option<i32>,

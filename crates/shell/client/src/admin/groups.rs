@@ -50,7 +50,7 @@ impl GroupDescription {
         }
     }
 
-    /// Whether it has no members, so that its offsets may be reset.
+    /// Whether the group has no members, so that its offsets may be reset.
     #[must_use]
     pub fn is_inactive(&self) -> bool {
         matches!(self.state(), "Empty" | "Dead")

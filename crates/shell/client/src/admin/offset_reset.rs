@@ -14,17 +14,17 @@ type Offsets = BTreeMap<TopicPartition, i64>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum OffsetReset {
-    /// To the start of the log.
+    /// Resets to the log start offset.
     Earliest,
-    /// To the end of the log.
+    /// Resets to the log end offset.
     Latest,
-    /// To this offset.
+    /// Resets to the given offset.
     Offset(i64),
-    /// From the committed offset by this distance, which may be negative.
+    /// Shifts the committed offset by this amount, which may be negative.
     ShiftBy(i64),
-    /// To the first record at or after this time, in milliseconds since 1970; to the end if there is none.
+    /// Resets to the first record at or after this time, in milliseconds since 1970, or to the log end if there is none.
     Timestamp(i64),
-    /// To the committed offset as it is; to the end if there is none.
+    /// Keeps the committed offset, or resets to the log end if there is none.
     Current,
 }
 
@@ -34,7 +34,7 @@ pub enum OffsetReset {
 pub struct OffsetResetPlan {
     /// The new offset of each partition.
     pub offsets: BTreeMap<TopicPartition, i64>,
-    /// The partitions that go to their end because they have no record at or after the timestamp.
+    /// The partitions that are reset to their log end because they have no record at or after the timestamp.
     pub without_record: Vec<TopicPartition>,
 }
 

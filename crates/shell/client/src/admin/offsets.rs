@@ -70,7 +70,7 @@ pub enum IsolationLevel {
     ReadCommitted,
 }
 
-/// An offset that was found.
+/// The result of a ListOffsets lookup for one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ListedOffset {
     /// The offset; −1 if no record has the requested timestamp or a later one.

@@ -21,7 +21,7 @@ use crate::net::spread::by_topic;
 pub enum ElectionType {
     /// Elects the first replica of the assignment.
     Preferred = 0,
-    /// Any replica when none in sync is left; records may be lost.
+    /// Elects any replica if no in-sync replica is left; records may be lost.
     Unclean = 1,
 }
 

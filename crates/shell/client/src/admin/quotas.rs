@@ -18,11 +18,11 @@ use crate::net::routing::Target;
 /// The type of a quota entity's component (`ClientQuotaEntity`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum QuotaEntityType {
-    /// A user.
+    /// The quota applies to a user.
     User,
-    /// A client id.
+    /// The quota applies to a client id.
     ClientId,
-    /// An address.
+    /// The quota applies to an IP address.
     Ip,
 }
 
@@ -47,7 +47,7 @@ pub type QuotaChanges = Vec<(String, Option<f64>)>;
 /// A filter on one component of an entity (`ClientQuotaFilterComponent`).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum QuotaMatch {
-    /// Matches this name.
+    /// Matches the quota entity with this name.
     Name(String),
     /// Matches the default entity.
     Default,

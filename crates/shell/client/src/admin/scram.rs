@@ -35,7 +35,7 @@ pub struct ScramCredentialInfo {
 pub struct ScramAlteration {
     user: String,
     mechanism: SaslMechanism,
-    /// `None` deletes the credential.
+    /// The new password; `None` deletes the credential.
     password: Option<Secret>,
     iterations: i32,
 }

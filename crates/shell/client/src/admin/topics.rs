@@ -63,7 +63,7 @@ impl NewTopic {
 /// An increase of a topic's partition count.
 #[derive(Clone, Debug, Default)]
 pub struct NewPartitions {
-    /// The topic.
+    /// The name of the topic to add partitions to.
     pub topic: String,
     /// Number of partitions, old and new ones.
     pub total: i32,
@@ -71,7 +71,7 @@ pub struct NewPartitions {
     pub assignments: Option<Vec<Vec<i32>>>,
 }
 
-/// A topic in a list.
+/// One entry in the list of a cluster's topics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicListing {
     /// The topic name.
@@ -145,7 +145,7 @@ impl Admin {
         topic_names: Vec<String>,
     ) -> Result<Vec<DeletableTopicResult>> {
         let by_id = topic_names.is_empty();
-        // Versions before 6 name the topics in another field.
+        // DeleteTopics before version 6 has the topic names in a different field.
         let deadline = self.api_deadline();
         let response = self
             .controlled("deleteTopics", deadline, async |link, timeout_ms| {

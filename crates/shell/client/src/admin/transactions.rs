@@ -89,7 +89,7 @@ pub struct TransactionFilter {
     pub transactional_id_pattern: Option<String>,
 }
 
-/// A transactional id in a list.
+/// One entry of a ListTransactions result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TransactionListing {
@@ -145,7 +145,7 @@ impl AbortTransaction {
             producer_id: producer.producer_id,
             // Only the DescribeProducers response has a 32-bit producer epoch.
             producer_epoch: i16::try_from(producer.producer_epoch).unwrap_or(-1),
-            // −1 before the first marker, and no coordinator's epoch is below 0.
+            // The coordinator epoch is −1 before the first marker. Use 0 then, because no coordinator has a lower epoch.
             coordinator_epoch: producer.coordinator_epoch.max(0),
         }
     }

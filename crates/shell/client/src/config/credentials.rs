@@ -33,7 +33,7 @@ enum CredentialKind {
 pub struct RenewableToken(Arc<Mutex<SaslCredentials>>);
 
 impl RenewableToken {
-    /// Holds the first token.
+    /// Creates a renewable bearer token with its initial value.
     ///
     /// # Errors
     /// The text is not a bearer token.
@@ -133,7 +133,7 @@ impl Credentials {
             (CredentialKind::DelegationToken { .. }, _) => {
                 Err(unfit("a delegation token", "SCRAM-SHA-256 or SCRAM-SHA-512"))
             }
-            // The message separates its fields with control characters, so a token must not contain any.
+            // An OAUTHBEARER message separates its fields with control characters, so a token must not contain any.
             (CredentialKind::Bearer(token), Some(OAuthBearer)) if is_bearer_token(&token.0) => {
                 Ok(SaslCredentials::Bearer { token: token.clone(), extensions: BTreeMap::new() })
             }

@@ -25,7 +25,7 @@ const MAX_FILE_BYTES: u64 = 16 << 20;
 enum Provider {
     File(AllowedPaths),
     Directory(AllowedPaths),
-    /// Holds the pattern of allowed variable names.
+    /// The environment variable provider, with the pattern of allowed variable names.
     Environment(Regex),
 }
 

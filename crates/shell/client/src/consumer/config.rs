@@ -10,11 +10,11 @@ use crate::machine::assignor::Assignor;
 /// Where to start without a committed offset, or when the position is out of range (`auto.offset.reset`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetPolicy {
-    /// At the log start offset.
+    /// Resets to the log start offset.
     Earliest,
-    /// After the last record.
+    /// Resets to the offset after the last record.
     Latest,
-    /// At the first record that is not older than this, in milliseconds (KIP-1106).
+    /// Resets to the first record that is at most this many milliseconds old (KIP-1106).
     ByDuration(u64),
     /// Fail with an error instead of resetting.
     None,
@@ -165,7 +165,7 @@ fn assignors(names: &[String]) -> Result<Vec<Assignor>> {
     names.iter().map(one).collect()
 }
 
-/// `AutoOffsetResetStrategy.fromString`.
+/// Parses `auto.offset.reset` (`AutoOffsetResetStrategy.fromString`).
 fn reset(text: &str) -> Result<ResetPolicy> {
     let by_duration = || {
         let nanoseconds = iso_duration::nanoseconds(text.strip_prefix("by_duration:")?)?;

@@ -27,7 +27,7 @@ impl From<LogPosition> for CommittedOffset {
     }
 }
 
-/// With any other metadata, the topic id is unknown.
+/// The topic id is unknown unless the committed offset's metadata contains it in this client's format.
 impl From<&CommittedOffset> for LogPosition {
     fn from(committed: &CommittedOffset) -> LogPosition {
         let topic_id = committed.metadata.strip_prefix(TOPIC_ID_PREFIX).and_then(|id| id.parse().ok());
@@ -126,7 +126,7 @@ impl Assigned {
 }
 
 impl Core {
-    /// Checks the suspect positions. Returns whether there were any.
+    /// Checks the positions that may no longer match the leader's log. Returns whether there were any.
     pub(super) async fn check_suspects(&self) -> bool {
         let mut versions = Vec::new();
         let mut positions = Vec::new();
@@ -186,7 +186,7 @@ impl Core {
         origins.collect()
     }
 
-    /// The results are in the order of `positions`.
+    /// Compares positions with their partitions' logs. The results are in the order of `positions`.
     async fn check_positions(
         &self,
         positions: Vec<(TopicPartition, LogPosition)>,

@@ -32,9 +32,9 @@ impl Part {
 /// A record, borrowed from its batch.
 #[derive(Clone, Copy, Debug)]
 pub struct ConsumedRecord<'a> {
-    /// The topic.
+    /// The topic that the record was read from.
     pub topic: &'a str,
-    /// The partition.
+    /// The partition that the record was read from.
     pub partition: i32,
     pub(super) located: &'a StoredRecord,
 }
@@ -42,19 +42,19 @@ pub struct ConsumedRecord<'a> {
 /// A record that owns its data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OwnedRecord {
-    /// The topic.
+    /// The topic that the record was read from.
     pub topic: String,
-    /// The partition.
+    /// The partition that the record was read from.
     pub partition: i32,
-    /// The offset.
+    /// The record's offset.
     pub offset: i64,
-    /// Epoch of the leader that wrote it, −1 when unknown.
+    /// The epoch of the leader that wrote the record; −1 if unknown.
     pub leader_epoch: i32,
-    /// Milliseconds since 1970, −1 for none.
+    /// The record's timestamp in milliseconds since 1970; −1 if it has none.
     pub timestamp: i64,
     /// Whether the timestamp is the broker's (`LogAppendTime`).
     pub log_append_time: bool,
-    /// The key.
+    /// The record's key.
     pub key: Option<Vec<u8>>,
     /// The value; `None` is a tombstone in a compacted topic.
     pub value: Option<Vec<u8>>,
@@ -63,7 +63,7 @@ pub struct OwnedRecord {
 }
 
 impl Batch {
-    /// The records.
+    /// Iterates over the batch's records.
     pub fn records(&self) -> impl Iterator<Item = ConsumedRecord<'_>> {
         self.parts.iter().flat_map(Part::records)
     }
@@ -118,19 +118,19 @@ impl<'a> ConsumedRecord<'a> {
         TopicPartition { topic: self.topic.to_owned(), partition: PartitionIndex(self.partition) }
     }
 
-    /// The offset.
+    /// The record's offset.
     #[must_use]
     pub fn offset(&self) -> i64 {
         self.located.offset
     }
 
-    /// Epoch of the leader that wrote it, −1 when unknown.
+    /// The epoch of the leader that wrote the record; −1 if unknown.
     #[must_use]
     pub fn leader_epoch(&self) -> i32 {
         self.located.leader_epoch
     }
 
-    /// Milliseconds since 1970, −1 for none.
+    /// The record's timestamp in milliseconds since 1970; −1 if it has none.
     #[must_use]
     pub fn timestamp(&self) -> i64 {
         self.located.timestamp
@@ -142,13 +142,13 @@ impl<'a> ConsumedRecord<'a> {
         self.located.log_append_time
     }
 
-    /// The record batch that it was written in: its producer and its compression.
+    /// The header of the batch that the record was written in, including its producer and compression.
     #[must_use]
     pub fn batch_info(&self) -> &'a BatchInfo {
         &self.located.source.info
     }
 
-    /// The key.
+    /// The record's key.
     #[must_use]
     pub fn key(&self) -> Option<&'a [u8]> {
         self.located.key.clone().map(|range| &self.located.source.bytes[range])
@@ -160,7 +160,7 @@ impl<'a> ConsumedRecord<'a> {
         self.located.value.clone().map(|range| &self.located.source.bytes[range])
     }
 
-    /// Headers in their order.
+    /// The record's headers, in order.
     pub fn headers(&self) -> impl Iterator<Item = (&'a [u8], Option<&'a [u8]>)> + use<'a> {
         let located = self.located;
         let bytes = move |range: &std::ops::Range<usize>| &located.source.bytes[range.clone()];

@@ -20,7 +20,7 @@ pub(super) const AHEAD: usize = 2;
 /// The consumer's position in a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Position {
-    /// The next offset.
+    /// The next offset to read.
     pub(super) offset: i64,
     /// The leader epoch of the preceding record; −1 if unknown.
     pub(super) epoch: i32,
@@ -51,7 +51,7 @@ pub(super) enum Continuity {
 pub(super) struct Assigned {
     pub(super) topic: Arc<str>,
     pub(super) partition: i32,
-    /// `None` until the position is known.
+    /// The consumer's position in the partition; `None` until it is known.
     pub(super) position: Option<Position>,
     /// The topic that the position belongs to; zero if it is unknown.
     pub(super) topic_id: Uuid,
@@ -182,7 +182,7 @@ pub(super) struct State {
     /// Whether the program reads each partition at its own pace.
     pub(super) is_polled_by_partition: bool,
     pub(super) reports_discontinuities: bool,
-    /// While this is false, polls do not search the partitions for a discontinuity.
+    /// Whether any partition may have a log discontinuity. If false, polls skip the search for one.
     pub(super) may_have_discontinuity: bool,
 }
 

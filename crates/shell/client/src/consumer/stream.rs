@@ -65,25 +65,25 @@ impl SharedRecord {
         Arc::clone(&self.topic)
     }
 
-    /// The topic.
+    /// The topic that the record was read from.
     #[must_use]
     pub fn topic(&self) -> &str {
         &self.topic
     }
 
-    /// The partition.
+    /// The partition that the record was read from.
     #[must_use]
     pub fn partition(&self) -> i32 {
         self.partition
     }
 
-    /// The offset.
+    /// The record's offset.
     #[must_use]
     pub fn offset(&self) -> i64 {
         self.located.offset
     }
 
-    /// The key.
+    /// The record's key.
     #[must_use]
     pub fn key(&self) -> Option<&[u8]> {
         self.record().key()
@@ -95,7 +95,7 @@ impl SharedRecord {
         self.record().value()
     }
 
-    /// A copy that keeps nothing else in memory.
+    /// An owned copy of the record, which does not keep its fetch buffer in memory.
     #[must_use]
     pub fn to_owned(&self) -> OwnedRecord {
         self.record().to_owned()
@@ -153,7 +153,7 @@ impl<C: Borrow<Consumer>> RecordStream<C> {
         poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await
     }
 
-    /// The consumer it reads from.
+    /// The consumer that this stream reads from.
     pub fn consumer(&self) -> &Consumer {
         self.consumer.borrow()
     }

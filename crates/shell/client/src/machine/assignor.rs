@@ -10,11 +10,11 @@ use headwater_protocol::{Reader, Writer};
 /// A partition assignment strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Assignor {
-    /// Per topic in ranges (`RangeAssignor`, without racks).
+    /// Assigns each topic's partitions in contiguous ranges (`RangeAssignor`, without racks).
     Range,
-    /// All partitions in turn (`RoundRobinAssignor`).
+    /// Assigns all partitions to the members in turn (`RoundRobinAssignor`).
     RoundRobin,
-    /// Evenly, with as few moves as possible (`StickyAssignor`).
+    /// Assigns partitions evenly, moving as few as possible (`StickyAssignor`).
     Sticky,
     /// As `Sticky`, but a partition is revoked before it is reassigned (`CooperativeStickyAssignor`).
     CooperativeSticky,

@@ -24,7 +24,7 @@ pub struct BatchInfo {
     pub last_offset: i64,
     /// The id of an idempotent or transactional producer, otherwise -1.
     pub producer_id: i64,
-    /// That producer's epoch, otherwise -1.
+    /// The epoch of an idempotent or transactional producer, otherwise -1.
     pub producer_epoch: i16,
     /// The sequence number of the first record, otherwise -1.
     pub base_sequence: i32,
@@ -80,9 +80,9 @@ impl Buffer for Rc<Vec<u8>> {
 
 /// The record that consumers keep.
 pub(crate) type StoredRecord = RecordSpan<Arc<StoredBatch>>;
-/// The record of the released interface, which stays on one thread.
+/// The single-threaded record type, kept for compatibility with the released API.
 pub type Located = RecordSpan<Rc<Vec<u8>>>;
-/// The reader of the released interface, which stays on one thread.
+/// The single-threaded batch reader, kept for compatibility with the released API.
 pub type Fetched = BatchReader<Rc<Vec<u8>>>;
 
 /// A record as byte ranges in its source buffer.
@@ -90,7 +90,7 @@ pub type Fetched = BatchReader<Rc<Vec<u8>>>;
 pub struct RecordSpan<S> {
     /// The record's offset.
     pub offset: i64,
-    /// Epoch of the leader that wrote it, −1 when unknown.
+    /// The epoch of the leader that wrote the record; −1 if unknown.
     pub leader_epoch: i32,
     /// The timestamp in milliseconds.
     pub timestamp: i64,
@@ -205,7 +205,7 @@ impl<B: Buffer> BatchReader<B> {
         Ok(self.records.pop_front())
     }
 
-    /// Whether nothing is left.
+    /// Whether all fetched records have been taken.
     #[must_use]
     pub fn is_done(&self) -> bool {
         self.records.is_empty() && self.rest.is_empty()

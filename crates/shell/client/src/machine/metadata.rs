@@ -21,7 +21,7 @@ pub struct Broker {
 /// One partition of a topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Partition {
-    /// Index inside the topic.
+    /// The partition index.
     pub index: i32,
     /// Node id of the leader, if there is one.
     pub leader: Option<i32>,
@@ -35,7 +35,7 @@ pub struct Partition {
     pub offline: Vec<i32>,
 }
 
-/// One topic.
+/// The cached metadata of one topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Topic {
     /// The topic name.

@@ -13,7 +13,7 @@ use headwater_base::{ErrorCode, Uuid};
 /// A partition in a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Wanted {
-    /// The topic's id, zero when it is not known.
+    /// The topic id; zero if it is unknown.
     pub topic_id: Uuid,
     /// The fetch offset.
     pub offset: i64,
@@ -24,7 +24,7 @@ pub struct Wanted {
 /// Topic and partition.
 pub type Key = (String, i32);
 
-/// One broker's session.
+/// The client's fetch session with one broker.
 #[derive(Clone, Debug, Default)]
 pub struct FetchSession {
     id: i32,

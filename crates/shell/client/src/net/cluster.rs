@@ -44,7 +44,7 @@ pub(crate) enum Topics {
     All,
     None,
     Named(Vec<String>),
-    /// By their ids (KIP-516).
+    /// The topics with these ids (KIP-516).
     Ids(Vec<Uuid>),
 }
 
@@ -65,7 +65,7 @@ pub(crate) struct Inner {
     pub(super) features: RefCell<Option<Rc<Versions>>>,
 }
 
-/// A handle to the pool; clones share it. It belongs to the core on which it was made.
+/// A handle to the connection pool, which clones share. It is bound to the core on which it was created.
 #[derive(Clone)]
 pub(crate) struct Cluster {
     pub(crate) inner: Rc<Inner>,
@@ -316,7 +316,7 @@ impl Cluster {
         let version = versions.pick(ApiKey::Metadata, lowest, i16::MAX)?;
         let request = MetadataRequest {
             topics: match topics {
-                // Before version 1 an empty list means all.
+                // In Metadata version 0, an empty list means all topics.
                 Topics::All => (version > 0).then_some(()).map_or(Some(Vec::new()), |()| None),
                 Topics::None => Some(Vec::new()),
                 Topics::Named(names) => Some(names.iter().map(named).collect()),

@@ -43,7 +43,7 @@ impl Cluster {
         self.rebalance_request(&request.group_id, request, 0, timeouts).await
     }
 
-    /// Returns the response's error code.
+    /// Sends a Heartbeat request and returns the response's error code.
     pub(crate) async fn group_heartbeat(
         &self,
         request: &HeartbeatRequest,

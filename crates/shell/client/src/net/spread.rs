@@ -17,9 +17,9 @@ pub(crate) type PartitionResults<T> = Vec<(TopicPartition, Result<T>)>;
 /// Which broker gets the request for a partition.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Routing {
-    /// Its leader. An unknown topic is retried, because it may be new.
+    /// Send to the partition's leader. An unknown topic is retried, because it may be new.
     Leader,
-    /// Its leader. A topic that is missing from the metadata fails at once.
+    /// Send to the partition's leader. A topic that is missing from the metadata fails immediately.
     LeaderOfExistingTopic,
     /// This broker, whether or not it is the leader (`StaticBrokerStrategy`).
     Broker(i32),

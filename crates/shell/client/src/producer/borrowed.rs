@@ -7,17 +7,17 @@ use super::Record;
 /// A record to be sent that borrows its parts. The producer copies them into its batch, so the caller allocates nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecordRef<'a> {
-    /// The topic.
+    /// The topic to send the record to.
     pub topic: &'a str,
     /// The partition; `None` lets the producer choose.
     pub partition: Option<i32>,
-    /// The key.
+    /// The record's key.
     pub key: Option<&'a [u8]>,
     /// The value; `None` is a tombstone in a compacted topic.
     pub value: Option<&'a [u8]>,
-    /// Headers in their order.
+    /// The record's headers, in order.
     pub headers: &'a [Header<'a>],
-    /// Milliseconds since 1970; `None` is now.
+    /// The record's timestamp in milliseconds since 1970; `None` uses the current time.
     pub timestamp: Option<i64>,
 }
 

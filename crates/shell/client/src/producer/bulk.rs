@@ -9,7 +9,7 @@ use super::{Completion, Delivery, PendingRecord, Producer, RecordMetadata, Recor
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::producer::size_of;
 
-/// Shared by the tickets of the records. It completes the delivery when the last of them is dropped.
+/// The result shared by records that were enqueued together. It completes their delivery when the last record's reference is dropped.
 pub(super) struct BulkCompletion {
     /// The first error, or the position of the latest record.
     outcome: RefCell<Result<RecordMetadata>>,

@@ -34,7 +34,7 @@ pub(super) struct PartitionChooser {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Chosen {
     pub(super) partition: i32,
-    /// Whether the caller must report the append to [`PartitionChooser::placed`].
+    /// Whether this is the sticky partition (KIP-794), whose appends the caller must report to [`PartitionChooser::placed`].
     pub(super) sticky: bool,
 }
 

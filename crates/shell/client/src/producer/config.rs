@@ -9,9 +9,9 @@ use crate::machine::producer::Limits;
 /// How to partition records without an explicit partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Partitioner {
-    /// By the key's hash. Records without a key stick to one partition per batch (KIP-794).
+    /// Partitions by the key's hash. Records without a key stick to one partition per batch (KIP-794).
     Default,
-    /// In turn, whatever the key (`RoundRobinPartitioner`).
+    /// Uses the partitions in turn, ignoring the key (`RoundRobinPartitioner`).
     RoundRobin,
 }
 
@@ -34,7 +34,8 @@ pub struct ProducerConfig {
     pub ignore_keys: bool,
     /// `partitioner.adaptive.partitioning.enable`: records without a key prefer partitions with short queues.
     pub adaptive: bool,
-    /// `partitioner.availability.timeout.ms`: such records avoid brokers that have accepted nothing for this long; 0 disables it.
+    /// `partitioner.availability.timeout.ms`: records without a key avoid brokers that have accepted nothing for this long; 0 disables
+    /// this.
     pub availability_timeout_ms: u64,
 }
 
@@ -116,7 +117,7 @@ fn compression(loaded: &Loaded) -> Compression {
     Compression { codec, level }
 }
 
-/// `KafkaProducer.configureDeliveryTimeout`.
+/// The effective `delivery.timeout.ms` (`KafkaProducer.configureDeliveryTimeout`).
 fn delivery_timeout(loaded: &Loaded, given: &Properties) -> Result<u64> {
     let timeout = loaded.unsigned("delivery.timeout.ms");
     let least = loaded.unsigned("linger.ms").saturating_add(loaded.unsigned("request.timeout.ms"));

@@ -46,17 +46,17 @@ use troubles::LastErrors;
 /// A record to be sent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Record {
-    /// The topic.
+    /// The topic to send the record to.
     pub topic: String,
     /// The partition; `None` lets the producer choose.
     pub partition: Option<i32>,
-    /// The key.
+    /// The record's key.
     pub key: Option<Vec<u8>>,
     /// The value; `None` is a tombstone in a compacted topic.
     pub value: Option<Vec<u8>>,
-    /// Headers in their order.
+    /// The record's headers, in order.
     pub headers: Vec<(String, Option<Vec<u8>>)>,
-    /// Milliseconds since 1970; `None` is now.
+    /// The record's timestamp in milliseconds since 1970; `None` uses the current time.
     pub timestamp: Option<i64>,
 }
 
@@ -99,9 +99,9 @@ impl Record {
 /// The partition, offset and timestamp of a written record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordMetadata {
-    /// The topic.
+    /// The topic that the record was written to.
     pub topic: String,
-    /// The partition.
+    /// The partition that the record was written to.
     pub partition: i32,
     /// The offset; −1 if unknown (`acks=0`, or an earlier attempt had written the record).
     pub offset: i64,
@@ -121,7 +121,7 @@ enum Completion {
 struct PendingRecord {
     completion: Completion,
     timestamp: i64,
-    /// `None` if the completion holds the memory of all its records.
+    /// The record's share of `buffer.memory`; `None` if `completion` holds the memory for several records together.
     _memory: Option<Permit>,
 }
 
@@ -153,7 +153,7 @@ struct Core {
     closing: Cell<bool>,
     /// Whether new records are rejected. Accepted records are still sent.
     refusing: Cell<bool>,
-    /// See [`Producer::send_only_while`].
+    /// The condition that must hold for batches to be sent; see [`Producer::send_only_while`].
     may_send: RefCell<Option<Box<dyn Fn() -> bool>>>,
     /// Set when a batch becomes full. The next send then yields to the sender task, so that a loop that never waits does not fill
     /// `buffer.memory` before the first batch is sent.
@@ -162,7 +162,7 @@ struct Core {
     fatal: RefCell<Option<Error>>,
     /// The transient errors that currently delay sends.
     troubles: RefCell<LastErrors>,
-    /// Set if the producer has a `transactional.id`.
+    /// The transaction state, if the producer has a `transactional.id`.
     transaction: Option<TransactionState>,
     counters: RefCell<ProducerCounters>,
 }

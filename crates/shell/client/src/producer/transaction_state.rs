@@ -204,7 +204,7 @@ impl Core {
         }
     }
 
-    /// Sends EndTxn. Under the second protocol the response has the producer's next identity.
+    /// Sends EndTxn. In transaction protocol v2 the response has the next producer id and epoch.
     async fn send_end(&self, committed: bool) -> Result<Option<Identity>> {
         let state = self.transaction()?;
         let identity = state.identity();
@@ -244,7 +244,7 @@ impl Core {
         if !state.has_begun.get() {
             return Ok(());
         }
-        // Stays set if the commit fails or its future is dropped.
+        // If the commit fails or its future is dropped, this flag stays set, so the producer gets a new epoch.
         state.needs_epoch.set(true);
         let next = self.send_end(true).await.map_err(|error| match error.code() {
             // The coordinator has aborted the transaction after its timeout.

@@ -3,7 +3,7 @@
 use crate::config::{ClientConfig, Properties, Role, Settings};
 use crate::error::{Error, ErrorKind, Result};
 
-/// Settings of ordinary consumers. Where a share group has an equivalent, it is a setting of the group.
+/// Consumer settings that a share consumer rejects. Where share groups have an equivalent, it is a group setting.
 const UNSUPPORTED: &[&str] = &[
     "auto.offset.reset",
     "enable.auto.commit",
@@ -20,18 +20,18 @@ const UNSUPPORTED: &[&str] = &[
 /// What happens to a record that the application has not acknowledged (`share.acknowledgement.mode`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AcknowledgementMode {
-    /// The next poll or commit accepts it.
+    /// The next poll or commit accepts each delivered record.
     Implicit,
-    /// The next poll fails until it is acknowledged.
+    /// The next poll fails until every delivered record is acknowledged.
     Explicit,
 }
 
 /// How exact `max.poll.records` is (`share.acquire.mode`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AcquireMode {
-    /// The broker rounds it up to the end of a record batch.
+    /// The broker rounds `max.poll.records` up to the end of a record batch.
     BatchOptimized,
-    /// A poll never has more records. This needs Kafka 4.2 or later.
+    /// A poll never returns more than `max.poll.records` records. This needs Kafka 4.2 or later.
     RecordLimit,
 }
 

@@ -38,7 +38,7 @@ impl Slot {
         self.mark.load(Ordering::Acquire) == UNMARKED
     }
 
-    /// The acknowledge type to send, once.
+    /// Takes the record's acknowledge type, so that it is sent only once.
     pub(super) fn take_mark(&self, accept_unmarked: bool) -> Option<i8> {
         let take = |mark| (mark >= 0 || mark == UNMARKED && accept_unmarked).then_some(SENT);
         let mark = self.mark.fetch_update(Ordering::AcqRel, Ordering::Acquire, take).ok()?;
@@ -84,7 +84,7 @@ impl ShareRecords {
         self.acquired.slots.is_empty()
     }
 
-    /// How long their locks last from the fetch or from a renewal (`share.record.lock.duration.ms`).
+    /// How long the records' acquisition locks last from the fetch or from a renewal (`share.record.lock.duration.ms`).
     #[must_use]
     pub fn lock_duration(&self) -> Duration {
         self.acquired.lock_duration
@@ -153,13 +153,13 @@ impl ShareRecord {
         &self.acquired.slots[self.index]
     }
 
-    /// Which delivery this is, from 1. It can repeat after a change of the partition's leader.
+    /// The record's delivery count, starting at 1. A count can repeat after a change of the partition's leader.
     #[must_use]
     pub fn delivery_count(&self) -> i16 {
         self.slot().delivery_count
     }
 
-    /// The record was processed.
+    /// Acknowledges the record as successfully processed.
     pub fn accept(&self) {
         self.slot().set_mark(kind::ACCEPT);
     }

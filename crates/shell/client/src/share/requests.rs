@@ -26,7 +26,7 @@ use crate::machine::decode::BatchReader;
 use crate::machine::metadata::Broker;
 use crate::machine::share::{Acknowledgements, Run, SessionRequest, ShareSession, gaps, kind};
 
-/// The version of both APIs with renewal and `record_limit`.
+/// The first version of ShareFetch and ShareAcknowledge with lock renewal and `record_limit`.
 const WITH_RENEWAL: i16 = 2;
 
 /// Gets the result of acknowledgements.
@@ -274,7 +274,7 @@ impl Core {
                     .acknowledge_results
                     .insert(partition, ErrorCode::from_code(data.acknowledge_error_code));
                 outcome.has_fetch_error |= data.error_code != 0;
-                // Without a name the topic was deleted meanwhile.
+                // If the topic id has no known name, the topic was deleted meanwhile.
                 match &name {
                     Some(name) if data.error_code != 0 => self.partition_failed(name, &data),
                     Some(name) => {

@@ -45,7 +45,7 @@ impl AdminBuilder {
         Ok(config)
     }
 
-    /// The client. It connects when it is first needed.
+    /// Builds the admin client, which connects on first use.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.

@@ -77,7 +77,7 @@ impl BaseConfig {
         GroupMemberBuilder::new(self.options.for_role(Role::Admin), group, protocol_type)
     }
 
-    /// A builder of a log in this topic.
+    /// A builder for a key-value log that is stored in this topic.
     pub fn topic_log(&self, topic: &str) -> TopicLogBuilder {
         TopicLogBuilder::new(self.options.clone(), topic)
     }
@@ -96,7 +96,7 @@ impl BaseConfig {
         settings
     }
 
-    /// An [`Admin`].
+    /// Creates an [`Admin`] client with this configuration.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] for an invalid setting.
@@ -107,7 +107,7 @@ impl BaseConfig {
         Ok(Admin::new(runtime, config))
     }
 
-    /// A [`Consumer`].
+    /// Creates a [`Consumer`] with this configuration.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] for an invalid setting.
@@ -117,7 +117,7 @@ impl BaseConfig {
         Ok(Consumer::new(runtime, config))
     }
 
-    /// A [`Producer`].
+    /// Creates a [`Producer`] with this configuration.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] for an invalid setting.

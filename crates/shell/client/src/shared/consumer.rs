@@ -104,7 +104,7 @@ impl ConsumerBuilder {
         Ok(config)
     }
 
-    /// The consumer. It connects when it is first needed.
+    /// Builds the consumer, which connects on first use.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.
@@ -517,7 +517,7 @@ impl SharedConsumer {
     }
 }
 
-/// See [`SharedConsumer::stream`].
+/// An endless stream of a consumer's records; see [`SharedConsumer::stream`].
 pub struct ConsumerStream<'a> {
     consumer: &'a mut SharedConsumer,
     fetching: Option<Pin<Box<dyn Future<Output = Result<()>> + Send>>>,

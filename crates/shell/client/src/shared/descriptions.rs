@@ -11,7 +11,7 @@ use crate::admin::GroupDescription;
 use crate::consumer::GroupProtocol;
 use crate::machine::assignor::read_assignment;
 
-/// A cluster.
+/// The id, controller and brokers of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClusterDescription {
@@ -23,7 +23,7 @@ pub struct ClusterDescription {
     pub brokers: Vec<BrokerDescription>,
 }
 
-/// A broker.
+/// The id, address and rack of a broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BrokerDescription {
@@ -45,15 +45,15 @@ pub struct ConfigEntry {
     pub name: String,
     /// The value; `None` if the broker does not disclose it.
     pub value: Option<String>,
-    /// Whether it is the default.
+    /// Whether the setting has its default value.
     pub is_default: bool,
-    /// Whether it can't be changed while the broker runs.
+    /// Whether the setting cannot be changed while the broker runs.
     pub is_read_only: bool,
-    /// Whether it holds a secret.
+    /// Whether the setting's value is a secret.
     pub is_sensitive: bool,
 }
 
-/// A group in a list.
+/// One entry of a ListGroups result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct GroupListing {

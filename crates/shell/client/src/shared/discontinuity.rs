@@ -9,7 +9,7 @@ use crate::consumer::{Discontinuity, LogPosition, PositionCheck};
 use crate::error::Result;
 
 impl SharedConsumer {
-    /// As [`crate::Consumer::report_discontinuities`].
+    /// Enables the reporting of log discontinuities, as [`crate::Consumer::report_discontinuities`] does.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] if the client's thread has ended.
@@ -20,7 +20,7 @@ impl SharedConsumer {
             .await
     }
 
-    /// As [`crate::Consumer::resume_after`].
+    /// Resumes reading after a log discontinuity, as [`crate::Consumer::resume_after`] does.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] if the client's thread has ended.
@@ -34,7 +34,7 @@ impl SharedConsumer {
         .await
     }
 
-    /// As [`crate::Consumer::seek_to_position`].
+    /// Seeks to a stored log position, as [`crate::Consumer::seek_to_position`] does.
     ///
     /// # Errors
     /// As [`SharedConsumer::seek`].
@@ -48,7 +48,7 @@ impl SharedConsumer {
         self.with("seek", async move |consumer| consumer.seek_to_position(&partition, position)).await
     }
 
-    /// As [`crate::Consumer::check_positions`].
+    /// Compares positions with their partitions' logs, as [`crate::Consumer::check_positions`] does.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Closed`] if the client's thread has ended.

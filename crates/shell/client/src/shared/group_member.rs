@@ -67,7 +67,7 @@ impl GroupMemberBuilder {
         self.set(REBALANCE_TIMEOUT.name, timeout.as_millis())
     }
 
-    /// The member. It connects and joins with the first [`GroupMember::next`].
+    /// Builds the group member, which connects and joins on the first call of [`GroupMember::next`].
     ///
     /// # Errors
     /// [`ErrorKind::Config`] for an invalid setting, or without a protocol.
@@ -111,7 +111,7 @@ impl GroupMemberBuilder {
         let (report_left, left) = oneshot::channel();
         let driven = Arc::clone(&shared);
         thread.begin(move |runtime| async move {
-            // After a drop of the handle there is no receiver.
+            // The send fails if the member's handle was dropped, which is harmless.
             let _ = report_left.send(drive(&runtime, config, &driven, timeouts, stopped).await);
         })?;
         Ok(GroupMember { shared, stop, left: Some(left), _thread: thread })
@@ -138,7 +138,7 @@ impl Shared {
         self.machine.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Changes the machine, and lets the task act on the change.
+    /// Changes the member's state machine, and wakes the background task to act on the change.
     fn update<T>(&self, change: impl FnOnce(&mut CustomMember) -> T) -> T {
         let result = change(&mut self.machine());
         self.wake_task.notify_one();
@@ -169,7 +169,7 @@ impl Shared {
 /// ```
 pub struct GroupMember {
     shared: Arc<Shared>,
-    /// Dropping it makes the task leave the group.
+    /// Dropping this sender makes the background task leave the group.
     stop: oneshot::Sender<()>,
     /// Completes when the task has ended.
     left: Option<oneshot::Receiver<Result<()>>>,
@@ -243,7 +243,7 @@ impl GroupMember {
     }
 }
 
-/// The task on the client thread.
+/// Runs the group membership protocol on the client thread.
 async fn drive(
     runtime: &Runtime,
     config: ClientConfig,
@@ -255,7 +255,7 @@ async fn drive(
     select2(stopped, send_requests(&cluster, shared, timeouts)).await;
     cluster.close();
     let Some(request) = shared.machine().leave() else { return Ok(()) };
-    // On a new connection: the coordinator may be holding a JoinGroup on the old one, and it responds in order.
+    // Send LeaveGroup on a new connection: the coordinator may be holding a JoinGroup on the old one, and it responds in order.
     let cluster = Cluster::new(runtime, config);
     let outcome = cluster.leave_group(request, cluster.after_ms(LEAVE_MS)).await;
     cluster.close();

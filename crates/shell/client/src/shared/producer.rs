@@ -26,7 +26,7 @@ use crate::producer::{Producer, ProducerConfig, ProducerCounters, Record, Record
 pub enum Acks {
     /// All in-sync replicas. Headwater acknowledges once the record is on disk.
     All,
-    /// The leader alone. Idempotence is off then.
+    /// Only the leader acknowledges. This disables idempotence.
     Leader,
     /// No acknowledgement: the producer receives neither errors nor offsets.
     None,
@@ -82,7 +82,7 @@ impl ProducerBuilder {
         Ok(config)
     }
 
-    /// The producer. It connects when it is first needed.
+    /// Builds the producer, which connects on first use.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] with Apache Kafka's message; [`crate::ErrorKind::IllegalState`] if no thread can be started.
@@ -103,7 +103,7 @@ pub enum TryEnqueueError {
 }
 
 impl TryEnqueueError {
-    /// The record.
+    /// Returns the record that could not be enqueued.
     #[must_use]
     pub fn into_record(self) -> Record {
         match self {

@@ -11,23 +11,23 @@ use crate::consumer::{Batch, SharedRecord};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ConsumerRecord {
-    /// The topic.
+    /// The topic that the record was read from.
     pub topic: Arc<str>,
-    /// The partition.
+    /// The partition that the record was read from.
     pub partition: i32,
-    /// The offset.
+    /// The record's offset.
     pub offset: i64,
-    /// Epoch of the leader that wrote it, −1 when unknown.
+    /// The epoch of the leader that wrote the record; −1 if unknown.
     pub leader_epoch: i32,
-    /// Milliseconds since 1970, −1 for none.
+    /// The record's timestamp in milliseconds since 1970; −1 if it has none.
     pub timestamp: i64,
     /// Whether the timestamp is the broker's (`LogAppendTime`) and not the producer's (`CreateTime`).
     pub log_append_time: bool,
-    /// The key.
+    /// The record's key.
     pub key: Option<Vec<u8>>,
     /// The value; `None` is a tombstone in a compacted topic.
     pub value: Option<Vec<u8>>,
-    /// Headers in their order.
+    /// The record's headers, in order.
     pub headers: Vec<(String, Option<Vec<u8>>)>,
 }
 

@@ -19,7 +19,7 @@ type Output = Box<dyn Any + Send>;
 /// The maximum number of calls queued for the client.
 const MAX_JOBS: usize = 256;
 
-/// The handle. The client is dropped when the last handle is.
+/// A handle to a client that runs on the client thread. The client is dropped with the last handle.
 pub(super) struct Remote<T> {
     jobs: mpsc::Sender<Job<T>>,
     /// Keeps the client thread alive.
@@ -33,7 +33,7 @@ impl<T> Clone for Remote<T> {
 }
 
 impl<T: 'static> Remote<T> {
-    /// Makes the client on the thread.
+    /// Creates a client on the client thread and returns a handle to it.
     pub(super) fn start(
         thread: &ClientThread,
         make: impl FnOnce(&Runtime) -> T + Send + 'static,

@@ -53,7 +53,7 @@ impl ShareConsumerBuilder {
         Ok(config)
     }
 
-    /// The consumer. It connects when it subscribes.
+    /// Builds the share consumer, which connects when it subscribes.
     ///
     /// # Errors
     /// [`crate::ErrorKind::Config`] for an invalid setting, [`crate::ErrorKind::IllegalState`] if no thread can be started.

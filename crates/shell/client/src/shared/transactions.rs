@@ -95,7 +95,7 @@ impl ProducerBuilder {
 }
 
 impl SharedTransactionalProducer {
-    /// As [`TransactionalProducer::begin`].
+    /// Begins a transaction, as [`TransactionalProducer::begin`] does.
     ///
     /// # Errors
     /// As [`TransactionalProducer::begin`].
@@ -129,7 +129,7 @@ impl fmt::Debug for SharedTransaction<'_> {
 }
 
 impl SharedTransaction<'_> {
-    /// As [`Transaction::send`].
+    /// Sends a record in the transaction, as [`Transaction::send`] does.
     ///
     /// # Errors
     /// As [`Transaction::send`]. The transaction can then only be aborted.
@@ -178,7 +178,7 @@ impl SharedTransaction<'_> {
         self.step(Step::Commit).await
     }
 
-    /// As [`Transaction::abort`].
+    /// Aborts the transaction, as [`Transaction::abort`] does.
     ///
     /// # Errors
     /// As [`Transaction::abort`].

@@ -15,7 +15,7 @@ pub(super) struct Unread(Mutex<State>);
 #[derive(Default)]
 struct State {
     records: Batch,
-    /// A step of a rebalance, or an error. There are no records then.
+    /// A buffered rebalance event or error. While it is set, no records are buffered.
     other: Option<Result<ConsumerEvent>>,
     /// The number of poll results stored so far.
     results: u64,
@@ -57,7 +57,7 @@ impl Unread {
         state.other.take().unwrap_or_else(|| Ok(ConsumerEvent::Records(std::mem::take(&mut state.records))))
     }
 
-    /// The next record, if one is here. An event that the program no longer waits for is discarded.
+    /// Takes the next buffered record, if any. An event that the application no longer waits for is discarded.
     pub(super) fn take_record(&self) -> Result<Option<SharedRecord>> {
         let mut state = self.lock();
         state.other.take().transpose()?;
@@ -73,7 +73,7 @@ impl Unread {
         }
     }
 
-    /// Forgets the records; returns where each partition has to continue.
+    /// Discards the buffered records, and returns the offset at which each partition must resume.
     pub(super) fn give_back(&self) -> BTreeMap<TopicPartition, i64> {
         std::mem::take(&mut self.lock().records).first_offsets().collect()
     }

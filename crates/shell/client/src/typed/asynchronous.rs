@@ -53,7 +53,7 @@ impl From<Error> for FormatError {
 
 /// A [`Serializer`] that can wait, and can read and add headers. Implement it with `async fn`.
 pub trait AsyncSerializer<T: ?Sized> {
-    /// The bytes of `value`.
+    /// Serializes `value` as a record's key or value.
     fn encode(
         &self,
         field: Field<'_>,
@@ -64,7 +64,7 @@ pub trait AsyncSerializer<T: ?Sized> {
 
 /// A [`Deserializer`] that can wait, and can read headers. Implement it with `async fn`. It is not called for null.
 pub trait AsyncDeserializer<T> {
-    /// The value of `bytes`.
+    /// Deserializes a record's key or value from `bytes`.
     fn decode(
         &self,
         field: Field<'_>,
@@ -167,7 +167,7 @@ impl<KeyFormat, ValueFormat> AsyncTopic<KeyFormat, ValueFormat> {
         Ok(record)
     }
 
-    /// Reads a record.
+    /// Deserializes a consumed record.
     ///
     /// # Errors
     /// [`ReadError::Unreadable`] if its key or its value does not fit. [`ReadError::Client`] for [`FormatError::Failed`]; the

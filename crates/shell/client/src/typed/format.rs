@@ -19,7 +19,7 @@ impl std::error::Error for Unfit {}
 
 /// Turns values into the bytes of a key or a value.
 pub trait Serializer<T: ?Sized> {
-    /// The bytes of `value` in records of `topic`.
+    /// Serializes `value` for a record of `topic`.
     ///
     /// # Errors
     /// The format cannot represent the value.
@@ -28,7 +28,7 @@ pub trait Serializer<T: ?Sized> {
 
 /// Decodes the bytes of a key or a value. It is not called for null, which becomes `None`.
 pub trait Deserializer<T> {
-    /// The value of `bytes` in a record of `topic`.
+    /// Deserializes `bytes` from a record of `topic`.
     ///
     /// # Errors
     /// The bytes are not valid in this format.

@@ -52,21 +52,21 @@ pub struct TypedTopic<K, V> {
 /// A record of a typed topic, as it was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TypedRecord<K, V> {
-    /// The key, if it has one.
+    /// The record's deserialized key, if it has one.
     pub key: Option<K>,
     /// The value; `None` is a tombstone in a compacted topic.
     pub value: Option<V>,
-    /// The partition.
+    /// The partition that the record was read from.
     pub partition: i32,
-    /// The offset.
+    /// The record's offset.
     pub offset: i64,
-    /// Milliseconds since 1970, −1 for none.
+    /// The record's timestamp in milliseconds since 1970; −1 if it has none.
     pub timestamp: i64,
-    /// Headers in their order.
+    /// The record's headers, in order.
     pub headers: Vec<(String, Option<Vec<u8>>)>,
 }
 
-/// Which part of a record.
+/// Selects a record's key or its value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
     /// The record's key.
@@ -172,7 +172,7 @@ impl<K, V> TypedTopic<K, V> {
         })
     }
 
-    /// Reads a record.
+    /// Deserializes a consumed record.
     ///
     /// # Errors
     /// [`Unreadable`] when its key or its value does not fit.

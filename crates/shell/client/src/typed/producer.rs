@@ -34,7 +34,7 @@ impl<K, V> TypedProducer<K, V> {
         TypedProducer { producer: producer.clone(), topic }
     }
 
-    /// The topic, to make records with more than key and value.
+    /// The typed topic, for building records that need more than a key and a value.
     #[must_use]
     pub fn topic(&self) -> &TypedTopic<K, V> {
         &self.topic

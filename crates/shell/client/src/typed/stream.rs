@@ -76,12 +76,12 @@ impl<K, V> TypedTopic<K, V> {
 }
 
 impl<C: Borrow<Consumer> + Unpin, K, V> TypedStream<C, K, V> {
-    /// The next record. Safe to drop.
+    /// Waits for the next record. Cancel-safe.
     pub async fn next(&mut self) -> Option<Result<TypedRecord<K, V>, ReadError>> {
         poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await
     }
 
-    /// The consumer it reads from.
+    /// The consumer that this stream reads from.
     pub fn consumer(&self) -> &Consumer {
         self.records.consumer()
     }

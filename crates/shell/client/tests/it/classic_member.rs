@@ -165,7 +165,7 @@ impl World {
 
     fn answer(&mut self, words: &[&str], now: u64) -> Vec<String> {
         let effect = match words[0] {
-            // joined NOW GENERATION PROTOCOL MY-ID LEADER [topics of another member…]
+            // Script syntax: `joined NOW GENERATION PROTOCOL MY-ID LEADER [topics of another member…]`.
             "joined" => {
                 let leads = words[4] == words[5];
                 let one = |id: &str, topics: &[&str]| {

@@ -116,7 +116,7 @@ impl World {
                 let said = self.member.leave().map_or("nothing".to_owned(), |it| request(&it));
                 return vec![said, format!("{:?}", self.member.state())];
             }
-            // ok NOW EPOCH [partitions…], same NOW EPOCH
+            // Script syntax: `ok NOW EPOCH [partitions…]` or `same NOW EPOCH`.
             "ok" | "same" => {
                 let response = ConsumerGroupHeartbeatResponse {
                     member_epoch: words[2].parse().unwrap(),

@@ -35,7 +35,8 @@ pub struct TransactionCoordinator {
     /// The previous epoch, with which a producer may retry InitProducerId.
     last_epoch: Option<i16>,
     is_open: bool,
-    /// The last change of the epoch was the end of a transaction. Unlike `last_epoch` this is in the log.
+    /// Whether the last epoch change was caused by the end of a transaction. Unlike `last_epoch`, this is stored in the transaction
+    /// log.
     has_just_ended: bool,
     /// EndTxn and AddPartitionsToTxn take effect, but return a retriable error.
     pub loses_responses: bool,
@@ -202,7 +203,7 @@ impl TransactionCoordinator {
         if request.producer_epoch != self.epoch {
             return refused(ErrorCode::ProducerFenced);
         }
-        // The second protocol accepts an abort in every state.
+        // Transaction protocol v2 accepts an abort in every state.
         if !self.is_open && (request.committed || !second) {
             return refused(ErrorCode::InvalidTxnState);
         }

@@ -34,7 +34,7 @@ pub struct Log {
     pub end: i64,
 }
 
-/// A topic.
+/// A topic of the mock broker.
 pub struct Topic {
     pub id: Uuid,
     pub partitions: Vec<Log>,

@@ -21,7 +21,7 @@ fn said(output: &str, topic: &str) -> String {
     counted.into_iter().map(|(count, line)| format!("{count} {line}\n")).collect()
 }
 
-/// `TOPIC-PARTITION OFFSET` becomes `PLACE`.
+/// Replaces `TOPIC-PARTITION OFFSET` in an output line with `PLACE`.
 fn without_places(line: &str, topic: &str) -> String {
     let is_number = |word: &str| !word.is_empty() && word.chars().all(|c| c.is_ascii_digit());
     let mut words = Vec::new();

@@ -45,7 +45,7 @@ fn commits_cover_only_records_that_the_program_has_taken() {
         write(&world, &thread, 0..10).await;
         let mut consumer = reader(&world, &thread).commit_by_hand().build().unwrap();
         consumer.subscribe(["t"]).await.unwrap();
-        // All ten came with the first poll, and the program has taken three.
+        // The first poll fetches all ten records, and the application takes three.
         for expected in 0..3 {
             let record = may_move(consumer.next()).await.unwrap();
             assert_eq!((record.offset, record.timestamp), (expected, 7));

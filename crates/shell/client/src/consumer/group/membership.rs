@@ -31,11 +31,11 @@ pub(in super::super) struct Membership {
 /// The step at which a rebalance is suspended while the program handles an event.
 pub(super) enum Interrupted {
     BeforeFetch,
-    /// With the contents of [`Todo::Revoke`].
+    /// The rebalance is suspended before a revocation; the fields are those of [`Todo::Revoke`].
     BeforeRevocation(u64, Vec<TopicPartition>),
 }
 
-/// A member of one of the protocols.
+/// A group member that uses the classic or the consumer protocol.
 pub(in super::super) enum Member {
     Classic(ClassicMember),
     Consumer(ConsumerMember),
@@ -115,7 +115,7 @@ impl Deref for Group {
 }
 
 impl Group {
-    /// Returns `None` without a `group.id`.
+    /// Creates the group membership state; `None` without a `group.id`.
     pub(in super::super) fn new(runtime: &Runtime, config: &ConsumerConfig) -> Option<Group> {
         let group = config.group.clone()?;
         let member = match config.protocol {

@@ -59,45 +59,45 @@ pub struct Settings {
 /// The membership state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// Not in the group.
+    /// The member is not in the group.
     Outside,
-    /// Revokes partitions before joining.
+    /// The member revokes its partitions before joining.
     Preparing,
-    /// Sends JoinGroup.
+    /// The member sends JoinGroup.
     Joining,
-    /// Computes the assignment as the group leader.
+    /// The member computes the assignment as the group leader.
     Leading,
-    /// Sends SyncGroup.
+    /// The member sends SyncGroup.
     Syncing,
-    /// Has received an assignment that a poll has not applied yet.
+    /// The member has received an assignment that a poll has not applied yet.
     Adopting,
-    /// Consumes its assignment.
+    /// The member consumes its assigned partitions.
     Stable,
-    /// Removed by the coordinator, or left after `max.poll.interval.ms` without a poll.
+    /// The member was removed by the coordinator, or left after `max.poll.interval.ms` without a poll.
     Lost,
-    /// Stopped by a fatal error.
+    /// The member was stopped by a fatal error.
     Failed,
 }
 
 /// A request to send.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Ask {
-    /// Pass the response to [`ClassicMember::joined`].
+    /// Send JoinGroup, and pass the response to [`ClassicMember::joined`].
     Join(JoinGroupRequest),
     /// A lookup of these topics' partition counts. Pass the result to [`ClassicMember::counted`].
     Count(Vec<String>),
-    /// Pass the response to [`ClassicMember::synced`].
+    /// Send SyncGroup, and pass the response to [`ClassicMember::synced`].
     Sync(SyncGroupRequest),
-    /// Pass the response to [`ClassicMember::beaten`].
+    /// Send Heartbeat, and pass the response to [`ClassicMember::beaten`].
     Heartbeat(HeartbeatRequest),
 }
 
 /// The heartbeat task's next action.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Due {
-    /// Wait until the state changes.
+    /// No request is due until the member's state changes.
     Nothing,
-    /// Wait until this time.
+    /// No request is due before this time.
     At(u64),
     /// Send this request, and pass the number back with the response.
     Ask(u64, Ask),
@@ -189,7 +189,7 @@ impl ClassicMember {
         }
     }
 
-    /// Generation and id for requests, while it is a member.
+    /// The generation and member id for requests; `None` outside the group.
     #[must_use]
     pub fn identity(&self) -> Option<(i32, &str)> {
         self.group.identity()

@@ -63,30 +63,30 @@ pub struct Interest {
 /// The membership state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// Not in the group.
+    /// The member is not in the group.
     Outside,
-    /// Sends heartbeats to join the group.
+    /// The member sends heartbeats to join the group.
     Joining,
     /// The target assignment differs from the current one.
     Reconciling,
-    /// Has applied the assignment but not acknowledged it yet.
+    /// The member has applied the assignment but not acknowledged it yet.
     Acknowledging,
-    /// Consumes its target assignment.
+    /// The member consumes its target assignment.
     Stable,
     /// Removed from the group by the coordinator.
     Fenced,
-    /// Left after `max.poll.interval.ms` without a poll.
+    /// The member left after `max.poll.interval.ms` without a poll.
     Stale,
-    /// Stopped by a fatal error.
+    /// The member was stopped by a fatal error.
     Failed,
 }
 
 /// The heartbeat task's next action.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Due {
-    /// Wait until the state changes.
+    /// No heartbeat is due until the member's state changes.
     Nothing,
-    /// Wait until this time.
+    /// No heartbeat is due before this time.
     At(u64),
     /// Send this heartbeat, and pass the number back with the response.
     Send(u64, ConsumerGroupHeartbeatRequest),
@@ -160,7 +160,7 @@ impl ConsumerMember {
         self.state
     }
 
-    /// Epoch and id for requests, while it is a member.
+    /// The member epoch and member id for requests; `None` outside the group.
     #[must_use]
     pub fn identity(&self) -> Option<(i32, &str)> {
         (self.is_inside() && self.epoch > 0).then_some((self.epoch, self.member_id.as_str()))

@@ -73,7 +73,7 @@ pub struct MemberMetadata {
     pub member_id: String,
     /// `group.instance.id` of a static member.
     pub instance_id: Option<String>,
-    /// Its metadata for the selected protocol.
+    /// The member's metadata for the selected protocol.
     pub metadata: Vec<u8>,
 }
 
@@ -181,7 +181,7 @@ impl CustomMember {
         !is_idle || self.is_loss_pending || self.error.is_some() || self.event.is_some()
     }
 
-    /// Ignored unless this member still leads the rebalance of that generation.
+    /// Submits the leader's assignments. They are ignored unless this member still leads the rebalance of `generation`.
     pub(crate) fn assign(&mut self, generation: i32, assignments: BTreeMap<String, Vec<u8>>) {
         let is_current = self.group.identity().is_some_and(|(current, _)| current == generation);
         if is_current && self.group.phase() == Phase::Leading {

@@ -42,7 +42,7 @@ impl LocalAssignment {
 pub(super) struct Sent {
     timeout: bool,
     topics: Option<Vec<String>>,
-    /// `None` if it is unknown which pattern the coordinator has.
+    /// The subscription regex last sent; `None` if it is unknown which one the coordinator has.
     pattern: Option<Option<String>>,
     assignor: bool,
     local: Option<LocalAssignment>,

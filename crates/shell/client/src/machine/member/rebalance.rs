@@ -67,11 +67,11 @@ pub(super) struct Rebalancer {
     generation: i32,
     /// The names of the protocols in the last JoinGroup request.
     offered: Vec<String>,
-    /// Kept from the JoinGroup response until the SyncGroup response.
+    /// The JoinGroup response, kept until the SyncGroup response arrives.
     join_response: Option<JoinGroupResponse>,
     assignments: Vec<SyncGroupRequestAssignment>,
     needs_rejoin: bool,
-    /// The membership has ended, and the owner has not taken note yet.
+    /// The membership has ended, and `take_lost` has not reported that yet.
     was_lost: bool,
     last_number: u64,
     in_flight: Option<u64>,
@@ -109,7 +109,7 @@ impl Rebalancer {
         self.phase
     }
 
-    /// The generation and the member id, while it is a member.
+    /// The generation and the member id; `None` outside the group.
     pub(super) fn identity(&self) -> Option<(i32, &str)> {
         (self.generation >= 0).then_some((self.generation, self.member_id.as_str()))
     }
@@ -178,7 +178,7 @@ impl Rebalancer {
     }
 }
 
-/// Requests.
+/// Building and scheduling of requests to the group coordinator.
 impl Rebalancer {
     pub(super) fn has_request_in_flight(&self) -> bool {
         self.in_flight.is_some()
@@ -263,7 +263,7 @@ impl Rebalancer {
     }
 }
 
-/// Responses.
+/// Handling of the group coordinator's responses.
 impl Rebalancer {
     pub(super) fn handle_join(&mut self, at: Moment, outcome: Result<JoinGroupResponse>) -> Option<Effect> {
         let response = match outcome {
@@ -313,7 +313,8 @@ impl Rebalancer {
     pub(super) fn handle_heartbeat(&mut self, at: Moment, outcome: Result<i16>) -> Option<Effect> {
         match outcome.map(ErrorCode::from_code) {
             Ok(ErrorCode::None) => self.reset_backoff(),
-            // While the leader assigns, this may be about the current rebalance. SyncGroup reports a newer one.
+            // While the leader computes assignments, REBALANCE_IN_PROGRESS may refer to the current rebalance. SyncGroup reports a
+            // newer one.
             Ok(ErrorCode::RebalanceInProgress) => self.needs_rejoin |= self.phase != Phase::Leading,
             Ok(code) => return self.handle_error_code(at, code),
             Err(error) => return self.handle_failure(at, error),
@@ -339,7 +340,7 @@ impl Rebalancer {
                 let message = format!("Not authorized to access group: {}", self.settings.group);
                 return Some(Effect::Tell(Error::api(code, Some(message))));
             }
-            // Other members may leave and the coordinator's limits may change, so it is reported and retried.
+            // Report the error and retry, because other members may leave and the coordinator's limits may change.
             code => {
                 self.back_off(at);
                 return Some(Effect::Tell(Error::api(code, None)));

@@ -14,7 +14,7 @@ pub enum Outcome {
     Written {
         /// Offset of the first record.
         base_offset: i64,
-        /// The broker's time in milliseconds.
+        /// The broker's log append time, in milliseconds.
         log_append_time: i64,
     },
     /// The broker rejected the batch.
@@ -35,7 +35,7 @@ pub enum Verdict {
     Written {
         /// Offset of the first record.
         base_offset: i64,
-        /// The broker's time in milliseconds.
+        /// The broker's log append time, in milliseconds.
         log_append_time: i64,
     },
     /// The records were not written, or the outcome is unknown.
@@ -50,9 +50,9 @@ pub enum Verdict {
 /// A completed batch.
 #[derive(Debug)]
 pub struct Settled<T> {
-    /// The topic.
+    /// The batch's topic.
     pub topic: String,
-    /// The partition.
+    /// The batch's partition.
     pub partition: i32,
     /// The caller's state for each record, in record order.
     pub tickets: Vec<T>,

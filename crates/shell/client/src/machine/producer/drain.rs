@@ -11,18 +11,18 @@ use super::{BatchSequence, Content, Identity, Limits, ProducerMachine, Queue, Ra
 /// A partition with a batch that is ready to send.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ready {
-    /// The topic.
+    /// The topic of the ready batch.
     pub topic: String,
-    /// The partition.
+    /// The partition of the ready batch.
     pub partition: i32,
 }
 
 /// A batch to send.
 #[derive(Clone, Debug)]
 pub struct Sent {
-    /// The topic.
+    /// The batch's topic.
     pub topic: String,
-    /// The partition.
+    /// The batch's partition.
     pub partition: i32,
     /// The id with which the batch's outcome is reported.
     pub id: u64,

@@ -55,7 +55,7 @@ impl ShareMember {
         &self.assignment
     }
 
-    /// Without topics the member leaves its group.
+    /// Sets the subscribed topics. With an empty set, the member leaves its group.
     pub(crate) fn subscribe(&mut self, topics: BTreeSet<String>) {
         self.topics = topics.into_iter().collect();
         (self.next_heartbeat_ms, self.early_heartbeats) = (0, 0);

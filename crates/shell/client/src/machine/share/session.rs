@@ -98,7 +98,7 @@ impl<T> ShareSession<T> {
         self.epoch == INITIAL_EPOCH && self.in_flight.is_none()
     }
 
-    /// Whether a receiver still waits for its result.
+    /// Whether a caller still waits for the result of an acknowledgement.
     pub(crate) fn has_receivers(&self) -> bool {
         self.waiting.iter().chain(self.in_flight.iter().flatten()).any(|it| it.receiver.is_some())
     }
@@ -140,7 +140,8 @@ impl<T> ShareSession<T> {
         Some(request)
     }
 
-    /// A renewal goes alone: later acknowledgements name the same offsets, and a request must not name one twice.
+    /// Takes the acknowledgements for the next request. A lock renewal is sent alone: later acknowledgements name the same offsets, and
+    /// a request must not name an offset twice.
     fn take_acknowledgements(&mut self) -> SessionRequest {
         let is_renewal = self.waiting.front().is_some_and(Acknowledgements::is_renewal);
         let count =

@@ -32,7 +32,7 @@ const PRODUCE_VERSIONS: (i16, i16) = (3, 12);
 pub struct ExclusiveWriter {
     log: TopicLog,
     producer: (ProducerId, ProducerEpoch),
-    /// `None` after a write that failed or was cancelled.
+    /// The producer sequence number for the next write; `None` after a write that failed or was cancelled.
     next_sequence: Option<i32>,
 }
 

@@ -1,4 +1,4 @@
-//! The part of a log that lives on the client thread: one task follows the topic, and calls wait for its positions.
+//! The part of a `TopicLog` that runs on the client thread: one task consumes the topic, and API calls wait for its positions.
 //!
 //! Calls wait for the consumer's *position*, never for a record: the offsets before the end may be transaction markers, aborted
 //! records, or gaps that compaction has left.
@@ -42,14 +42,14 @@ pub(super) struct Reader(Rc<Log>);
 
 pub(super) struct Log {
     spec: TopicSpec,
-    /// Has its own connections: a request on the consumer's would wait for the pending fetch.
+    /// An admin client with its own connections, because a request on the consumer's would wait for the pending fetch.
     admin: Admin,
     consumer: Consumer,
     producer_config: ProducerConfig,
-    /// Made by the first write.
+    /// The producer, created by the first write.
     producer: OnceCell<Producer>,
     progress: RefCell<Progress>,
-    /// `progress` has changed.
+    /// Notified when the reader's `progress` changes.
     changed: Notify,
     stopped: Notify,
 }
@@ -107,13 +107,13 @@ impl Drop for Reader {
     }
 }
 
-/// The operations that handles call.
+/// The operations that `TopicLog` handles run on the client thread.
 impl Log {
     pub(super) async fn read_to_end(&self) -> Result<()> {
         let deadline = self.deadline();
         let Some(topic) = self.refresh_topic(false, deadline).await? else { return Ok(()) };
         let latest = self.partitions(topic).into_iter().map(|key| (key, OffsetSpec::Latest)).collect();
-        // The high watermark, not the last stable offset: a commit is acknowledged before its markers are written.
+        // Read up to the high watermark, not the last stable offset: a commit is acknowledged before its markers are written.
         let ends = self.admin.cluster.list_offsets(latest, IsolationLevel::ReadUncommitted, deadline).await;
         let ends = ends.into_iter().map(|(key, end)| Ok((key, end?.offset))).collect::<Result<_>>()?;
         self.read_up_to(&ends).await
@@ -129,7 +129,7 @@ impl Log {
 
     #[boxed]
     pub(super) async fn write(&self, records: Vec<Record>) -> Result<Vec<RecordMetadata>> {
-        // Check before every write. Otherwise the producer would auto-create a deleted topic without compaction.
+        // Ensure that the topic exists before every write. Otherwise the producer would auto-create a deleted topic without compaction.
         self.create_topic().await?;
         let producer =
             self.producer.get_or_init(|| Producer::new(self.runtime(), self.producer_config.clone()));
@@ -258,7 +258,7 @@ impl Log {
         }
     }
 
-    /// Returns when a call or its own lookup has found the topic.
+    /// Waits until the topic is found, by an API call or by this task's own lookup.
     async fn wait_for_topic(&self) {
         let found_by_call = async {
             while self.progress.borrow().topic.is_none() {
@@ -276,7 +276,7 @@ impl Log {
         select2(found_by_call, look_up).await;
     }
 
-    /// Waits until a position moves, applies the records before it, and publishes it.
+    /// Waits for a consumer position to advance, applies the records before that position, and publishes the progress.
     async fn apply_next(&self, deadline: Tick, apply: &mut Apply) -> Result<()> {
         let positions = || self.consumer.positions().into_iter().map(|(key, next)| (key, next.offset));
         let has_moved =

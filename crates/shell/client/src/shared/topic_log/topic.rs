@@ -17,7 +17,7 @@ const DEFAULT_REPLICAS: usize = 3;
 #[derive(Clone, Debug)]
 pub(super) struct TopicSpec {
     pub(super) name: String,
-    /// `None` requires exactly one partition.
+    /// The partition count; `None` requires exactly one partition.
     pub(super) partitions: Option<i32>,
     pub(super) replication_factor: Option<i16>,
     pub(super) configs: BTreeMap<String, String>,
