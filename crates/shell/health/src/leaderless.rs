@@ -17,12 +17,12 @@ pub enum LeaderlessCause {
     NoController,
     /// The leader is down, and its session has not expired.
     LeaderNotFenced,
-    /// An electable replica runs.
+    /// An electable replica is on a running broker, but has not been elected yet.
     ElectionPending,
 }
 
 impl LeaderlessCause {
-    /// The cause, and the brokers that it is about.
+    /// Determines why a partition has no leader, and which brokers are involved.
     pub fn of(partition: &PartitionDescription, view: &View) -> (Self, Vec<i32>) {
         let eligible = partition.eligible_leader_replicas.iter().flatten();
         let mut electable: Vec<i32> = partition.isr.iter().chain(eligible).copied().collect();
@@ -45,7 +45,7 @@ impl LeaderlessCause {
         }
     }
 
-    /// The name in JSON.
+    /// The cause's name in JSON output.
     pub const fn name(self) -> &'static str {
         match self {
             Self::NoElectableReplica => "no_electable_replica",

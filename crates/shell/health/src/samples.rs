@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-/// Labels and value.
+/// The labels and value of one metric sample.
 type Sample = (BTreeMap<String, String>, f64);
 
-/// Every sample, by name.
+/// All scraped metric samples, by metric name.
 #[derive(Debug, Default)]
 pub struct Samples {
     by_name: BTreeMap<String, Vec<Sample>>,
@@ -23,7 +23,7 @@ impl Samples {
         samples
     }
 
-    /// All samples of a name.
+    /// All samples of the named metric.
     pub fn of(&self, name: &str) -> &[Sample] {
         self.by_name.get(name).map_or(&[], Vec::as_slice)
     }
@@ -36,12 +36,12 @@ impl Samples {
         self.of(name).iter().find(|(known, _)| has(known)).map(|(_, value)| *value)
     }
 
-    /// The sample without labels.
+    /// The value of a metric's sample that has no labels.
     pub fn plain(&self, name: &str) -> Option<f64> {
         self.of(name).iter().find(|(labels, _)| labels.is_empty()).map(|(_, value)| *value)
     }
 
-    /// The label of the first sample.
+    /// The value of a label in a metric's first sample.
     pub fn label(&self, name: &str, label: &str) -> Option<&str> {
         self.of(name).first()?.0.get(label).map(String::as_str)
     }

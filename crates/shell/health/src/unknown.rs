@@ -17,7 +17,8 @@ use crate::words::{nodes, some_of, things};
 
 /// How long a node may take to respond to a trivial request.
 pub const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
-/// Four times the longest wait of a fetch of the metadata log, and less than [`PROBE_TIMEOUT`].
+/// The age at which a node's last fetch of the metadata log is stale: four times the longest fetch wait, and less than
+/// [`PROBE_TIMEOUT`].
 const STALE_FETCH_MS: i64 = 2_000;
 
 /// A part of the cluster whose state is not known. Its text is a clause without a capital or a full stop.
@@ -50,7 +51,7 @@ impl fmt::Display for Unknown {
 }
 
 impl Unknown {
-    /// An entry for each list that is not empty.
+    /// Builds one finding for unresponsive nodes and one for hidden topics, where there are any.
     pub fn list(silent_nodes: Vec<i32>, hidden_topics: Vec<String>) -> Vec<Self> {
         let silent = (!silent_nodes.is_empty()).then_some(Self::SilentNodes(silent_nodes));
         let hidden = (!hidden_topics.is_empty()).then_some(Self::HiddenTopics(hidden_topics));
@@ -82,7 +83,7 @@ pub fn broker_ids(metadata: &MetadataResponse) -> Vec<i32> {
     metadata.brokers.iter().map(|broker| broker.node_id).collect()
 }
 
-/// A view, and the brokers that are up in it and do not respond.
+/// A snapshot of the cluster, and the brokers that it lists as up but that do not respond.
 pub async fn probed_view(admin: &Admin) -> Result<(View, Vec<i32>)> {
     let metadata = admin.call(&Target::Any, &metadata_request([])).await?;
     let mut silent = silent_brokers(admin, &broker_ids(&metadata)).await;

@@ -11,12 +11,12 @@ use headwater_client::{Admin, ErrorKind, PartitionIndex, Result, Target, TopicPa
 /// A controller that has not fetched for this long is down: more than twice `controller.quorum.fetch.timeout.ms`.
 const SILENCE_MS: i64 = 5_000;
 
-/// One node.
+/// A broker or controller node of the cluster.
 #[derive(Clone, Debug, Default)]
 pub struct Member {
-    /// Where clients connect, if it is a broker.
+    /// The node's client address, if it is a broker.
     pub broker: Option<HostPort>,
-    /// The name and the address of its controller's listener, if they are known.
+    /// The name and address of the node's controller listener, if known.
     pub controller: Option<(String, HostPort)>,
     pub rack: Option<String>,
     pub is_up: bool,
@@ -27,7 +27,7 @@ pub struct Member {
     pub lag: Option<i64>,
 }
 
-/// One partition.
+/// A partition with its leader, replicas and ISR.
 #[derive(Clone, Debug)]
 pub struct Placed {
     pub name: TopicPartition,
@@ -158,7 +158,8 @@ impl View {
         self.members.values().any(|member| member.is_voter && member.directory.is_zero())
     }
 
-    /// For tests. Brokers from 1 on: `v` is a voter, `o` a controller that observes, `b` no controller; a capital is down. Node 1 leads.
+    /// Builds a cluster view for tests. `nodes` has one letter per broker, from id 1: `v` is a voter, `o` an observing controller, `b`
+    /// only a broker. An uppercase letter means that the node is down. Node 1 leads the quorum.
     #[doc(hidden)]
     pub fn sample(nodes: &str, partitions: &[&[i32]]) -> Self {
         let member = |(id, kind): (i32, char)| {

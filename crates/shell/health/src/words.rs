@@ -1,16 +1,16 @@
-//! Numbers and lists in sentences.
+//! Formats numbers and lists for messages.
 
-/// `1 partition`, `2 partitions`.
+/// Formats a count with its noun: `1 partition`, `2 partitions`.
 pub fn things(count: u64, thing: &str) -> String {
     format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }
 
-/// `node 1`, `nodes 1, 2 and 3`.
+/// Formats node ids: `node 1`, `nodes 1, 2 and 3`.
 pub fn nodes(ids: &[i32]) -> String {
     format!("node{} {}", if ids.len() == 1 { "" } else { "s" }, listed(ids, "and"))
 }
 
-/// `1`, `1, 2 or 3`.
+/// Joins ids with commas and a conjunction: `1`, `1, 2 or 3`.
 pub fn listed(ids: &[i32], conjunction: &str) -> String {
     let words: Vec<String> = ids.iter().map(i32::to_string).collect();
     match words.as_slice() {
@@ -19,7 +19,7 @@ pub fn listed(ids: &[i32], conjunction: &str) -> String {
     }
 }
 
-/// `a`, `a and b`, `a, b, c and 4 more`.
+/// Joins names, shortening a long list: `a`, `a and b`, `a, b, c and 4 more`.
 pub fn some_of(names: &[&str]) -> String {
     match names {
         [first, second, third, rest @ ..] if !rest.is_empty() => {
