@@ -8,14 +8,14 @@ use headwater_runtime::{Runtime, Tick};
 
 use crate::{Backoff, Link, LinkConfig, LinkError};
 
-/// An address with at most one link.
+/// A peer's address, with at most one connection to it.
 pub struct Destination {
     address: HostPort,
     link: Option<Link>,
     failures: u32,
     /// Before this moment no connection is tried.
     retry_at: Tick,
-    /// Why the last link has ended.
+    /// The error that closed the last connection.
     last_error: Option<LinkError>,
 }
 
@@ -26,13 +26,13 @@ impl Destination {
         Self { address, link: None, failures: 0, retry_at: Tick(0), last_error: None }
     }
 
-    /// The address.
+    /// The peer's address.
     #[must_use]
     pub fn address(&self) -> &HostPort {
         &self.address
     }
 
-    /// The link, if there is one, whether it is open or not.
+    /// The current connection, if any, whether or not it is open.
     #[must_use]
     pub fn current(&self) -> Option<&Link> {
         self.link.as_ref()

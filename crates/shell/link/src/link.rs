@@ -53,7 +53,7 @@ pub struct LinkConfig {
 pub struct Answer {
     /// The frame, with the four bytes of its length.
     pub frame: Vec<u8>,
-    /// Where the body begins.
+    /// The position of the response body in the frame.
     pub body: usize,
     /// Version of request and response.
     pub version: i16,

@@ -61,7 +61,7 @@ pub enum Incoming {
         token: u64,
         /// The API version of the request and the response.
         version: i16,
-        /// Where the body begins.
+        /// The position of the response body in the frame.
         body: usize,
     },
     /// Version negotiation and any authentication are complete: requests can be sent.
@@ -166,7 +166,7 @@ impl ConnectionMachine {
     ) -> Result<Outgoing> {
         let (login, request) = Login::begin(credentials, random);
         self.login = Some(login);
-        // Before version 1 the messages of a mechanism have no header.
+        // With SaslHandshake v0, SASL messages have no Kafka request header, so require v1.
         let version = self.sasl_version(ApiKey::SaslHandshake, 1)?;
         self.encode(LOGIN, version, &request, Some(deadline_ms))
     }

@@ -52,7 +52,7 @@ pub(crate) fn put(queue: &mut VecDeque<Chunk>, outgoing: Outgoing, shared: &[Sha
         let rest = bytes.split_off(gap.at - taken);
         taken = gap.at;
         queue.push_back(Chunk::Owned(std::mem::replace(&mut bytes, rest), 0));
-        // Tokens are indexes into the list that came with the request.
+        // A gap's token is an index into the request's list of external buffers.
         queue.push_back(Chunk::Shared(shared[gap.token as usize].clone(), 0));
     }
     queue.push_back(Chunk::Owned(bytes, 0));
