@@ -44,7 +44,7 @@ enum Algorithm {
 pub enum Unverified {
     /// The token's algorithm is not supported.
     Algorithm,
-    /// Its header has extensions that must be understood (`crit`).
+    /// The token's header has extensions that must be understood (`crit`).
     Extension,
     /// No key matches the token's key id and algorithm.
     Key,
