@@ -3,7 +3,7 @@
 use std::fmt::{Debug, Display, Formatter};
 use std::io;
 
-/// What failed, on what, and why; the source of an [`io::Error`] of the same kind.
+/// The operation, object and cause of an I/O failure; the source of an [`io::Error`] of the same kind.
 #[derive(Debug)]
 struct Context {
     operation: &'static str,

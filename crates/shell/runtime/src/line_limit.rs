@@ -30,7 +30,7 @@ impl Default for LineLimit {
 }
 
 impl LineLimit {
-    /// Nothing logged yet.
+    /// Creates a rate limiter that has not counted any log lines.
     #[must_use]
     pub const fn new() -> Self {
         Self { state: Mutex::new(State { began: Tick(0), logged: 0, unlogged: 0 }) }

@@ -16,12 +16,12 @@ pub(crate) fn mix(state: u64) -> u64 {
 }
 
 impl Random {
-    /// The stream of `seed`.
+    /// Creates a random number generator from `seed`.
     pub fn new(seed: u64) -> Random {
         Random { state: seed }
     }
 
-    /// The next 64 bits.
+    /// The next 64 random bits.
     pub fn next_u64(&mut self) -> u64 {
         self.state = self.state.wrapping_add(STEP);
         mix(self.state)

@@ -109,7 +109,7 @@ impl Runtime {
         self.sleep_until(self.now() + duration)
     }
 
-    /// Waits until `deadline`; [`Tick::NEVER`] never comes.
+    /// Waits until `deadline`, or forever for [`Tick::NEVER`].
     pub fn sleep_until(&self, deadline: Tick) -> Sleep {
         let inner = match &self.ground {
             Backend::Real(shared) => match shared.sleep_until(deadline) {

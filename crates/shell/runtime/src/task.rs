@@ -45,7 +45,7 @@ impl<T> TaskHandle<T> {
         }
     }
 
-    /// The result of a task that has ended, once.
+    /// Takes the output of a finished task; later calls return `None`.
     pub(crate) fn take_output(&self) -> Option<T> {
         lock(&self.shared).output.take()
     }

@@ -30,7 +30,7 @@ impl Tick {
 impl Add<Duration> for Tick {
     type Output = Tick;
 
-    /// Saturates at [`Tick::NEVER`].
+    /// Adds a duration, saturating at [`Tick::NEVER`].
     fn add(self, duration: Duration) -> Tick {
         Tick(self.0.saturating_add(u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)))
     }
@@ -45,7 +45,7 @@ impl AddAssign<Duration> for Tick {
 impl Sub<Tick> for Tick {
     type Output = Duration;
 
-    /// As [`Tick::since`].
+    /// The duration between two instants, as in [`Tick::since`].
     fn sub(self, earlier: Tick) -> Duration {
         self.since(earlier)
     }

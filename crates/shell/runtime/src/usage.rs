@@ -13,7 +13,7 @@ pub struct ProcessUsage {
     pub cpu: Duration,
     /// The CPU time of each data core's thread.
     pub core_cpu: Vec<Duration>,
-    /// Threads.
+    /// The number of threads in the process.
     pub threads: u64,
     /// Open file descriptors.
     pub open_files: u64,

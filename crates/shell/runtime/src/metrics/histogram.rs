@@ -161,7 +161,7 @@ mod tests {
         let before = all.clone();
         histogram.record_shared(Duration::from_secs(3));
         histogram.add_to(&mut all);
-        // `all` holds the first ten thousand twice now.
+        // `all` now contains the first ten thousand values twice.
         assert_eq!(all.since(&before).count(), 10_001);
     }
 }

@@ -36,13 +36,13 @@ impl Format {
 /// The type of a metric family.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Only grows; its name ends with `_total`.
+    /// A metric that only increases; its name ends with `_total`.
     Counter,
-    /// Goes up and down.
+    /// A metric that can increase and decrease.
     Gauge,
-    /// Quantiles, a count and a sum.
+    /// A metric with quantiles, a count and a sum.
     Summary,
-    /// Buckets, a count and a sum.
+    /// A metric with buckets, a count and a sum.
     Histogram,
 }
 
@@ -128,7 +128,7 @@ impl Text {
         let _ = writeln!(self.out, "# HELP {shown} {help}\n# TYPE {shown} {kind}");
     }
 
-    /// One sample of the family.
+    /// Writes one sample of the current metric family.
     pub fn sample(&mut self, name: &str, labels: &[(&str, &str)], value: impl Into<Value>) {
         self.out.push_str(name);
         for (index, (label, text)) in labels.iter().enumerate() {
@@ -148,7 +148,7 @@ impl Text {
         };
     }
 
-    /// A family of one sample without labels.
+    /// Writes a metric family that has one sample without labels.
     pub fn single(&mut self, name: &str, kind: Kind, help: &str, value: impl Into<Value>) {
         self.family(name, kind, help);
         self.sample(name, &[], value);

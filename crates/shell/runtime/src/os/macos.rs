@@ -36,7 +36,7 @@ pub(crate) fn boot_id() -> Option<String> {
     (!id.is_empty()).then(|| id.to_owned())
 }
 
-/// The hard limit is usually unlimited, but the kernel enforces this one.
+/// The kernel's limit on open files per process. It applies although the hard limit is usually unlimited.
 pub(crate) fn open_file_ceiling() -> Option<u64> {
     sysctl(c"kern.maxfilesperproc").map(|bytes| u32::from_ne_bytes(bytes).into())
 }
@@ -54,7 +54,7 @@ pub(crate) fn sync(file: &File, durable_sync: fn(&File) -> io::Result<()>) -> io
 }
 
 pub(crate) fn read_uncached(file: &RealFile, buffer: &mut [u8], position: u64) -> io::Result<usize> {
-    // It is a hint, so its failure changes no result.
+    // `F_NOCACHE` is only a hint, so its failure does not affect the read.
     let _ = rustix::fs::fcntl_nocache(file.descriptor(), true);
     file.read_blocking(buffer, position)
 }
@@ -77,7 +77,7 @@ pub fn process_start_time(pid: u32) -> Option<String> {
         .then(|| format!("{}.{:06}", process.pbi_start_tvsec, process.pbi_start_tvusec))
 }
 
-/// The CPU times of single threads are not reported.
+/// The process's resource usage, without the CPU times of individual threads.
 pub(crate) fn process_usage(_data_cores: usize) -> ProcessUsage {
     let task = process_info(std::process::id()).map(|info| info.ptinfo);
     ProcessUsage {
@@ -102,7 +102,7 @@ fn process_info(pid: u32) -> Option<libc::proc_taskallinfo> {
     }
 }
 
-/// A kernel value, padded with zeros.
+/// Reads a `sysctl` value, padded with zeros.
 fn sysctl<const N: usize>(name: &CStr) -> Option<[u8; N]> {
     let mut value = [0; N];
     let mut len = N;

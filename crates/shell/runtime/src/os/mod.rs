@@ -61,7 +61,7 @@ pub(crate) trait Calls {
     fn executable(&self) -> PathBuf;
 }
 
-/// In a release build this is a constant, so the calls are static.
+/// The system call implementation for this OS. It is a constant in release builds, so dispatch is static.
 #[inline]
 pub(crate) fn calls() -> &'static dyn Calls {
     #[cfg(target_os = "linux")]

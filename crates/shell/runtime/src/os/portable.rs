@@ -1,4 +1,4 @@
-//! The implementation with calls that both Linux and macOS have.
+//! The OS operations, implemented with system calls that both Linux and macOS have.
 
 use std::io;
 use std::os::fd::BorrowedFd;
@@ -51,7 +51,7 @@ impl Calls for Portable {
     fn use_batch_scheduling(&self) {}
 
     fn watch_parent(&self, parent: Pid) -> io::Result<WaitForExit> {
-        // An orphan gets another parent.
+        // The parent pid changes when the parent process exits.
         Ok(Box::new(move || {
             while getppid() == Some(parent) {
                 std::thread::sleep(PARENT_POLL_INTERVAL);

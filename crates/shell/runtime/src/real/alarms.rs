@@ -118,11 +118,11 @@ pub(crate) struct RealSleep {
 }
 
 enum State {
-    /// Not polled yet.
+    /// The sleep has not been polled yet.
     New,
-    /// Registered with the core on which it was first polled.
+    /// The sleep is registered with the core on which it was first polled.
     Listed(Arc<Entry>),
-    /// Polled outside a core's thread, so it has its own timer.
+    /// The sleep was polled outside a core's thread, so it has its own timer.
     Alone(Pin<Box<tokio::time::Sleep>>),
 }
 

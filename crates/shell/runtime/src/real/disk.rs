@@ -29,7 +29,7 @@ pub struct RealDisk {
 pub struct RealFile {
     file: File,
     path: PathBuf,
-    /// Shared by all files of the disk.
+    /// Whether the file system has refused `sendfile`; shared by all files of the disk.
     refuses_sendfile: Arc<AtomicBool>,
     /// Reads bypass the page cache.
     uncached: bool,

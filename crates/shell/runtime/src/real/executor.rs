@@ -53,7 +53,7 @@ impl Shared {
         mix(self.random.fetch_add(STEP, Ordering::Relaxed).wrapping_add(STEP))
     }
 
-    /// `None` for [`Tick::NEVER`].
+    /// A timer for `deadline`; `None` for [`Tick::NEVER`].
     pub(crate) fn sleep_until(&self, deadline: Tick) -> Option<RealSleep> {
         (deadline != Tick::NEVER).then(|| RealSleep::until(self.origin.saturating_add(deadline.0)))
     }

@@ -43,7 +43,7 @@ impl Mailbox {
     }
 
     fn is_here(&self) -> bool {
-        // While the thread ends its tasks may still wake each other, after this variable is gone.
+        // During thread exit, tasks may still wake each other after the thread-local `HOME` is destroyed.
         HOME.try_with(|home| home.borrow().as_ref().is_some_and(|home| std::ptr::eq(&raw const **home, self)))
             .unwrap_or(false)
     }

@@ -50,7 +50,8 @@ fn bind(address: SocketAddr, options: ListenOptions) -> io::Result<RealListener>
     if address.is_ipv6() {
         socket.set_only_v6(options.only_ipv6)?;
     }
-    // Accepted sockets inherit both sizes; set before `listen` the receive size also sets the window scale.
+    // Accepted sockets inherit both buffer sizes. If it is set before `listen`, the receive buffer size also determines the TCP window
+    // scale.
     if let Some(size) = options.receive_buffer {
         socket.set_recv_buffer_size(size as usize)?;
     }
@@ -202,7 +203,7 @@ impl RealStream {
 
     pub(crate) fn try_write_vectored(&self, parts: &[IoSlice<'_>], more: bool) -> io::Result<usize> {
         let flags = os::calls().send_flags(more);
-        // The system takes at most IOV_MAX parts; a prefix is all that is promised.
+        // The system call accepts at most IOV_MAX buffers, and callers allow a partial write.
         let parts = &parts[..parts.len().min(1024)];
         let wanted = parts.iter().map(|part| part.len()).sum();
         let send = || match parts {

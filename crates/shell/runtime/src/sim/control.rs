@@ -21,10 +21,10 @@ use std::time::Duration;
 /// Polls without any movement of time after which the simulation counts as stuck.
 const LIVELOCK_POLLS: u64 = 2_000_000;
 
-/// The node of the test itself.
+/// The simulated node on which the test code runs.
 const DRIVER: u32 = 0;
 
-/// A simulated world. Clones are the same world, so that a scenario can hold one and kill nodes from inside.
+/// A handle to a simulation. Clones share it, so that a task inside the simulation can hold one and kill nodes.
 #[derive(Clone)]
 pub struct Sim {
     inner: Rc<Inner>,
@@ -283,7 +283,7 @@ impl Sim {
         self.inner.shared.world().trace.hash()
     }
 
-    /// How many events the hash covers.
+    /// The number of events in the trace hash.
     pub fn trace_events(&self) -> u64 {
         self.inner.shared.world().trace.events()
     }
@@ -298,7 +298,7 @@ impl Sim {
         self.inner.shared.world().random.next_u64()
     }
 
-    /// Runs the world until `future`, a task of the driver, has ended.
+    /// Runs the simulation until `future`, a task on the test's own node, completes.
     ///
     /// # Panics
     /// If the simulation deadlocks or reaches its time limit before the future completes.
@@ -328,7 +328,7 @@ impl Sim {
         handle.take_output().expect("the driver's tasks are not cancelled")
     }
 
-    /// Runs the world for so much virtual time.
+    /// Runs the simulation for `duration` of virtual time.
     pub fn run_for(&self, duration: Duration) {
         let limit = self.inner.shared.world().now + duration.as_nanos() as u64;
         let _entered = Entered::new(&self.inner.executor, &self.inner.shared);

@@ -26,7 +26,7 @@ pub(crate) struct ReadyQueue {
 
 struct ReadyState {
     lanes: Vec<VecDeque<TaskId>>,
-    /// The lanes that are neither empty nor frozen.
+    /// The per-core run queues that are neither empty nor frozen.
     busy: Vec<usize>,
     frozen: BTreeSet<usize>,
     random: Random,
@@ -111,7 +111,7 @@ pub(super) struct Task {
     node: u32,
     core: usize,
     waker: Arc<TaskWaker>,
-    /// Absent while it is polled.
+    /// The task's future; `None` while it is being polled.
     future: Option<LocalBoxFuture<'static, ()>>,
 }
 
@@ -121,7 +121,7 @@ struct Slot {
     task: Option<Task>,
 }
 
-/// The tasks of one simulation. They are not `Send`, so they live outside of the world.
+/// The tasks of one simulation. They are not `Send`, so they are kept outside the shared simulation state.
 #[derive(Default)]
 pub(super) struct Executor {
     slots: RefCell<Vec<Slot>>,

@@ -13,7 +13,7 @@ const RETRANSMIT: u64 = 200_000_000;
 const SYN_ATTEMPTS: u32 = 60;
 const SYN_INTERVAL: u64 = 1_000_000_000;
 
-/// All sockets of the world.
+/// All sockets of the simulation.
 #[derive(Default)]
 pub(crate) struct Network {
     pub(crate) listeners: BTreeMap<(u32, u16), ListenerState>,
@@ -32,7 +32,7 @@ pub(crate) struct ListenerState {
     pub(crate) wakers: Vec<Waker>,
 }
 
-/// End 0 is the client and end 1 the server.
+/// A simulated TCP connection. End 0 is the client and end 1 the server.
 pub(crate) struct Connection {
     pub(crate) ends: [End; 2],
     pub(crate) state: ConnectState,

@@ -39,7 +39,7 @@ enum Stop {
     AtDisk { sync: bool },
     /// Blocked on a lock; `again` if the step made no other progress.
     AtLock { again: bool },
-    /// It has ended, or panicked.
+    /// The job has completed or panicked.
     Over(std::thread::Result<()>),
 }
 
@@ -71,9 +71,9 @@ struct WorkerChannels {
 }
 
 thread_local! {
-    /// Set on job threads.
+    /// The channels to the simulation thread; set only on I/O job threads.
     static TURNS: OnceCell<WorkerChannels> = const { OnceCell::new() };
-    /// Set on the thread that runs the simulation.
+    /// The shared simulation state; set only on the thread that runs the simulation.
     static WORLD: RefCell<Option<Arc<Shared>>> = const { RefCell::new(None) };
 }
 

@@ -1,4 +1,4 @@
-//! The running hash of everything that happens, and its text form.
+//! The running hash of all simulation events, and their printed trace.
 
 /// The type of a traced event. The discriminants affect only the in-process hash, not any stored format.
 #[derive(Clone, Copy, Debug)]

@@ -79,7 +79,7 @@ impl Default for SimConfig {
     }
 }
 
-/// One node's handle to the world: the simulated half of [`crate::Runtime`].
+/// One node's handle to the simulation: the simulated backend of [`crate::Runtime`].
 #[derive(Clone)]
 pub(crate) struct SimNode {
     pub(crate) shared: Arc<Shared>,
@@ -160,7 +160,7 @@ pub(crate) enum Power {
 pub(crate) struct NodeState {
     pub(crate) name: String,
     pub(crate) cores: usize,
-    /// Index of core 0 among the ready queue's lanes.
+    /// The index of the run queue of this node's core 0.
     pub(crate) first_lane: usize,
     pub(crate) life: u32,
     /// Losses of power so far.
@@ -322,7 +322,7 @@ impl SimNode {
         format!("boot {}", self.shared.world().node(self.node).power_losses)
     }
 
-    /// Node names, `localhost` and literal addresses.
+    /// Resolves simulated node names, `localhost` and literal addresses.
     pub(crate) fn resolve(&self, host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
         let world = self.shared.world();
         let named = world.nodes.iter().position(|node| node.name == host).map(|node| node_ip(node as u32));

@@ -22,7 +22,7 @@ impl MemoryPool {
         MemoryPool { permits: Permits::new(capacity) }
     }
 
-    /// Waits for `bytes`.
+    /// Waits until `bytes` are free in the pool, and reserves them.
     pub async fn reserve(&self, bytes: u64) -> Reservation {
         Reservation { permit: self.permits.acquire(bytes).await, bytes }
     }
@@ -49,7 +49,7 @@ impl MemoryPool {
 }
 
 impl Reservation {
-    /// The bytes that were asked for (an oversized one holds only as much as the pool has).
+    /// The requested size in bytes. A reservation larger than the pool holds only the pool's capacity.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }

@@ -21,7 +21,7 @@ pub use permits::{Acquire, Permit, Permits};
 pub use select::{Either, Either3, select2, select3, yield_now};
 pub(crate) use wakeup::{Wakeup, store_waker};
 
-/// One value, once, from one task or thread to another.
+/// A channel that sends a single value from one task or thread to another.
 pub mod oneshot {
     pub use super::oneshot_channel::{Receiver, Sender, channel};
 }
@@ -31,7 +31,7 @@ pub mod mpsc {
     pub use super::mpsc_channel::{Receiver, SendError, Sender, TryRecvError, TrySendError, channel};
 }
 
-/// The latest value of something, with a way to wait for the next.
+/// A channel that holds the latest value and lets receivers wait for changes.
 pub mod watch {
     pub use super::watch_channel::{Receiver, Sender, channel};
 }

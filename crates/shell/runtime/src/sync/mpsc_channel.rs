@@ -1,4 +1,4 @@
-//! `mpsc`: see [`channel`].
+//! A bounded channel with many senders and one receiver; see [`channel`].
 
 use super::permits::Permits;
 use super::{Wakeup, lock, store_waker};
@@ -29,7 +29,7 @@ pub struct Receiver<T> {
     shared: Arc<Shared<T>>,
 }
 
-/// The receiver is gone; the value comes back.
+/// The error of a send after the receiver was dropped. It contains the unsent value.
 #[derive(Debug, PartialEq, Eq)]
 pub struct SendError<T>(pub T);
 
@@ -59,7 +59,7 @@ pub fn channel<T>(capacity: usize) -> (Sender<T>, Receiver<T>) {
 }
 
 impl<T> Sender<T> {
-    /// Waits for a place in the queue.
+    /// Sends a value, waiting for room in the queue.
     pub async fn send(&self, value: T) -> Result<(), SendError<T>> {
         let permit = self.shared.slots.acquire(1).await;
         match self.push(value) {

@@ -1,4 +1,4 @@
-//! `oneshot`: see [`channel`].
+//! A channel for a single value; see [`channel`].
 
 use super::{Closed, Wakeup, lock, store_waker};
 use std::future::Future;

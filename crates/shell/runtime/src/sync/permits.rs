@@ -21,7 +21,7 @@ struct Shared {
 struct State {
     available: u64,
     next_id: u64,
-    /// Ordered by id. An id that was queued and is no longer here has been granted.
+    /// The waiting acquisitions, ordered by id. One that was queued and is no longer listed has been granted.
     waiters: VecDeque<Waiter>,
 }
 

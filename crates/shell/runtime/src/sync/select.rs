@@ -7,20 +7,20 @@ use std::task::Poll;
 /// Which of two futures was ready first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Either<A, B> {
-    /// The first one.
+    /// The output of the first future.
     First(A),
-    /// The second one.
+    /// The output of the second future.
     Second(B),
 }
 
 /// Which of three futures was ready first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Either3<A, B, C> {
-    /// The first one.
+    /// The output of the first future.
     First(A),
-    /// The second one.
+    /// The output of the second future.
     Second(B),
-    /// The third one.
+    /// The output of the third future.
     Third(C),
 }
 
@@ -36,7 +36,7 @@ pub async fn select2<A: Future, B: Future>(a: A, b: B) -> Either<A::Output, B::O
     .await
 }
 
-/// Waits for the first of three; the earlier in the list wins when several are ready.
+/// Waits until one of three futures completes. If several are ready, the earliest argument wins.
 pub async fn select3<A: Future, B: Future, C: Future>(
     a: A,
     b: B,

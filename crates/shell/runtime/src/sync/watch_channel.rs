@@ -1,4 +1,4 @@
-//! `watch`: see [`channel`].
+//! A channel that holds only the latest value; see [`channel`].
 
 use super::{Closed, Wakeup, lock, store_waker};
 use std::collections::BTreeMap;
@@ -48,7 +48,7 @@ impl<T: Clone> Sender<T> {
         waiters.into_values().flatten().for_each(Wakeup::wake);
     }
 
-    /// A copy of the value.
+    /// A copy of the channel's current value.
     pub fn get(&self) -> T {
         lock(&self.shared).value.clone()
     }
@@ -77,12 +77,12 @@ impl<T> Drop for Sender<T> {
 }
 
 impl<T: Clone> Receiver<T> {
-    /// A copy of the value, which does not count as seen.
+    /// Returns the channel's current value without marking it as seen.
     pub fn get(&self) -> T {
         lock(&self.shared).value.clone()
     }
 
-    /// A copy of the value, which now counts as seen.
+    /// Returns the channel's current value and marks it as seen.
     pub fn get_and_update(&mut self) -> T {
         let state = lock(&self.shared);
         self.seen = state.version;
@@ -92,7 +92,7 @@ impl<T: Clone> Receiver<T> {
     /// Waits until there is a value that was not seen, and counts it as seen. Safe to cancel.
     ///
     /// # Errors
-    /// [`Closed`] when there is none and all senders are gone.
+    /// [`Closed`] if there is no unseen value and all senders are dropped.
     pub async fn changed(&mut self) -> Result<(), Closed> {
         let mut place = WaiterRegistration { shared: &self.shared, id: None };
         let version = poll_fn(|context| {
@@ -123,7 +123,7 @@ impl<T: Clone> Receiver<T> {
     /// Waits until the value satisfies `condition` and returns a copy of it.
     ///
     /// # Errors
-    /// [`Closed`] when it does not and all senders are gone.
+    /// [`Closed`] if the value does not satisfy the condition and all senders are dropped.
     pub async fn wait_for(&mut self, mut condition: impl FnMut(&T) -> bool) -> Result<T, Closed> {
         loop {
             let value = self.get_and_update();

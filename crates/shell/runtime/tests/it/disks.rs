@@ -151,7 +151,7 @@ fn a_directory_lock_excludes_a_java_record_lock() {
             fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive)
         };
         assert!(attempt().is_err());
-        // The first attempt's file was closed, which ends the locks of a process, but not this one.
+        // The first attempt closed its file. That releases per-process locks, but not this open file description lock.
         assert!(attempt().is_err());
         drop(lock);
         assert!(attempt().is_ok());

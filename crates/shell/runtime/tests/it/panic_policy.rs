@@ -6,7 +6,7 @@ use std::time::Duration;
 
 const CASE: &str = "HEADWATER_PANIC_CASE";
 
-/// Not a test by itself: what the child processes run.
+/// The entry point of the child processes that the other tests start; not a test by itself.
 #[test]
 fn child() {
     let Ok(case) = std::env::var(CASE) else { return };

@@ -189,7 +189,7 @@ fn a_cut_link_delays_and_a_healed_one_delivers() {
             let early = client.timeout(Duration::from_secs(2), stream.readable()).await;
             assert!(early.is_err(), "something came through a cut link");
             world.set_link(server, client_node, true);
-            // Sent after the healing, arrives after what was sent before.
+            // Data sent after the network is restored arrives after the data sent earlier.
             stream.write_all(&3_u64.to_le_bytes()).await.unwrap();
             stream.read_exact(&mut answer).await.unwrap();
             assert_eq!(u64::from_le_bytes(answer), 16);

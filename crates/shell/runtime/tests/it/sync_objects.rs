@@ -115,7 +115,7 @@ fn a_notification_is_kept_for_the_next_and_passed_on_when_unused() {
         let notify = Rc::new(Notify::new());
         notify.notify_one();
         notify.notified().await;
-        // Made before the call, polled after it.
+        // This waiter is created before `notify_waiters` and first polled after it.
         let early = notify.notified();
         notify.notify_waiters();
         early.await;

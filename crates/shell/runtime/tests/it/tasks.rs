@@ -1,4 +1,4 @@
-//! Time and tasks.
+//! Tests of the runtime's timers and tasks.
 
 use crate::backends::{on_both, on_real, on_sim};
 use headwater_runtime::sync::{Either, Either3, Notify, oneshot, select2, select3, yield_now};
@@ -80,7 +80,7 @@ fn a_timeout_ends_what_takes_too_long() {
     on_both(|runtime| async move {
         assert_eq!(runtime.timeout(MS * 5, std::future::pending::<()>()).await, Err(Elapsed));
         assert_eq!(runtime.timeout(Duration::from_secs(3600), async { 7 }).await, Ok(7));
-        // Both ready: the future wins.
+        // If the future and the timeout are both ready, the future's result is returned.
         assert_eq!(runtime.timeout(Duration::ZERO, async { 8 }).await, Ok(8));
         let never = runtime.sleep_until(Tick::NEVER);
         assert_eq!(runtime.timeout(MS * 5, never).await, Err(Elapsed));

@@ -1,4 +1,4 @@
-//! The implementation with Linux's own calls.
+//! The OS operations, implemented with Linux-specific system calls.
 
 pub(crate) mod native;
 mod page_cache;
@@ -70,7 +70,7 @@ impl Calls for Linux {
 
     fn become_dependent_child(&self) -> io::Result<()> {
         set_parent_process_death_signal(Some(Signal::KILL))?;
-        // The score is only a hint.
+        // The OOM score is only a hint, so a failed write is ignored.
         let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
         Ok(())
     }

@@ -43,7 +43,7 @@ pub(super) fn is_cached(file: &RealFile, offset: u64, len: u64) -> bool {
     all_pages != Some(false) && probes(offset, len).all(|at| probe(file, at).or(all_pages) == Some(true))
 }
 
-/// The first byte, the last, and some between.
+/// The positions at which a range is probed in the page cache: its first byte, its last, and some in between.
 fn probes(offset: u64, len: u64) -> impl Iterator<Item = u64> {
     let last = offset + len - 1;
     (offset..last).step_by(PROBE_STEP as usize).chain([last])
@@ -124,7 +124,7 @@ pub(crate) fn read_uncached(file: &RealFile, buffer: &mut [u8], position: u64) -
         outcome => return outcome.map_err(|error| file.failed("read")(error.into())),
     }
     fcntl_setfl(file.descriptor(), OFlags::empty()).map_err(|error| file.failed("read")(error.into()))?;
-    // Both calls are hints, so their failure changes no result. The first turns read-ahead off for this descriptor.
+    // Both `fadvise` calls are hints, so a failure does not affect the read. The first disables read-ahead for this descriptor.
     let _ = fadvise(file.descriptor(), 0, None, Advice::Random);
     let was_cached = is_cached(file, position, buffer.len() as u64);
     let read = file.read_blocking(buffer, position)?;
