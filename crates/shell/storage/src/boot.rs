@@ -11,7 +11,7 @@ use headwater_log::disk::{Disk, OpenMode, read_whole};
 
 /// The file that stores the boot ID.
 const FILE: &str = ".headwater_boot";
-/// A longer file cannot be a boot ID.
+/// The read limit for the boot ID file; a longer file is invalid.
 const MAX_BYTES: u64 = 1024;
 
 /// The result of comparing the stored boot ID with the current one.
@@ -49,7 +49,7 @@ pub fn note(disk: &dyn Disk, current: Option<&str>) {
 
 /// Deletes the stored boot ID, so that the next startup trusts no unsynced data.
 pub fn forget(disk: &dyn Disk) {
-    // If even this fails, the log directory will not open again either.
+    // If even this removal fails, the log directory will not open again either.
     let _ = disk.remove_file(FILE);
 }
 

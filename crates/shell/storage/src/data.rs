@@ -104,7 +104,7 @@ pub struct RecoveryHints {
 /// The assignment of a replica to a log directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Placed {
-    /// The replica.
+    /// The partition whose replica is assigned.
     pub partition: TopicIdPartition,
     /// Id of the directory.
     pub directory: Uuid,
@@ -479,7 +479,7 @@ impl Directory {
     }
 }
 
-/// False for a freshly formatted directory, which holds no log, at most the quorum's bootstrap checkpoint.
+/// Whether a log directory has been used. A freshly formatted one holds no log, at most the quorum's bootstrap checkpoint.
 fn was_used(disk: &dyn Disk, folders: &Folders) -> Result<bool, LogError> {
     for (folder, partition) in &folders.partitions {
         if partition.topic != headwater_base::METADATA_TOPIC {

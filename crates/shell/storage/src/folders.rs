@@ -45,7 +45,7 @@ pub fn delete(runtime: &Runtime, directory: &Arc<LogDirectory>, folder: &str, pa
 /// or the next startup sets it aside.
 pub fn rename(directory: &LogDirectory, folder: &str, partition: &Partition, unique: u128) -> Option<String> {
     match directory.disk.exists(folder) {
-        // Nothing was ever written.
+        // The partition has no directory, because nothing was ever written to it.
         Ok(false) => return None,
         Ok(true) => {}
         Err(error) => tracing::warn!(%folder, %error, "cannot look for a deleted partition's directory"),

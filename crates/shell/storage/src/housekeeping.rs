@@ -241,7 +241,7 @@ pub(crate) async fn retain(
         for partition in partitions {
             match partition.retain(now_ms) {
                 Ok(mut retired) => all.append(&mut retired),
-                // The next round works around the damage.
+                // The next retention check works around the damaged range.
                 Err(error) if partition.locate_damage(&error) => {}
                 Err(error) => {
                     shared.checkpoint_failed(&error, "deleting old segments");

@@ -1,4 +1,4 @@
-//! The mark that a process has acknowledged only records that are on disk.
+//! The incarnation mark: a file which states that a broker process has acknowledged only records that are on disk.
 //!
 //! A broker that names its previous epoch at registration claims to have all its records, and stays electable (KIP-966). Apache
 //! Kafka can claim that only after a clean stop. In disk mode it is also true after a kill or a power loss, and this mark is the
@@ -21,9 +21,9 @@ use headwater_runtime::sync::{Notify, lock};
 use crate::Storage;
 
 const FILE: &str = ".headwater_incarnation";
-/// A longer file is not a mark.
+/// The read limit for the incarnation mark file; a longer file is invalid.
 const MAX_BYTES: u64 = 256;
-/// Pause after a mark could not be written, for example on a full disk.
+/// The retry delay after the incarnation mark file could not be written, for example on a full disk.
 const WRITE_AGAIN: Duration = Duration::from_secs(5);
 
 /// The contents of the incarnation mark file.
@@ -36,7 +36,7 @@ pub(crate) struct IncarnationMark {
 }
 
 impl IncarnationMark {
-    /// The mark of a directory; `None` if it is missing or cannot be read.
+    /// Reads a log directory's incarnation mark file; `None` if it is missing or unreadable.
     pub(crate) fn read(disk: &dyn Disk) -> Option<Self> {
         let text = String::from_utf8(read_whole(disk, FILE, MAX_BYTES).ok()??).ok()?;
         let (incarnation, rest) = text.strip_prefix("version=0\nincarnation.id=")?.split_once('\n')?;
@@ -58,7 +58,7 @@ impl IncarnationMark {
     }
 }
 
-/// Removes the mark of a directory that has failed, if its disk still allows that.
+/// Removes the incarnation mark file of a failed log directory, if its disk still allows that.
 pub(crate) fn discard(disk: &dyn Disk) {
     let _ = disk.remove_file(FILE);
 }
@@ -74,18 +74,18 @@ fn remove(disk: &dyn Disk) -> io::Result<()> {
 enum Files {
     #[default]
     NotWritten,
-    /// Some directories may have the mark.
+    /// The incarnation mark file may exist in only some log directories.
     PartlyWritten,
     Written,
 }
 
-/// The marks of this process.
+/// The files that record this process's incarnation id in the log directories.
 #[derive(Default)]
 pub(crate) struct IncarnationMarks {
     content: OnceLock<IncarnationMark>,
     /// How often the node entered and left memory mode: odd while any partition is in it.
     mode_changes: AtomicU64,
-    /// Locked while the files are changed, and only on background threads.
+    /// The state of the incarnation mark files. Locked while they are changed, and only on background threads.
     files: Mutex<Files>,
     left_memory_mode: Notify,
 }
@@ -104,8 +104,8 @@ impl IncarnationMarks {
 }
 
 impl Storage {
-    /// Sets the mark of this process. If the previous one left everything on disk, the mark is written at once, so that a crash
-    /// during the registration does not cost eligibility. Otherwise [`maintain`] writes it.
+    /// Sets this process's incarnation mark. If the previous process left everything on disk, the mark is written at once, so that a
+    /// crash during registration does not make the broker ineligible for leadership. Otherwise [`maintain`] writes it.
     pub(crate) async fn begin_incarnation(self: &Arc<Self>, mark: IncarnationMark) {
         self.marks.content.get_or_init(|| mark);
         if mark.previous_epoch >= 0 && !self.marks.in_memory_mode() {
@@ -113,7 +113,7 @@ impl Storage {
         }
     }
 
-    /// Removes the marks. No partition may be in memory mode before this has returned.
+    /// Removes the incarnation mark files. No partition may be in memory mode before this has returned.
     pub(crate) async fn enter_memory_mode(self: &Arc<Self>) {
         if self.marks.in_memory_mode() {
             return;
@@ -134,7 +134,8 @@ impl Storage {
         self.data.any().background.run(remove_all).await;
     }
 
-    /// Writes the marks, unless the mode has changed since `mode_changes`. Returns false if that is to be tried again.
+    /// Writes the incarnation mark files, unless the node has entered or left memory mode since `mode_changes` was read. Returns false
+    /// if the write must be retried.
     async fn write_marks(self: &Arc<Self>, mode_changes: u64) -> bool {
         let storage = Arc::clone(self);
         let write_all = move || {
@@ -174,7 +175,7 @@ impl Storage {
     }
 }
 
-/// Syncs all logs and writes the marks: after the start, and whenever the last partition has left memory mode.
+/// Syncs all logs and writes the incarnation mark files: after startup, and whenever the last partition has left memory mode.
 pub(crate) async fn maintain(storage: Arc<Storage>) {
     loop {
         let mode_changes = storage.marks.mode_changes.load(Ordering::Acquire);
@@ -195,7 +196,7 @@ mod tests {
 
     use super::*;
 
-    /// A file as the first release with marks wrote it.
+    /// An incarnation mark file in its first released format.
     const VERSION_0: &str = "version=0\nincarnation.id=AAAAAAAAAAAAAAAAAAAABw\nprevious.broker.epoch=12\n";
     const MARK: IncarnationMark = IncarnationMark { incarnation: Uuid(7), previous_epoch: 12 };
 

@@ -26,9 +26,9 @@ const BYTES_A_MICRO: u64 = 250;
 
 /// The threads of a directory.
 pub struct Threads {
-    /// See [`LogDirectory::io`].
+    /// The threads for short jobs that requests wait for; see [`LogDirectory::io`].
     pub io: IoPool,
-    /// See [`LogDirectory::background`].
+    /// The threads for background work; see [`LogDirectory::background`].
     pub background: IoPool,
 }
 
@@ -61,7 +61,7 @@ pub struct LogDirectory {
     pub io: IoPool,
     /// Threads for long jobs: opening and deleting many logs, checkpoints, compaction, moves, reports.
     pub background: IoPool,
-    /// Makes its partitions' appends durable.
+    /// Syncs the appends of this directory's partitions to disk.
     pub committer: Arc<Committer>,
     /// The directory's checkpoint files.
     pub checkpoints: Checkpoints,
@@ -72,7 +72,7 @@ pub struct LogDirectory {
     replicas: AtomicUsize,
     unrecovered: Mutex<BTreeSet<TopicPartition>>,
     room: DiskReserve,
-    /// Signals that `room` has become full.
+    /// Signals that the directory's disk has become full.
     filled: watch::Sender<()>,
     /// Rate limit for log messages about rejected requests.
     refusals: LineLimit,

@@ -68,14 +68,14 @@ pub struct Assignment {
 impl Assignment {
     /// Delivers the controller's response. An error cancels the move.
     pub fn answer(self, outcome: Result<(), String>) {
-        // A move that was cancelled meanwhile waits for nothing.
+        // The send fails if the move was cancelled meanwhile, which is harmless.
         let _ = self.done.send(outcome);
     }
 }
 
 /// A running move of a partition to another log directory.
 pub struct Move {
-    /// The partition.
+    /// The partition that is being moved.
     pub partition: Arc<Partition>,
     /// The target log directory.
     pub target: Arc<LogDirectory>,
@@ -91,7 +91,7 @@ enum Failure {
     Over,
     /// The source log cannot be read, or the controller rejected the assignment.
     Source(String),
-    /// The copy cannot be written.
+    /// The future replica cannot be written.
     Target(LogError),
 }
 
@@ -154,13 +154,13 @@ impl Moves {
         lock(&self.running)
     }
 
-    /// The move of a partition.
+    /// The partition's running move between log directories, if any.
     #[must_use]
     pub fn of(&self, partition: &Partition) -> Option<Arc<Move>> {
         self.running().get(&partition.id).cloned()
     }
 
-    /// All moves.
+    /// All running moves between log directories.
     #[must_use]
     pub fn all(&self) -> Vec<Arc<Move>> {
         self.running().values().cloned().collect()

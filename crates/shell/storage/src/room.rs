@@ -11,9 +11,9 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
 use headwater_log::disk::{Disk, OpenMode, Space};
 
-/// The reserve where none is configured, unless [`RESERVED_SHARE`] of the file system is less.
+/// The default disk reserve, capped at the file system's size divided by [`RESERVED_SHARE`].
 pub const RESERVE_BYTES: u64 = 64 << 20;
-/// See [`RESERVE_BYTES`].
+/// The divisor of the file system's size that caps the default disk reserve; see [`RESERVE_BYTES`].
 pub const RESERVED_SHARE: u64 = 20;
 /// Maximum number of bytes that are appended between two free space checks.
 const LOOK_BYTES: u64 = 16 << 20;
@@ -30,7 +30,7 @@ pub struct DiskReserve {
     reserve: Option<u64>,
     /// Bytes that may be appended before the next free space check.
     left: AtomicI64,
-    /// The last batch was refused.
+    /// Whether the last batch was rejected for lack of disk space.
     full: AtomicBool,
     /// The largest batch that was refused since the directory last had space; 0 if none was.
     refused_bytes: AtomicU64,
@@ -87,7 +87,7 @@ impl DiskReserve {
         space.free.saturating_sub(self.reserve(space)) >= bytes + MARGIN_BYTES.min(space.total / MARGIN_SHARE)
     }
 
-    /// Ends the full state if there is space again.
+    /// Stops treating the disk as full if it has space again.
     pub fn recover(&self, disk: &dyn Disk, path: &str) {
         let refused = self.refused_bytes.load(Ordering::Relaxed);
         if !self.has_margin_after(refused, disk) {

@@ -1,7 +1,7 @@
 //! The background scrub: verifies the closed segments of a log directory, so that damage is found while a healthy replica exists.
 //!
-//! It reads around the page cache, at `headwater.log.scrub.bytes.per.second`. Progress is not stored, so each pass starts at a random
-//! partition: a node that restarts often still covers all of them.
+//! The scrub bypasses the page cache, and reads at `headwater.log.scrub.bytes.per.second`. Progress is not stored, so each pass starts
+//! at a random partition: a node that restarts often still covers all of them.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -52,7 +52,7 @@ pub(crate) async fn run(storage: Arc<Storage>, directory: Arc<LogDirectory>) {
 }
 
 impl Scrubber {
-    /// Bytes per second; `None` while the scrub is off or the directory is offline.
+    /// The scrub rate in bytes per second; `None` while the scrub is off or the directory is offline.
     fn rate(&self) -> Option<f64> {
         let rate = self.storage.config().log_scrub_bytes_per_second();
         rate.filter(|_| self.directory.failure().is_none()).map(|rate| rate as f64)
@@ -65,7 +65,7 @@ impl Scrubber {
             let first = self.storage.runtime.random_u64() % partitions.len() as u64;
             partitions.rotate_left(first as usize);
         }
-        // Weak, because a pass may take days, and a deleted partition must release its files.
+        // Hold weak references: a scrub pass may take days, and a deleted partition must release its files.
         let partitions: Vec<_> = partitions.into_iter().map(|partition| Arc::downgrade(&partition)).collect();
         for partition in partitions.into_iter().filter_map(|partition| partition.upgrade()) {
             let (mut from, end) = partition.extent();

@@ -23,7 +23,7 @@ pub(super) fn align(moving: &Move) -> Result<(), Failure> {
     })
 }
 
-/// Copies some batches; `None` when there are none.
+/// Copies the next batches to the future replica; `None` if there are none.
 pub(super) fn step(moving: &Move) -> Result<Option<u64>, Failure> {
     let (from, last_epoch) = with_log(moving, |log| Ok((log.log_end_offset(), log.latest_epoch())))?;
     let copied = moving.partition.copy_from(from, last_epoch, STEP_BYTES);
@@ -50,7 +50,7 @@ pub(super) fn step(moving: &Move) -> Result<Option<u64>, Failure> {
     })
 }
 
-/// Makes the copy durable.
+/// Makes the future replica durable.
 pub(super) fn settle(moving: &Move) -> Result<(), Failure> {
     with_log(moving, Log::close)
 }
@@ -68,7 +68,8 @@ pub(super) fn finish(moving: &Move) -> Result<Swapped, Failure> {
     let settle = |log: &mut Log| {
         log.increase_log_start_offset(start)?;
         log.close()?;
-        // Otherwise recovery after a power loss would treat compaction gaps as lost writes, and truncate at the first.
+        // Record that the source was compacted. Otherwise recovery after a power loss would treat compaction gaps as lost writes, and
+        // truncate at the first.
         log.copied_from_compacted(compacted_to)
     };
     settle(copy.as_mut().ok_or(Failure::Over)?).map_err(Failure::Target)?;

@@ -58,13 +58,13 @@ struct AppendOptions {
 pub struct ProduceTerms<'a> {
     /// The verification guard, if the batch's transaction was verified with the coordinator.
     pub verification: Option<Verification>,
-    /// Collects the partitions on which a bulk request has queued appends.
+    /// For a Produce request with many partitions, collects those whose queued appends still need an I/O thread.
     pub deferred: Option<&'a mut DeferredAppends>,
     /// The kind of caller that waits for the commit.
     pub waiter: Waiter,
 }
 
-/// The partitions of a bulk request that have queued appends and no I/O thread yet.
+/// The partitions of a large Produce request that have queued appends and no I/O thread yet.
 #[derive(Default)]
 pub struct DeferredAppends(Vec<Arc<Partition>>);
 
@@ -281,7 +281,8 @@ impl Partition {
         self.write_or_queue(runtime, batches, -1, options, None)
     }
 
-    /// A copy accepts only copied batches, and other topics none. Checked at the write, because an append can be queued.
+    /// Checks that copied batches go only to a `headwater.copy` topic, and that such a topic gets no others. This runs at write time,
+    /// because an append can be queued.
     fn check_copy_mark(&self, options: AppendOptions) -> Result<(), Refused> {
         if options.origin != Origin::Client || options.is_copied == self.settings.load().topic.headwater_copy
         {

@@ -28,7 +28,7 @@ pub enum Impairment {
 /// The result of a request to leave the ISR.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HandoverOutcome {
-    /// The replica has left.
+    /// The replica has left the ISR.
     Accepted,
     /// The controller does not support the request: it is Apache Kafka's, or of an earlier release.
     Unsupported,
@@ -40,11 +40,11 @@ pub enum HandoverOutcome {
 pub(super) struct Handover {
     /// The leader epoch that is being given up.
     draining: Option<LeaderEpoch>,
-    /// The replica has handed over its damaged log, and has not yet tried to repair it.
+    /// The replica gave up leadership because its log is damaged, and has not yet tried to repair it.
     awaits_repair: bool,
-    /// Attempts that did not end the impairment.
+    /// The number of attempts to leave the ISR that did not end the replica's impairment.
     attempts: u32,
-    /// Monotonic time before which a damaged leader does not try again.
+    /// The monotonic time before which a leader with a damaged log does not try again to give up leadership.
     not_before_ms: u64,
     /// Monotonic time before which the controller is not asked at all.
     unsupported_until_ms: u64,

@@ -17,7 +17,7 @@ pub struct SegmentScrub {
     inspection: Inspection,
     /// The partition's truncation counter when the scrub was planned.
     cuts: u64,
-    /// False for the inspection after a failed operation, whose caller may hold locks.
+    /// Whether this is a background scrub. False for the inspection after a failed operation, whose caller may hold locks.
     is_background: bool,
 }
 
@@ -46,7 +46,8 @@ impl Stalls {
         }
     }
 
-    /// The read after the first repetition is verified completely, however recent its bytes are.
+    /// How thoroughly to verify a read. After a follower first repeats a fetch, the read is verified completely, however recent its
+    /// bytes are.
     pub(super) fn verification(&self, from: Offset) -> Verification {
         let is_suspect = self.0.iter().any(|(_, offset, repeats)| *offset == from && *repeats == 1);
         if is_suspect { Verification::Full } else { Verification::ByAge }
@@ -128,7 +129,7 @@ impl Partition {
         missing.filter(|_| !self.is_alone()).map_or(Ok(()), |damage| Err(LogError::Damaged(Box::new(damage))))
     }
 
-    /// Counts and logs new damage, and starts the handover.
+    /// Counts and logs new log damage, and starts the handover of leadership to another replica.
     pub(crate) fn report_damage(&self, found: &[Damage]) {
         let directory = self.directory();
         for damage in found.iter().filter(|damage| !damage.offsets.is_empty()) {

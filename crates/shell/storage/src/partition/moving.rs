@@ -18,7 +18,7 @@ use crate::log_directory::LogDirectory;
 
 /// The result of reading the source log for a future replica.
 pub enum Copied {
-    /// Whole batches.
+    /// Complete record batches to append to the future replica.
     Batches(Vec<u8>),
     /// The copy has caught up, or the source log is being truncated.
     Nothing,

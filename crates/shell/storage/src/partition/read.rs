@@ -96,7 +96,7 @@ impl PartitionRead {
         }
     }
 
-    /// Bytes of records.
+    /// The size of the records read, in bytes.
     #[must_use]
     pub fn bytes(&self) -> u64 {
         self.slice.as_ref().map_or(0, |slice| slice.len)
@@ -420,7 +420,7 @@ impl State {
             high_watermark,
             last_stable_offset,
             log_start_offset,
-            // False if the records wait only for followers or, on a follower, for the leader's high watermark.
+            // `unsynced` is false if the records wait only for followers or, on a follower, for the leader's high watermark.
             unsynced: self.log.log_end_offset() > high_watermark
                 && request.bound != FetchBound::LogEnd
                 && self.leader.is_none()

@@ -20,9 +20,9 @@ const CONTINUE_MS: u64 = 50;
 /// Why a follower fetches below its log end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// To see whether the leader has the follower's last record; see [`Proof::Probe`].
+    /// The fetch checks whether the leader has the follower's last record; see [`Proof::Probe`].
     Probe,
-    /// To replace a damaged range.
+    /// The fetch replaces a damaged range of the follower's log.
     Repair,
     /// The disk is full. The follower stays out of the ISR and only learns which records the leader has deleted.
     LogStart,
@@ -42,7 +42,7 @@ pub struct Refetch {
 /// A follower's progress in checking and repairing its log against the leader's, in one leader epoch.
 #[derive(Default)]
 pub(super) struct Reconciliation {
-    /// `None` until the leader has responded without a divergence.
+    /// The evidence that this log matches the leader's; `None` until the leader has responded without a divergence.
     proof: Option<(LeaderEpoch, Proof)>,
     /// No repair or log start fetch is due before this monotonic time.
     not_before_ms: u64,
@@ -55,7 +55,7 @@ impl Reconciliation {
         self.proof.filter(|(known, _)| *known == epoch).map(|(_, proof)| proof)
     }
 
-    /// The log was truncated, so it has to be compared again.
+    /// Forgets that the log matched the leader's, so that they are compared again after a truncation.
     pub(super) fn forget_proof(&mut self) {
         self.proof = None;
     }

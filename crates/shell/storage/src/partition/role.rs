@@ -19,7 +19,7 @@ use super::{LeaderOffsets, Partition, State, Wakes};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// Clients append and read here.
+    /// This replica is the leader, and serves client appends and reads.
     Leader {
         /// The leader epoch.
         epoch: LeaderEpoch,
@@ -46,7 +46,7 @@ impl Role {
 }
 
 impl Partition {
-    /// The role at this moment.
+    /// The replica's current role: leader, follower or offline.
     #[must_use]
     pub fn role(&self) -> Role {
         self.state().role

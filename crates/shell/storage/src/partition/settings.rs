@@ -61,7 +61,8 @@ impl PartitionSettings {
         self.topic.follower_throttled_replicas.has(partition, node)
     }
 
-    /// Whether acks=all requires records to be synced to disk. A copy is always synced, because its source may be gone after the promotion.
+    /// Whether acks=all requires records to be synced to disk. A `headwater.copy` topic is always synced, because its source may be
+    /// gone after the promotion.
     #[must_use]
     pub fn acks_on_disk(&self) -> bool {
         self.topic.headwater_acks_all == AcksAll::Disk || self.topic.headwater_copy

@@ -35,7 +35,7 @@ pub(super) struct Verifications {
 struct Entry {
     verification: Verification,
     epoch: ProducerEpoch,
-    /// See [`Partition::start_verification`].
+    /// Whether the transaction has its own producer epoch; see [`Partition::start_verification`].
     epoch_of_its_own: bool,
     lowest_sequence: i32,
 }
@@ -104,7 +104,7 @@ impl Verifications {
 /// The transaction-related fields of a batch header.
 #[derive(Clone, Copy, Debug)]
 pub struct TransactionalBatch {
-    /// The producer.
+    /// The producer id.
     pub producer: ProducerId,
     /// The producer epoch.
     pub epoch: ProducerEpoch,
@@ -119,7 +119,7 @@ impl TransactionalBatch {
         Self { producer, epoch, sequence: -1, is_marker: false }
     }
 
-    /// `None` for a batch outside of transactions.
+    /// Reads the transaction fields of a batch header; `None` for a non-transactional batch.
     #[must_use]
     pub fn of(batch: &[u8]) -> Option<Self> {
         let header = BatchHeader::parse(batch).ok().filter(|header| header.is_transactional())?;

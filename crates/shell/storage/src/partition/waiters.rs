@@ -15,7 +15,7 @@ pub type Committed = Result<(), ErrorCode>;
 /// A fetch that waits for records. It is registered with every partition that it requests.
 #[derive(Debug, Default)]
 pub struct ParkedFetch {
-    /// Notified at each progress of one of the partitions.
+    /// Notified whenever one of the fetch's partitions advances.
     pub progress: Notify,
     /// Whether the fetch is from a follower, for which an uncommitted append also counts as progress.
     pub of_replica: bool,
@@ -89,7 +89,7 @@ impl Waiters {
     }
 
     fn add_producer(&mut self, commit: Commit) {
-        // This is the end of the queue, except when waiting for an older offset, such as that of a duplicate batch.
+        // The waiter is inserted at the end of the queue, unless it waits for an older offset, such as that of a duplicate batch.
         let at = self.producers.partition_point(|other| other.end <= commit.end);
         self.producers.insert(at, commit);
     }

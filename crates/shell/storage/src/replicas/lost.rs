@@ -124,7 +124,7 @@ impl Storage {
         lock(&self.losses).unreported.clear();
     }
 
-    /// The registered epoch of this broker, if the marks of all directories cover it.
+    /// This broker's registered epoch, if the incarnation mark files of all log directories cover it.
     fn marked_epoch(&self, image: &Image) -> Option<i64> {
         planted!(self.runtime.planted(), EmptyLastLeaderElected, return None);
         let registration = image.cluster.broker(self.config().node_id)?;
@@ -187,14 +187,14 @@ impl Storage {
 /// The kind of data that a replica has lost.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Loss {
-    /// The whole partition directory.
+    /// The whole partition directory is lost.
     Directory,
-    /// Records in the middle of its log.
+    /// Records in the middle of the log are lost.
     Corrupt,
-    /// Whatever was written after the copy from which its directory was restored.
+    /// The log directory was restored from a copy, so all writes after that copy are lost.
     Rollback,
-    /// The last segment, whose end offset is unknown.
+    /// The last segment is lost, and its end offset is unknown.
     ActiveSegment,
-    /// The end of its log.
+    /// Records at the end of the log are lost.
     End { found: Offset, expected: Offset },
 }

@@ -26,7 +26,7 @@ const TAG: u128 = 0x4857_5255;
 pub(super) struct Run(u32);
 
 impl Run {
-    /// Below the number of any process. A directory has it until the controller knows of the rollback.
+    /// A run number below that of any process. A rolled-back directory has it until the controller knows of the rollback.
     pub(super) const ROLLED_BACK: Run = Run(0);
 
     pub(super) fn next(self) -> Run {
@@ -42,13 +42,13 @@ impl Run {
         Uuid((TAG << 96) | (random.0 & (u128::from(u64::MAX) << 32)) | u128::from(self.0))
     }
 
-    /// `None` if the file is missing or unreadable.
+    /// Reads a log directory's stored run number; `None` if the file is missing or unreadable.
     pub(super) fn read(disk: &dyn Disk) -> Option<Run> {
         let text = String::from_utf8(read_whole(disk, FILE, MAX_BYTES).ok()??).ok()?;
         text.strip_prefix(PREFIX)?.strip_suffix('\n')?.parse().ok().map(Run)
     }
 
-    /// Stores the number durably. If that fails, as on a full disk, the old one is deleted, because it would indicate a rollback.
+    /// Stores the run number durably. If that fails, as on a full disk, the old one is deleted, because it would indicate a rollback.
     pub(super) fn store(self, directory: &LogDirectory) {
         let disk = &*directory.disk;
         let stored =

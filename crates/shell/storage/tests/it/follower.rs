@@ -20,7 +20,7 @@ use crate::support::{One, fetch, now, records, with_one};
 
 const OTHER: NodeId = NodeId(2);
 
-/// Replicas on this node and another, which leads.
+/// A partition registration with replicas on this node and one other node.
 fn registration(leader: NodeId, epoch: i32) -> Registration {
     let replicas = [sample::NODE, OTHER];
     Registration { replicas: replicas.into(), isr: replicas.into(), ..sample::registration(leader, epoch) }

@@ -32,7 +32,7 @@ use headwater_storage::replicas::Replicas;
 /// The Produce API version that the tests use.
 const PRODUCE: i16 = 9;
 
-/// A batch of a client with one record.
+/// Encodes a single-record batch, as a producer would send it.
 pub fn batch(key: &str, value: &str) -> Vec<u8> {
     let mut builder = BatchBuilder::new(BatchOptions::default());
     builder.append(1_700_000_000_000, Some(key.as_bytes()), Some(value.as_bytes()), &[]);
