@@ -21,7 +21,7 @@ const KEYWORDS: [(&str, &str); 9] = [
 ];
 
 const VERSION: u8 = 0xa0;
-/// UTF8String, PrintableString, T61String, IA5String, GeneralString, BMPString.
+/// The DER tags of UTF8String, PrintableString, T61String, IA5String, GeneralString and BMPString.
 const TEXTS: [u8; 6] = [0x0c, 0x13, 0x14, 0x16, 0x1b, 0x1e];
 
 /// Parts of a certificate.
@@ -194,7 +194,7 @@ mod tests {
         for (hex, name) in SAID {
             assert_eq!(written(&bytes(hex)).as_deref(), Some(name), "{hex}");
         }
-        // A length of more than one byte.
+        // A name whose DER length takes more than one byte.
         let long = [&bytes("31818d30818a06035504030c8182")[..], &[b'x'; 130]].concat();
         assert_eq!(written(&long), Some(format!("CN={}", "x".repeat(130))));
     }

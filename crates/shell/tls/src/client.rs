@@ -50,7 +50,7 @@ impl Connector {
         Self::with_clock(Arc::new(Clock(runtime.clone())), terms)
     }
 
-    /// The same settings for a client on another executor, such as the services' HTTPS. It uses the system's clock.
+    /// The rustls configuration for a client on another executor, such as the services' HTTPS. It uses the system's clock.
     #[must_use]
     pub fn rustls_config(terms: &ClientTerms) -> Arc<ClientConfig> {
         Self::with_clock(Arc::new(DefaultTimeProvider), terms).config

@@ -39,7 +39,7 @@ impl<'a> Element<'a> {
     }
 }
 
-/// An element with the content of these parts.
+/// Encodes a DER element whose content is the concatenation of `parts`.
 pub(crate) fn element(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
     let content = parts.concat();
     let length = content.len().to_be_bytes();

@@ -8,7 +8,7 @@ use crate::certificate::Certificate;
 use crate::identity::{private_key, with_public_key};
 use crate::{Authorities, Unusable, certificates, provider, store};
 
-/// These bytes give the 64 characters of a PEM line.
+/// The number of bytes that encode to one PEM line of 64 characters.
 const LINE_BYTES: usize = 48;
 
 /// The trusted certificates of a PEM, JKS or PKCS12 store.

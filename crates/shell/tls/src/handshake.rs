@@ -5,7 +5,7 @@ use rustls::server::ServerConnection;
 
 use crate::{Acceptor, Connector, Unusable, cause};
 
-/// More flights than any handshake has.
+/// An upper bound on the number of message flights in a TLS handshake.
 const MAX_FLIGHTS: usize = 8;
 
 /// Runs a handshake between a connector, which addresses the server as `host`, and an acceptor.

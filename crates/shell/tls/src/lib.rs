@@ -104,7 +104,7 @@ impl Acceptor {
         Self::with_clock(Arc::new(Clock(runtime.clone())), identity, protocols, clients)
     }
 
-    /// The same settings for a server on another executor, such as the services' HTTPS. It uses the system's clock.
+    /// The rustls configuration for a server on another executor, such as the services' HTTPS. It uses the system's clock.
     #[must_use]
     pub fn rustls_config(identity: &Identity, protocols: &Protocols) -> Arc<ServerConfig> {
         Self::with_clock(Arc::new(DefaultTimeProvider), identity, protocols, None).0

@@ -86,7 +86,7 @@ const REFUSED: [(&str, &str); 9] = [
 
 /// Why the signature of a certificate is not accepted.
 pub(crate) enum SignatureError {
-    /// With the algorithm's name.
+    /// The named signature algorithm is not supported.
     UnsupportedAlgorithm(String),
     /// The signature does not match the key, or the key's type or size is not supported.
     Invalid,

@@ -53,7 +53,7 @@ fn a_directly_trusted_certificate_needs_no_ca() {
     );
 }
 
-/// Milliseconds since 1970.
+/// A test clock that holds the time in milliseconds since 1970.
 #[derive(Debug)]
 struct TestClock(AtomicU64);
 

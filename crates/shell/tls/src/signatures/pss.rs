@@ -15,7 +15,7 @@ use crate::certificate::Certificate;
 use crate::der::{SEQUENCE, element};
 
 const MGF1: &str = "1.2.840.113549.1.1.8";
-/// As for the other RSA signatures.
+/// The accepted key sizes for RSA-PSS, the same as for other RSA signatures.
 const KEY_BITS: RangeInclusive<usize> = 2048..=8192;
 
 type Verify = fn(PublicKey, usize, &Certificate<'_>) -> bool;
@@ -26,7 +26,7 @@ pub(super) struct Scheme {
 }
 
 impl Scheme {
-    /// From the content of an `AlgorithmIdentifier`; `None` unless that is PSS with supported parameters.
+    /// Parses RSA-PSS parameters from the content of an `AlgorithmIdentifier`; `None` for another algorithm or unsupported parameters.
     pub(super) fn read(algorithm: &[u8]) -> Option<Self> {
         let der = element(SEQUENCE, &[algorithm]);
         let (_, identifier) = AlgorithmIdentifier::from_der(&der).ok()?;

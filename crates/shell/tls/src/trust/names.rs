@@ -59,7 +59,7 @@ fn text(attribute: &AttributeTypeAndValue<'_>) -> Option<String> {
         units.collect()
     };
     match attribute.attr_value().tag() {
-        // Latin-1, as OpenSSL reads it.
+        // Decode these string types as Latin-1, as OpenSSL does.
         Tag::TeletexString | Tag::GeneralString | Tag::VisibleString => code_points(1),
         Tag::BmpString => code_points(2),
         Tag::UniversalString => code_points(4),

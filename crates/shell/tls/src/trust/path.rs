@@ -63,7 +63,7 @@ impl<'a> Parsed<'a> {
         self.subject == self.issuer
     }
 
-    /// `why` continues a sentence whose subject is this certificate.
+    /// Builds the error for a rejected certificate. `why` continues a sentence whose subject is the certificate.
     pub(super) fn rejected(&self, why: impl fmt::Display) -> Error {
         let sentence = format!("the certificate of {:?} {why}", self.raw.name().unwrap_or_default());
         CertificateError::Other(OtherError(Arc::new(Rejection(sentence)))).into()
@@ -95,7 +95,8 @@ impl<'a> Parsed<'a> {
         })
     }
 
-    /// Every extension is there once, every one that is processed can be read, and every critical one is processed.
+    /// Checks that no certificate extension is duplicated, that each processed one can be parsed, and that each critical one is
+    /// processed.
     fn check_extensions(&self) -> Result<(), Error> {
         if self.x509.extensions_map().is_err() {
             return Err(self.rejected("has an extension twice"));
@@ -137,7 +138,7 @@ impl<'a> Parsed<'a> {
         let (extended, netscape) =
             if is_server { ("serverAuth", "server") } else { ("clientAuth", "client") };
         self.extensions().try_for_each(|extension| match extension {
-            // Both sides sign, whatever the cipher suite.
+            // Client and server both sign the handshake in every cipher suite, so the key usage must allow signatures.
             ParsedExtension::KeyUsage(usage) if !usage.digital_signature() => {
                 Err(self.rejected("has a keyUsage that lacks digitalSignature"))
             }
@@ -230,7 +231,7 @@ impl<'a> Search<'a> {
     }
 }
 
-/// `path` starts with the peer's certificate and ends with the one that the anchor has signed.
+/// Validates a certificate path, which starts with the peer's certificate and ends with the one that the trust anchor has signed.
 fn validate(anchor: &Parsed<'_>, path: &[&Parsed<'_>], now: UnixTime, role: Role) -> Result<(), Error> {
     for (index, certificate) in path.iter().enumerate().rev() {
         let (is_peer, above) = (index == 0, &path[index + 1..]);

@@ -22,7 +22,7 @@ struct Countdowns {
     any_policy: u32,
 }
 
-/// `path` starts with the peer's certificate.
+/// Checks the certificate policies of a chain. `path` starts with the peer's certificate.
 pub(super) fn check_policies(path: &[&Parsed<'_>]) -> Result<(), Error> {
     let mut expected = Policies::from([ANY_POLICY]);
     let mut left = Countdowns { explicit_policy: u32::MAX, policy_mapping: u32::MAX, any_policy: u32::MAX };
@@ -39,7 +39,7 @@ pub(super) fn check_policies(path: &[&Parsed<'_>]) -> Result<(), Error> {
         }
         left.advance(certificate, is_counted);
     }
-    // An empty set stays empty and a countdown stays at zero, so one check at the end covers every certificate.
+    // An empty policy set stays empty and the explicit-policy counter stays at zero, so one check at the end covers every certificate.
     if left.explicit_policy == 0 && expected.is_empty() {
         return Err(path[0]
             .rejected("has none of the certificatePolicies that the policyConstraints of its CA require"));

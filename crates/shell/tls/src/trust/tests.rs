@@ -82,13 +82,13 @@ fn chains() -> BTreeMap<&'static str, Vec<CertificateDer<'static>>> {
 
 /// Our verdicts where they differ from Java's. `docs/secure/security.md` lists them.
 const DIFFERENT_CHAINS: [(&str, &str); 17] = [
-    // Too weak.
+    // These signatures are too weak.
     ("signature P-256 -sha1", "- -"),
     ("signature P-384 -sha1", "- -"),
     ("signature P-521 -sha1", "- -"),
     ("signature RSA-2048 -sha1", "- -"),
     ("signature RSA-1024 -sha256", "- -"),
-    // `ring` lacks them.
+    // `ring` lacks these signature algorithms.
     ("signature RSA-2048 -sha224", "- -"),
     ("signature RSA-2048 -sha3-256", "- -"),
     ("signature ED448", "- -"),
@@ -99,19 +99,19 @@ const DIFFERENT_CHAINS: [(&str, &str); 17] = [
         "intermediate nameConstraints=critical,excluded;DNS:kafka.example.com, leaf subjectAltName=DNS:*.example.com",
         "- -",
     ),
-    // RFC 5280, 6.1.3 (d) (2) rejects it.
+    // RFC 5280, 6.1.3 (d) (2) rejects this chain.
     (
         "intermediate that requires 1.2.3.1 and inhibits anyPolicy, leaf certificatePolicies=2.5.29.32.0",
         "- -",
     ),
-    // The string type does not change a name. OpenSSL rejects them too.
+    // The ASN.1 string type does not change a name. OpenSSL also rejects these chains.
     ("intermediate that excludes O=Example, leaf MASK:0x4 Example", "- -"),
     ("intermediate that excludes O=Example, leaf MASK:0x800 Example", "- -"),
     // This CN would match a host outside the constraints.
     ("intermediate for example.com, leaf /CN=svc_orders", "- client"),
     // A client's certificate in a truststore must not issue others.
     ("trusted X.509 v1 certificate that is not self-issued", "- -"),
-    // Java rejects these only because they are critical, although it knows them.
+    // Java rejects these extensions only because they are critical, although it knows them.
     ("leaf nsCertType=critical,client,server", "server client"),
     ("leaf certificatePolicies=critical,@qualified", "server client"),
 ];
@@ -199,7 +199,7 @@ fn the_search_for_a_path_is_bounded() {
     let mut shown: Vec<_> = self_signed.cloned().collect();
     shown.sort_by(|one, other| one.as_ref().cmp(other.as_ref()));
     shown.dedup();
-    // Each of them could have issued each other one.
+    // Each of these certificates could have issued any of the others.
     assert!(shown.len() > 10);
     let told = rejection(&all()["authority"], &shown).expect("no path");
     assert!(told.contains("not in the trust store"), "{told}");
