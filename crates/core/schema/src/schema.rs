@@ -144,6 +144,13 @@ impl Schema {
         normalized.unwrap_or_else(|_| self.0.canonical.clone())
     }
 
+    /// The normal form that earlier releases stored for a Protobuf schema. It does not merge options that share a path.
+    #[must_use]
+    pub fn formerly_normalized(&self) -> Option<String> {
+        let Model::Protobuf(schema) = &self.0.model else { return None };
+        schema.formerly_normalized().ok()
+    }
+
     /// The text for the query parameter `format`: `resolved` for Avro, `serialized` and `ignore_extensions` for
     /// Protobuf. `None` if the format does not apply to the
     /// schema's type, or the schema has no such text: it would be above the limits, or names an undefined type.

@@ -82,7 +82,13 @@ impl Registry {
         let schema = self.parse(subject, definition)?;
         if normalize {
             schema.validate_normalized()?;
-            definition.schema = schema.normalized().into();
+            let is_stored = |text: &str| {
+                self.entries(subject).any(|entry| !entry.deleted && &*entry.definition.schema == text)
+            };
+            let text = schema.normalized();
+            // A producer must still find the version that an earlier release normalized.
+            let former = if is_stored(&text) { None } else { schema.formerly_normalized() };
+            definition.schema = former.filter(|former| is_stored(former)).unwrap_or(text).into();
             // Reparse the schema, so that paths in error messages refer to the stored text.
             return self.parse(subject, definition);
         }

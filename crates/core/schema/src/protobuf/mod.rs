@@ -46,7 +46,11 @@ impl ProtobufSchema {
 
     /// The normalized schema text. Fails if a type is not defined.
     pub fn normalized(&self) -> Result<String, SchemaError> {
-        print::print(&normalize::normalize(self.file.clone(), &Symbols::of(self)?)?)
+        print::print(&normalize::normalize(self.file.clone(), &Symbols::of(self)?, true)?)
+    }
+
+    pub(crate) fn formerly_normalized(&self) -> Result<String, SchemaError> {
+        print::print(&normalize::normalize(self.file.clone(), &Symbols::of(self)?, false)?)
     }
 
     /// A schema is valid if it has a normal form that parses. An entry type with a `float` key has none.

@@ -14,8 +14,9 @@ use super::symbols::{Definition, Symbols, qualify};
 use crate::SchemaError;
 use crate::limits::{Budget, MAX_STEPS};
 
-pub fn normalize(mut file: File, symbols: &Symbols<'_>) -> Result<File, SchemaError> {
-    let mut normalizer = Normalizer { symbols, budget: Budget::new(MAX_STEPS) };
+/// With `merges_paths`, the options `(a).b.c` and `(a).b.d` give one message `b`, and otherwise a list of two.
+pub fn normalize(mut file: File, symbols: &Symbols<'_>, merges_paths: bool) -> Result<File, SchemaError> {
+    let mut normalizer = Normalizer { symbols, budget: Budget::new(MAX_STEPS), merges_paths };
     let scope = file.package.as_deref().unwrap_or_default();
     file.syntax = file.syntax.filter(|syntax| *syntax == Syntax::Proto3);
     for imports in [&mut file.imports, &mut file.public_imports] {
@@ -40,6 +41,7 @@ pub fn normalize(mut file: File, symbols: &Symbols<'_>) -> Result<File, SchemaEr
 struct Normalizer<'a> {
     symbols: &'a Symbols<'a>,
     budget: Budget,
+    merges_paths: bool,
 }
 
 impl<'a> Normalizer<'a> {
@@ -165,7 +167,7 @@ impl<'a> Normalizer<'a> {
                     self.symbols.find_extension(scope, &option.name, &mut self.budget)?
             {
                 option.name = name.to_owned();
-                if is_repeated {
+                if is_repeated || !self.merges_paths {
                     option.value = option.value.members_to_maps();
                 }
                 is_singular = !is_repeated;

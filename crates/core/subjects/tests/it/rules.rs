@@ -176,3 +176,42 @@ fn reserved_fields_cannot_be_used_or_released() {
     }
     register(&mut registry, "s", &request("d")).unwrap();
 }
+
+#[test]
+fn a_version_in_the_former_normal_form_is_found() {
+    let source = r#"syntax = "proto3"; import "google/protobuf/descriptor.proto";
+        message R { R s = 1; int32 a = 2 [(r).s.a = 1, (r).s.b = 2]; int32 b = 3; }
+        extend google.protobuf.FieldOptions { R r = 5000; }"#;
+    let stored = r#"syntax = "proto3";
+
+import "google/protobuf/descriptor.proto";
+
+message R {
+  .R s = 1;
+  int32 a = 2 [(r) = {
+    s: [
+      {
+        a: 1
+      },
+      {
+        b: 2
+      }
+    ]
+  }];
+  int32 b = 3;
+}
+
+extend .google.protobuf.FieldOptions {
+  .R r = 5000;
+}
+"#;
+    let mut registry = Logged::default();
+    let value = json!({"subject": "s", "version": 1, "id": 7, "schemaType": "PROTOBUF", "schema": stored});
+    registry.append(foreign(r#"{"subject":"s","version":1,"magic":1,"keytype":"SCHEMA"}"#, &value)).unwrap();
+    let request = parsed(json!({"schemaType": "PROTOBUF", "schema": source}));
+    assert_eq!(registry.state.lookup(&Subject::new("s"), &request, true, false).unwrap().id, 7);
+    for (subject, is_known) in [("s", true), ("other", false)] {
+        let entry = registry.write(|state| state.register(&Subject::new(subject), &request, true)).unwrap();
+        assert_eq!(entry.id == 7, is_known, "{subject}");
+    }
+}
