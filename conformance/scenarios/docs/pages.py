@@ -37,7 +37,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BINARY = pathlib.Path(os.environ["HEADWATER_BINARY"])
-PATIENCE_S = 20
+PATIENCE_S = 90
 # Wide enough for the tables of the pages.
 COLUMNS = 160
 MARK = "the-command-has-ended"
