@@ -66,6 +66,7 @@ impl Output {
     }
 
     pub(super) fn message(&mut self, message: &str) -> io::Result<()> {
+        self.erase_progress();
         match self.format {
             Format::Table => writeln!(self.out, "{}", printable_lines(message))?,
             _ => eprintln!("{}", printable_lines(message)),
@@ -74,6 +75,7 @@ impl Output {
     }
 
     pub(super) fn begin(&mut self, columns: Vec<ColumnInfo>, is_live: bool) -> io::Result<()> {
+        self.erase_progress();
         let names = columns.iter().map(|column| &column.name);
         match self.format {
             Format::Table => self.waiting = vec![names.map(|name| printable(name)).collect()],
@@ -88,6 +90,9 @@ impl Output {
     }
 
     pub(super) fn row(&mut self, cells: Vec<Box<RawValue>>, is_deleted: bool) -> io::Result<()> {
+        if self.format != Format::Table {
+            self.erase_progress();
+        }
         (self.rows, self.has_unflushed_rows) = (self.rows + 1, true);
         let texts = cells.iter().map(|cell| text_of(cell));
         match self.format {
@@ -143,10 +148,14 @@ impl Output {
         self.out.flush()
     }
 
-    pub(super) fn flush(&mut self) -> io::Result<()> {
+    fn erase_progress(&mut self) {
         if std::mem::take(&mut self.shows_progress) {
             eprint!("\r\u{1b}[K");
         }
+    }
+
+    pub(super) fn flush(&mut self) -> io::Result<()> {
+        self.erase_progress();
         let rows = std::mem::take(&mut self.waiting);
         if let [header, rest @ ..] = &rows[..] {
             let is_number = |it: &ColumnInfo| {
