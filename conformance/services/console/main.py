@@ -101,17 +101,17 @@ def start_secured(run: Run, name: str, address: str, settings: dict[str, str]) -
     return password[1]
 
 
-def sign_on(run: Run, prepare: Callable[[Path, str], providers.Provider]) -> None:
+def sign_on(run: Run, prepare: Callable[[Path, str], providers.Provider], base_path: str = "") -> None:
     address = f"127.0.0.1:{free_port()}"
-    provider = prepare(run.work, f"https://{address}/api/session/oidc/callback")
+    provider = prepare(run.work, f"https://{address}{base_path}/api/session/oidc/callback")
     run.spawn(prepare.__name__, provider.command)
     eventually(lambda: OPENER.open(provider.keys, timeout=30).close(), 600)
-    password = start_secured(run, f"with-{prepare.__name__}", address, {
-        "headwater.services.oidc.issuer.url": provider.issuer, "headwater.services.oidc.console.url": f"https://{address}",
+    password = start_secured(run, f"with-{prepare.__name__}{base_path}".replace("/", "-"), address, {
+        "headwater.services.oidc.issuer.url": provider.issuer, "headwater.services.oidc.console.url": f"https://{address}{base_path}",
         "headwater.services.oidc.client.id": "headwater", "headwater.services.oidc.client.secret": providers.SECRET,
         "sasl.oauthbearer.jwks.endpoint.url": provider.keys, "sasl.oauthbearer.sub.claim.name": "preferred_username",
-        "sasl.oauthbearer.clock.skew.seconds": "0"})
-    run.walk(["signon"], f"https://{address}", ADMIN_PASSWORD=password, ISSUER=provider.issuer, PROVIDER=prepare.__name__)
+        "sasl.oauthbearer.clock.skew.seconds": "0", **({"headwater.services.base.path": base_path} if base_path else {})})
+    run.walk(["signon"], f"https://{address}", ADMIN_PASSWORD=password, ISSUER=provider.issuer, PROVIDER=prepare.__name__, BASE_PATH=base_path)
 
 
 def secured(run: Run) -> None:
@@ -174,7 +174,8 @@ def main() -> int:
     names = names or ["messages", "pages"]
     own_cluster: dict[str, Callable[[Run], None]] = {"secured": secured, "outage": outage, "connectors": connectors, "large": large, "picture": picture,
                                                      "pipeline": pipeline}
-    own_cluster |= {"sign-on": lambda run: sign_on(run, providers.mock), "keycloak": lambda run: sign_on(run, providers.keycloak)}
+    own_cluster |= {"sign-on": lambda run: sign_on(run, providers.mock), "keycloak": lambda run: sign_on(run, providers.keycloak),
+                    "base-path": lambda run: sign_on(run, providers.mock, "/tools/kafka")}
     if modules := [name for name in names if name not in own_cluster]:
         with run.cleanup:
             with_flights(run, modules)

@@ -3,7 +3,7 @@ import { deepStrictEqual, equal, ok } from 'node:assert'
 import { api, becomes, check, click, eventually, field, inspect, link, open, pick, see } from './browser.mjs'
 import { context, main, MARKUP, page } from './browser.mjs'
 
-const { ADMIN_PASSWORD, CONSOLE_URL, ISSUER, PROVIDER } = process.env
+const { ADMIN_PASSWORD, BASE_PATH = '', CONSOLE_URL, ISSUER, PROVIDER } = process.env
 const isMock = PROVIDER === 'mock'
 const withMock = isMock ? check : () => {}
 const TOKEN_SECONDS = isMock ? 12 : 30
@@ -13,12 +13,12 @@ const step = async (url, options) => (await context.request.fetch(url, { maxRedi
 
 async function signOn(user, address = '/') {
   await context.clearCookies()
-  await open(address)
+  await open(BASE_PATH + address)
   await link('Continue with single sign-on').click()
   await page.locator('[name=username]').fill(user)
   await page.locator('[name=password]').fill(user)
   await click('Sign In')
-  await page.waitForURL(CONSOLE_URL + address)
+  await page.waitForURL(CONSOLE_URL + BASE_PATH + address)
 }
 
 /** The URL to which the mock provider sends this browser back. */
@@ -34,7 +34,7 @@ async function refuses(callback, reason) {
 }
 
 check('a password still signs in, and an administrator grants access to groups', async () => {
-  await open('/topics')
+  await open(`${BASE_PATH}/topics`)
   await link('Continue with single sign-on').waitFor()
   await inspect('sign-on')
   await click('Use a password or a token')
@@ -97,7 +97,7 @@ withMock('a response of the provider works once, in its own browser, and leads o
   const ofAnotherBrowser = await callbackOf('bob')
   const callback = await callbackOf('ann', '@elsewhere.invalid')
   await refuses(ofAnotherBrowser, 'another browser')
-  equal(await step(callback), `${CONSOLE_URL}/`)
+  equal(await step(callback), `${CONSOLE_URL}${BASE_PATH}/`)
   equal((await api('GET', '/session')).user, 'ann')
   await api('DELETE', '/session')
   await refuses(callback, 'has expired')

@@ -283,7 +283,7 @@ pub(super) const AREAS: &[Area] = &[
         what: "single sign-on to the console with Keycloak, in Chromium",
         build: &[RELEASE],
         parts: Parts::Named {
-            names: &["keycloak"],
+            names: &["keycloak", "base-path"],
             run: "conformance/lib/install kafka && conformance/services/console/run headwater $part",
         },
     },
@@ -326,6 +326,12 @@ pub(super) const AREAS: &[Area] = &[
             count: 10,
             run: "conformance/scenarios/copies/run disaster $from $count 30",
         },
+    },
+    Area {
+        name: "restore",
+        what: "an index, a bucket, a replication slot and claim_offset that are ahead of a restored backup",
+        build: &[RELEASE, CHECKED],
+        parts: Parts::Named { names: &["restore"], run: "conformance/services/connectors/run $part" },
     },
     Area {
         name: "migration",
