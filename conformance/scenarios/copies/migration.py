@@ -14,10 +14,11 @@ from typing import Any
 
 from confluent_kafka import Producer, ShareConsumer, TopicPartition
 from confluent_kafka.admin import AdminClient
+from power import PoweredCluster
 from workers import TIMEOUT_S, client, command, create, read, running
 
 from harness.broker import Broker
-from harness.cluster import BOTH, SMALL_JVM, Cluster
+from harness.cluster import BOTH, SMALL_JVM
 from harness.network import free_port
 from harness.paths import CACHE, CONFORMANCE, HEADWATER, KAFKA_LIBS
 from harness.processes import Process
@@ -33,7 +34,8 @@ TOPICS = {"stamped": ("zstd", ["message.timestamp.type=LogAppendTime"]), "aged":
 
 def start_source(kind: str, work: Path, cleanup: contextlib.ExitStack) -> str:
     if kind in ("reference", "headwater"):
-        broker = Broker(kind.replace("reference", "apache"), str(work / "source"), settings=SETTINGS)
+        one_replica = [f"share.coordinator.state.topic.{name}=1" for name in ("replication.factor", "min.isr")]
+        broker = Broker(kind.replace("reference", "apache"), str(work / "source"), settings=[*SETTINGS, *one_replica])
         cleanup.callback(broker.kill)
         broker.start()
         return broker.bootstrap
@@ -85,7 +87,7 @@ def configure_queue(bootstrap: str) -> None:
 
 
 class Migration:
-    def __init__(self, source: str, has_share_groups: bool, target: Cluster) -> None:
+    def __init__(self, source: str, has_share_groups: bool, target: PoweredCluster) -> None:
         self.source, self.has_share_groups, self.target = source, has_share_groups, target
         self.mirror = ["mirror", "--exact", "--from", source, "--to", target.bootstrap]
         self.numbers = itertools.count()
@@ -153,20 +155,16 @@ class Migration:
             self.target.ready(node)
         self.target.in_sync()
 
-    def drain_queue(self) -> None:
-        """Only a share group's start offsets are copied, so one with a backlog would repeat its last records."""
-        if self.has_share_groups:
-            self.consumed["queue"] += read_as_queue(self.source, len(read(self.source, "payments")) - len(self.consumed["queue"]))
-
     def switch(self) -> None:
         # The last transaction's markers may still be on their way.
         eventually(lambda: command(*self.mirror, "--switch"), TIMEOUT_S)
-        self.drain_queue()
         command(*self.mirror, "--switch", "--execute")
-        self.target.brokers[1].kill()
-        self.must_equal_source()
+        print(f"the power loss discards {self.target.lose_power()} bytes")
         self.restart(1, 2, 3)
         self.must_equal_source()
+        self.target.brokers[1].kill()
+        self.must_equal_source()
+        self.restart(1)
 
     def must_equal_source(self) -> None:
         for topic in TOPICS:
@@ -203,7 +201,7 @@ class Migration:
 def main(work: str, kind: str) -> int:
     # An exception, so that the nodes are stopped.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
-    checks, target = Checks(), Cluster(work, "static")
+    checks, target = Checks(), PoweredCluster(work)
     with contextlib.ExitStack() as cleanup, contextlib.suppress(Failed):
         cleanup.callback(target.end)
         source = start_source(kind, Path(work), cleanup)
@@ -213,7 +211,7 @@ def main(work: str, kind: str) -> int:
         with migration.load(source):
             checks.check("a rehearsal verifies the copies, and the switch-over waits for the producers", migration.rehearse)
             checks.check("the mirror and a node of the target are killed", migration.kill_mirrors)
-        checks.check("every record has its offset after the switch-over, a failover and a kill of all nodes", migration.switch)
+        checks.check("every record has its offset after the switch-over, a power loss of all nodes and a failover", migration.switch)
         checks.check("new producers work, and Java, librdkafka and share consumers skip and repeat nothing", migration.continue_clients)
         checks.check("Apache Kafka recovers and serves a replica of the copies", migration.open_in_kafka)
     print(f"{checks.passed} passed, {checks.failed} failed")
