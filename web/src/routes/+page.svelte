@@ -30,6 +30,8 @@
 
   const frame = useFrame()
   const overview = new Resource(api.overview, { everyMs: REFRESH_MS })
+  const isPartial = $derived(frame.cluster.data?.denied.some(acl => acl.operation === 'DESCRIBE'))
+  const allClear = $derived(isPartial ? 'No problems are visible to you' : 'All is well')
 
   function addressOf(link: Link): string {
     if (link.type === 'topic') return topicAddress(link.name, 'partitions')
@@ -49,7 +51,7 @@
       <section class="padded stack" aria-label="Health">
         <div class="inline wrap">
           {#if !data.problems.length}<CircleCheck class="ok" />{/if}
-          <h2 class="lead">{data.problems.length ? plural(data.problems.length, 'problem') : 'All is well'}</h2>
+          <h2 class="lead">{data.problems.length ? plural(data.problems.length, 'problem') : allClear}</h2>
           <span class="muted">
             {plural(data.brokers, 'broker')}, {plural(data.topics, 'topic')}, {plural(data.partitions, 'partition')}
           </span>

@@ -45,6 +45,6 @@
     flex: 1 1 300px;
   }
   b {
-    margin-right: 4px;
+    display: block;
   }
 </style>
