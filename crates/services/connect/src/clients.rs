@@ -43,7 +43,7 @@ impl ClientSettings {
         Ok(Self { base, overrides })
     }
 
-    /// For a consumer of the connector that joins no group.
+    /// The settings for a connector's consumer that joins no group.
     pub(crate) fn for_reader(
         base: &BaseConfig,
         worker: &WorkerConfig,

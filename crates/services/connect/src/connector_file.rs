@@ -11,7 +11,7 @@ use crate::store::configs::{TargetState, connector_entry, target_entry};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewConnector {
     pub name: String,
-    /// With the setting `name`.
+    /// The connector's settings, including `name`.
     pub config: Properties,
     /// `RUNNING`, `PAUSED` or `STOPPED`.
     pub initial_state: Option<String>,
@@ -90,7 +90,7 @@ pub(crate) fn texts(json: &Value) -> Result<(Properties, Vec<String>), String> {
     Ok((settings, nulls))
 }
 
-/// UTF-16 with a byte order mark, UTF-8 with or without one, or else ISO 8859-1.
+/// Decodes a file as UTF-16 with a byte order mark, UTF-8 with or without one, or else ISO 8859-1.
 fn decode(bytes: &[u8]) -> String {
     let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
         String::from_utf16_lossy(&Vec::from_iter(rest.as_chunks().0.iter().copied().map(unit)))

@@ -22,7 +22,7 @@ struct LocalTask {
     version: u64,
     command: watch::Sender<Command>,
     status: Arc<LiveStatus>,
-    /// `None` after it has ended. A task that has failed stays here until it is restarted or taken away.
+    /// The id of the tokio task; `None` after it has ended. A failed task keeps its entry until it is restarted or revoked.
     running: Option<Id>,
 }
 
@@ -175,7 +175,7 @@ impl Herder {
         }
     }
 
-    /// Stops what the request names. The reconciliation starts it again.
+    /// Stops the connector and tasks that a restart request names. The next reconciliation starts them again.
     fn restart(&mut self, name: &str, restart: Restart) {
         let applies = |task, status: &LiveStatus| restart.applies(task, status.state() == RunState::Failed);
         for (id, task) in self.tasks.iter().filter(|(id, _)| id.connector == name) {
@@ -185,7 +185,7 @@ impl Herder {
             }
         }
         if let Some(connector) = self.connectors.get_mut(name).filter(|it| applies(None, &it.status)) {
-            // No connector has this version.
+            // No stored connector has version 0, so this forces a restart.
             connector.version = 0;
         }
     }

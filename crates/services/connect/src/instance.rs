@@ -1,4 +1,4 @@
-//! The worker behind the REST API. The service starts it at the first write, or when its config topic exists.
+//! The worker that serves the REST API. The service starts it at the first write, or when its config topic exists.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -26,13 +26,13 @@ const START_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a read waits for other workers' writes before it uses what this worker has.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
-/// Below the services' directory.
+/// The default directory for connectors' files, relative to the services' directory.
 const DEFAULT_FILES_DIRECTORY: &str = "connect-files";
 
 pub(crate) struct Instance {
     pub context: Context,
     pub config: Arc<WorkerConfig>,
-    /// `None` without Java plugins.
+    /// The Java worker; `None` without Java plugins.
     pub java: Option<JavaWorker>,
     is_started: AtomicBool,
     /// The worker, or why it is not open yet.
@@ -95,7 +95,7 @@ impl Instance {
             }
         }
         let worker = self.opened().await?;
-        // Reads go on while the brokers are away.
+        // While the brokers are unreachable, reads use the cached configurations.
         let _ = timeout(REFRESH_TIMEOUT, worker.configs.table.refresh()).await;
         Ok(Some(worker))
     }

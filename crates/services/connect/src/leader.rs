@@ -80,7 +80,8 @@ async fn configure_tasks(
     worker.configs.update(decide).await.map_err(connect_error)
 }
 
-/// Each has all settings of the connector, as Java connectors expect. Variables stay unresolved, so no secret is stored.
+/// Generates the task configurations. Each has all settings of the connector, as Java connectors expect. Variables stay unresolved, so
+/// no secret is stored.
 async fn task_configs(
     stored: &StoredConnector,
     connector: &ConnectorConfig,

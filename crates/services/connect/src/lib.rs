@@ -51,7 +51,7 @@ pub use features::OPTIONAL_CONNECTORS;
 pub use loggers::{LogControl, control_log};
 pub use worker_file::{run_distributed, run_standalone};
 
-/// The service's row, without connectors. The binary replaces its `start` with a call of [`start`].
+/// The definition of the Connect service, without connectors. The binary replaces its `start` with a call of [`start`].
 pub static CONNECT: Service = Service {
     usual_port: Some(8083),
     url_variable: Some("KAFKA_CONNECT_URL"),
@@ -59,7 +59,7 @@ pub static CONNECT: Service = Service {
     ..Service::new("connect", "/connect", |context| start(context, &[]))
 };
 
-/// The `start` of a service row with these connectors.
+/// Starts the Connect service with these connector plugins, and returns its HTTP routes.
 pub fn start(context: Context, connectors: &'static [Plugin]) -> axum::Router {
     context.exempt_from_audit(|_, path| path.starts_with("/connector-plugins/"));
     rest::router(instance::Instance::start(context, settings::Mode::Service, connectors))

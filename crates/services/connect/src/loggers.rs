@@ -22,7 +22,7 @@ pub(crate) const LEVELS: [&str; 8] = ["OFF", "FATAL", "ERROR", "WARN", "INFO", "
 #[derive(Clone, Copy, Debug)]
 pub struct LogControl {
     pub root_level: fn() -> &'static str,
-    /// Gets `root` or a module path, and a level.
+    /// Sets a log level. The arguments are `root` or a module path, and the level.
     pub set_level: fn(&str, &str),
 }
 

@@ -156,7 +156,7 @@ impl LiveStatus {
     }
 }
 
-/// What runs on this worker.
+/// The statuses of the connectors and tasks that run on this worker.
 #[derive(Default)]
 pub(crate) struct LocalStatuses {
     statuses: Mutex<BTreeMap<Subject, Arc<LiveStatus>>>,
@@ -164,7 +164,7 @@ pub(crate) struct LocalStatuses {
 }
 
 impl LocalStatuses {
-    /// Adds a subject, or replaces its status.
+    /// Adds or replaces the status of a connector or task.
     pub(crate) fn insert(&self, subject: Subject, context: Context, state: RunState) -> Arc<LiveStatus> {
         let live = Mutex::new(Live { state, ..Live::default() });
         let status = Arc::new(LiveStatus {
@@ -212,7 +212,7 @@ impl LocalStatuses {
 
 pub(crate) struct Publisher<'a> {
     worker: &'a Worker,
-    /// What has run here, with the time of its last write.
+    /// The connectors and tasks that have run on this worker, with the time of their last status write.
     published: BTreeMap<Subject, Instant>,
     /// On the leader: the stored statuses whose connector or task no longer exists.
     obsolete_since: BTreeMap<Subject, Instant>,
@@ -267,7 +267,7 @@ impl<'a> Publisher<'a> {
         })
     }
 
-    /// For what has left this worker and has no new owner yet: UNASSIGNED, or a tombstone if it no longer exists.
+    /// Status records for connectors and tasks that left this worker and have no new owner yet: UNASSIGNED, or a tombstone if deleted.
     fn released(&self, local: &BTreeMap<Subject, Arc<LiveStatus>>) -> Vec<LogEntry> {
         let gone = self.published.keys().filter(|subject| !local.contains_key(subject));
         let unassigned = |subject: &Subject| {

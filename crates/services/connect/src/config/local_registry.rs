@@ -11,9 +11,9 @@ const LOOPBACK_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
 
 pub(crate) struct LocalRegistry {
     url: Uri,
-    /// The `ssl.truststore.*` settings for its certificate.
+    /// The `ssl.truststore.*` settings for the registry's certificate.
     trust: Properties,
-    /// `USER:PASSWORD`.
+    /// The services' basic authentication credentials, as `USER:PASSWORD`.
     user_info: Option<String>,
 }
 

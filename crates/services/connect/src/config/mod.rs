@@ -16,7 +16,7 @@ use secrets::Secrets;
 /// The resolved settings of a connector that has passed the validation without IO.
 pub(crate) struct ConnectorConfig {
     pub plugin: Plugin,
-    /// With the defaults of the settings that all connectors have.
+    /// The connector's settings, with defaults for those common to all connectors.
     pub common: Config,
     pub secrets: Secrets,
 }

@@ -97,7 +97,7 @@ pub(crate) fn redact(definition: &ConfigDef, name: &str, value: &str) -> String 
     hide(value, ranges)
 }
 
-/// Replaces the ranges, which may overlap.
+/// Replaces the given ranges of the text, which may overlap, with `[hidden]`.
 fn hide(text: &str, mut ranges: Vec<Range<usize>>) -> String {
     ranges.sort_by_key(|range| range.start);
     let mut shown = String::new();
@@ -131,7 +131,7 @@ fn is_http(url: &str) -> bool {
     url.trim_start().get(..4).is_some_and(|scheme| scheme.eq_ignore_ascii_case("http"))
 }
 
-/// Where `scheme://user:SECRET@host?parameter=SECRET` has them, for the parameters that `is_chosen` accepts.
+/// The byte ranges of the secrets in `scheme://user:SECRET@host?parameter=SECRET`, for the parameters that `is_chosen` accepts.
 fn secrets_in_url(value: &str, is_chosen: impl Fn(&str) -> bool) -> Vec<Range<usize>> {
     let Some(mut position) = value.find("://").map(|index| index + 3) else { return Vec::new() };
     let mut ranges = Vec::new();

@@ -61,7 +61,7 @@ fn is_of_converter(converter: &str, name: &str, definition: &ConfigDef, properti
 fn asks_for_protection(name: &str, value: &str) -> bool {
     let name = name.to_ascii_lowercase();
     let value = value.trim().to_ascii_lowercase();
-    // An alias is the user's own word.
+    // The user chooses the alias of a transform or predicate, so words such as `mask` in it mean nothing.
     let has_alias = name.starts_with("transforms.") || name.starts_with("predicates.");
     let has_word = |words: &[&str]| name.split(['.', '_', '-']).any(|word| words.contains(&word));
     let protects_data = has_word(&DATA_PROTECTION) && !OFF.contains(&&*value);

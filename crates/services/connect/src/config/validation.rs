@@ -21,7 +21,7 @@ const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 pub(crate) struct Validation {
     pub plugin: Plugin,
     pub definition: ConfigDef,
-    /// Their messages have no secrets.
+    /// The errors and warnings, with secrets removed from their messages.
     pub problems: Vec<Problem>,
     resolved: Properties,
     secrets: Secrets,
@@ -32,7 +32,7 @@ impl Validation {
     pub(crate) fn without_io(worker: &WorkerConfig, raw: &Properties) -> Result<Self, String> {
         let (mut resolved, problems) = variables::resolve(worker, raw);
         let class = resolved.get("connector.class").ok_or_else(|| {
-            // Kafka lists the values too, passwords included.
+            // The message lists only setting names. Kafka lists the values too, passwords included.
             format!(
                 "Connector config {{{}}} contains no connector type",
                 Vec::from_iter(raw.keys().cloned()).join(", ")
@@ -77,7 +77,7 @@ impl Validation {
         Ok(validation)
     }
 
-    /// Also asks the external system, if nothing is wrong so far.
+    /// Checks the settings against the external system, unless they already have errors.
     pub(crate) async fn check_system(&mut self, worker: &WorkerConfig) {
         if !self.errors().is_empty() {
             return;

@@ -33,12 +33,12 @@ fn resolve_one(worker: &WorkerConfig, name: &str, value: &str) -> Result<String,
     let mut texts = provider_settings(worker);
     let value =
         if worker.is_restricted() { check_variables(worker, &texts, value)? } else { value.to_owned() };
-    // Under a neutral name, so that a connector's setting cannot configure a provider.
+    // The value is resolved under a neutral name, so that a connector's setting cannot configure a config provider.
     texts.insert("value".to_owned(), value);
     let about = |message: &str| message.replacen("value", name, 1);
     let (mut resolved, unresolved) = providers::resolve(&texts).map_err(|error| about(&error.0))?;
     match unresolved.first() {
-        // Kafka leaves such a variable in place; the service says what is wrong.
+        // Kafka leaves an unresolved variable in place; the service reports an error.
         Some(message) if worker.mode == Mode::Service => {
             Err(about(message.trim_end_matches(", and stays as it is")))
         }
@@ -89,7 +89,7 @@ fn check_variables(worker: &WorkerConfig, providers: &Properties, value: &str) -
 
 fn allowed(worker: &WorkerConfig, path: &str) -> Result<String, String> {
     let real = worker.files.resolve(Path::new(path)).map_err(|error| error.to_string())?;
-    // Either character would end the path early when the variable is read again.
+    // A colon or brace would end the path early when the variable is parsed again.
     let text = real.to_str().filter(|text| !text.contains([':', '}']));
     text.map(str::to_owned)
         .ok_or_else(|| format!("The path {path} cannot be used: it has a colon or a brace."))
@@ -115,7 +115,7 @@ fn check_client_file(worker: &WorkerConfig, name: &str, value: String) -> Result
     if name.ends_with(".location") || name.ends_with(".file") {
         return allowed(worker, value.trim());
     }
-    // These can read any file, or send the worker's OAuth credentials to another endpoint.
+    // Config providers, `file:` URLs and OAuth settings can read any file, or send the worker's OAuth credentials to another endpoint.
     let is_file_url = value.trim().to_ascii_lowercase().starts_with("file:");
     if name.contains(PROVIDERS) || name.contains(".sasl.oauthbearer.") || is_file_url {
         return Err(format!("The setting {name} is allowed only in a worker that runs from a worker file."));

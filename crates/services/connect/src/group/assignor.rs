@@ -11,9 +11,9 @@ use crate::store::TaskId;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Member {
-    /// The same after a restart: the machine's name and the worker's id.
+    /// The host name and worker id, which identify the worker across restarts.
     pub identity: String,
-    /// Of its REST API; empty if it has none.
+    /// The URL of the worker's REST API; empty if it has none.
     #[serde(default)]
     pub url: String,
     pub tasks: BTreeSet<TaskId>,
@@ -23,11 +23,11 @@ pub(super) struct Member {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Plan {
-    /// By member id.
+    /// The workers and their tasks, by member id.
     pub members: BTreeMap<String, Member>,
     /// Lost workers whose tasks wait for their return, each until a time in milliseconds since 1970.
     pub absent: Vec<(Member, u64)>,
-    /// Their owners stop them and join again.
+    /// The revoked tasks. Their owners stop them and rejoin the group.
     pub moving: BTreeSet<TaskId>,
 }
 
@@ -42,7 +42,7 @@ impl Plan {
     }
 }
 
-/// `members` have the tasks that they run now.
+/// Computes the next task assignment. `members` lists the tasks that each worker runs now.
 pub(super) fn assign(
     previous: &Plan,
     mut members: BTreeMap<String, Member>,
@@ -61,7 +61,7 @@ pub(super) fn assign(
         lost.tasks.retain(|task| is_awaited && free.remove(task));
         !lost.tasks.is_empty()
     });
-    // In the order of their connectors, so that the tasks of one connector go to different workers.
+    // Tasks are assigned in connector order, so that the tasks of one connector go to different workers.
     for task in free {
         if let Some(member) = members.values_mut().min_by_key(|member| member.tasks.len()) {
             member.tasks.insert(task);
@@ -98,7 +98,7 @@ mod tests {
         (0..count as u32).map(|number| TaskId::new(["a", "b"][number as usize % 2], number / 2)).collect()
     }
 
-    /// These workers, each with what it got in `plan`.
+    /// The named workers, each with its tasks from `plan`.
     fn members(plan: &Plan, names: impl IntoIterator<Item = usize>) -> BTreeMap<String, Member> {
         let member = |name: String| {
             plan.members.get(&name).cloned().unwrap_or(Member { identity: name, ..Member::default() })

@@ -25,13 +25,13 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// This worker's share of the work.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Assignment {
-    /// Counts the changes of this value.
+    /// Incremented whenever the assignment changes.
     pub epoch: u64,
     pub generation: i32,
     /// False before the first rebalance and after the membership was lost.
     pub is_member: bool,
     pub is_leader: bool,
-    /// Of the leader's REST API.
+    /// The URL of the leader's REST API.
     pub leader_url: String,
     pub tasks: BTreeSet<TaskId>,
     /// The tasks of lost workers that are not assigned again yet.
@@ -44,14 +44,14 @@ pub(crate) struct Membership<'a> {
     worker: &'a Worker,
     member: GroupMember,
     own: Member,
-    /// Of the last rebalance.
+    /// The task assignment of the last rebalance.
     plan: Plan,
     /// This member leads a generation, and has not yet asked for the next one.
     watches_plan: bool,
 }
 
 impl<'a> Membership<'a> {
-    /// It joins when it is run.
+    /// Creates the group member, which joins only when it is run.
     pub(crate) fn new(worker: &'a Worker) -> Result<Self> {
         let own = Member {
             identity: format!("{}/{}", headwater_host::host_name(), worker.id),
@@ -102,7 +102,7 @@ impl<'a> Membership<'a> {
         }
     }
 
-    /// Call it after the tasks have stopped.
+    /// Leaves the group. The tasks must have stopped first.
     pub(crate) async fn leave(self) {
         if let Err(error) = self.member.leave().await {
             tracing::info!(%error, "cannot leave the Connect group; the session will expire");
@@ -160,7 +160,7 @@ impl<'a> Membership<'a> {
         }
     }
 
-    /// Returns when all other tasks have stopped. Only then does the next join say that they are free.
+    /// Publishes the assignment and waits until revoked tasks have stopped. Only then does the next join report them as free.
     async fn publish(&mut self, assignment: Assignment) {
         let epoch = self.worker.assignment.borrow().epoch + 1;
         self.own.tasks.clone_from(&assignment.tasks);

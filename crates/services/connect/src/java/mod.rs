@@ -38,13 +38,13 @@ pub(crate) use settings::{class_path, is_enabled};
 
 /// How long a request waits for the Java worker's start. Shorter than the host's limit, so that the response names the cause.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
-/// That of Kafka's REST server.
+/// The request timeout of Kafka Connect's REST server.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(90);
 /// How long a read waits for the Java worker's last writes before it uses what it has.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(2);
 const HEALTH_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 const MIN_RESTART_DELAY: Duration = Duration::from_secs(1);
-/// A run that lasts longer than this also resets the delay.
+/// The maximum backoff before a JVM restart. A run that lasts longer than this resets the backoff.
 const MAX_RESTART_DELAY: Duration = Duration::from_secs(60);
 /// Marks a request that another worker has forwarded, so that it is not forwarded again.
 const FORWARDED: &str = "x-headwater-forwarded";
@@ -134,9 +134,9 @@ impl State for Names {
 /// A request for the Java worker or for another worker.
 pub(crate) struct Call<'a> {
     pub method: Method,
-    /// With the query.
+    /// The request path, including the query string.
     pub path: &'a str,
-    /// The caller's. Its credentials go to the leader, and never to the Java worker.
+    /// The caller's headers. Its credentials go to the leader, and never to the Java worker.
     pub headers: &'a HeaderMap,
     pub body: Bytes,
 }
@@ -146,7 +146,7 @@ impl Call<'_> {
         self.headers.contains_key(FORWARDED)
     }
 
-    /// Sends it to another worker of the group, with the caller's credentials.
+    /// Forwards the request to another worker of the group, with the caller's credentials.
     pub(crate) async fn forward(&self, peers: &Peers, url: &str) -> Result<Response<Bytes>, HttpError> {
         let mut request = request(url, self, self.headers.get(header::AUTHORIZATION))?;
         request.headers_mut().insert(FORWARDED, HeaderValue::from_static("1"));
@@ -156,7 +156,7 @@ impl Call<'_> {
 
 pub(crate) struct JavaWorker {
     context: Context,
-    /// The host's client refuses plain HTTP if the host uses TLS.
+    /// A separate HTTP client for the Java worker, because the host's client refuses plain HTTP if the host uses TLS.
     loopback: Peers,
     names: OnceCell<Table<Names>>,
     /// Where the child process responds, or why it does not.
@@ -175,7 +175,7 @@ impl JavaWorker {
         }
     }
 
-    /// The names of its connectors. A distributed worker knows them while the Java worker is down.
+    /// The names of the Java worker's connectors. A distributed worker knows them even while the Java worker is down.
     pub(crate) async fn names(&self, worker: &Worker) -> Result<BTreeSet<String>, HttpError> {
         if !worker.config.is_distributed() {
             let call = Call {
@@ -275,7 +275,7 @@ impl JavaWorker {
         }
     }
 
-    /// `Ok` if the process was stopped on purpose.
+    /// Runs the Java worker until it ends. Returns `Ok` if it was stopped on purpose.
     async fn run_once(
         &self,
         worker: &Worker,
@@ -302,7 +302,7 @@ impl JavaWorker {
         };
         tokio::select! {
             cause = process.ended() => return Err(cause),
-            // It keeps running while the group has no leader, for example while the brokers are away.
+            // The Java worker keeps running while the group has no leader, for example during a broker outage.
             _ = async { assignment.wait_for(|it| other_leader(worker, it).is_some()).await.is_ok() } => {}
             () = stop.cancelled() => {}
             () = serve => {}

@@ -43,7 +43,7 @@ pub(super) struct Endpoint {
     pub authorization: HeaderValue,
 }
 
-/// Dropping it kills the JVM.
+/// The Java worker's process. Dropping this handle kills the JVM.
 pub(super) struct Process {
     pub endpoint: Endpoint,
     child: Child,
@@ -51,7 +51,7 @@ pub(super) struct Process {
 }
 
 impl Process {
-    /// `initial` are the connectors of a standalone worker.
+    /// Starts the JVM. `initial` are the connectors of a standalone worker.
     pub(super) fn spawn(
         config: &WorkerConfig,
         mut file: Properties,

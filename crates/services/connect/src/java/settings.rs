@@ -68,7 +68,7 @@ pub(crate) fn class_path(config: &WorkerConfig) -> Result<Vec<PathBuf>, String> 
     }
 }
 
-/// All settings but those of its REST server. `client` has the properties of our own clients.
+/// The Java worker's settings, except those of its REST server. `client` has the properties of our own clients.
 pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: usize) -> Properties {
     // Kafka's tasks do not inherit the worker's security settings, and ours do.
     let mut file = client.clone();
@@ -76,7 +76,8 @@ pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: u
         let inherited = client.iter().filter(|(name, _)| *name != "client.id");
         file.extend(inherited.map(|(name, value)| (format!("{role}.{name}"), value.clone())));
     }
-    // Its producers keep one request in flight, and each waits for a sync. A restarted process must not wait for its predecessor.
+    // The Java worker's producers keep one request in flight, and each waits for a sync. A restarted process must not wait for its
+    // predecessor.
     file.extend(properties([("producer.batch.size", "262144"), ("scheduled.rebalance.max.delay.ms", "0")]));
     if config.is_exactly_once() {
         // As for native sinks. Kafka's default would deliver the aborted records of our sources.
@@ -91,7 +92,7 @@ pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: u
             file.extend(text(config, name).map(|value| (name.to_owned(), value)));
         }
     }
-    // Its working directory may be another.
+    // Plugin paths are made absolute, because the Java worker may have another working directory.
     let plugins =
         config.settings.list("plugin.path").iter().filter_map(|path| std::path::absolute(path).ok());
     file.insert(

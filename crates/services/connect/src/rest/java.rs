@@ -87,7 +87,7 @@ pub(super) async fn route(
     }
 }
 
-/// Anything else could be another path to the Java worker's server than the one that was authorized.
+/// Whether `name` has the form of a Java class name. Other text could reach a path of the Java worker that was not authorized.
 fn is_class_name(name: &str) -> bool {
     name.starts_with(char::is_alphabetic) && name.chars().all(|it| it.is_alphanumeric() || "._$".contains(it))
 }
@@ -173,7 +173,7 @@ impl Routing<'_> {
             {
                 return Err(bad_request(problem.message));
             }
-            // Kafka would send the worker's credentials there.
+            // The Java worker would send its credentials to the overriding bootstrap servers.
             if let Some(name) = config.keys().find(|name| name.contains(".override.bootstrap.")) {
                 return Err(bad_request(format!(
                     "A Java connector may have {name} only in a worker that runs from a worker file."

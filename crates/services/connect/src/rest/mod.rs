@@ -90,7 +90,7 @@ async fn authorize(
     Ok(next.run(request).await)
 }
 
-/// Java workers send these requests to their leader. Ours do not, so no valid signature exists.
+/// Rejects the internal requests that Java workers send to their leader. Native workers send none, so no valid signature exists.
 async fn internal() -> HttpError {
     bad_request("Internal request missing required signature")
 }

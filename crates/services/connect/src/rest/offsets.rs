@@ -95,7 +95,7 @@ async fn modify(instance: &Arc<Instance>, name: &str, changes: Option<&[Value]>)
     Ok(Json(json!({"message": message})))
 }
 
-/// A task that is still stopping would overwrite the change with its last commit.
+/// Waits for the connector's tasks to stop, because their last commit would overwrite the altered offsets.
 async fn await_stopped_tasks(worker: &Worker, name: &str) {
     let deadline = Instant::now() + STOP_TIMEOUT;
     while Instant::now() < deadline && worker.has_active_tasks(name) {
@@ -103,7 +103,7 @@ async fn await_stopped_tasks(worker: &Worker, name: &str) {
     }
 }
 
-/// Returns whether the connector has taken part.
+/// Alters or resets a source's offsets. Returns whether the connector itself also handled the change.
 async fn modify_source(
     worker: &Worker,
     connector: &ConnectorConfig,

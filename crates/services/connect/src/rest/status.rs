@@ -44,7 +44,7 @@ pub(super) async fn task(
     Ok(Json(of_subject(&worker, &name, Some(number), None)))
 }
 
-/// What `restart` applies to is shown as RESTARTING.
+/// The status of a connector and its tasks. Those that `restart` applies to are shown as RESTARTING.
 pub(super) fn of_connector(
     worker: &Worker,
     name: &str,

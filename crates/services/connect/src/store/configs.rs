@@ -36,7 +36,7 @@ pub(crate) enum TargetState {
 pub(crate) struct StoredConnector {
     pub config: Arc<Properties>,
     pub target: TargetState,
-    /// Changes with `config` and `target`.
+    /// A version that changes with the connector's configuration and target state.
     pub version: u64,
     pub tasks: Arc<Vec<Properties>>,
     /// The `config` from which the tasks were made.
@@ -58,7 +58,7 @@ pub(crate) struct Restart {
 }
 
 impl Restart {
-    /// Whether it applies to a task, or with `None` to the connector.
+    /// Whether the restart applies to a task, or with `None` to the connector.
     pub(crate) fn applies(self, task: Option<u32>, has_failed: bool) -> bool {
         let is_named =
             if self.task.is_some() { task == self.task } else { task.is_none() || self.include_tasks };
@@ -77,7 +77,7 @@ pub(crate) struct Configs {
     pub connectors: BTreeMap<String, StoredConnector>,
     /// How many tasks may have transactional producers. It outlives its connector.
     pub task_counts: BTreeMap<String, u32>,
-    /// Until the herder takes them.
+    /// Restart and log level requests that the herder has not handled yet.
     pub requests: Vec<Request>,
     /// A target state may precede its connector.
     targets: BTreeMap<String, TargetState>,
@@ -127,7 +127,7 @@ impl Configs {
         let count = u32::try_from(value["tasks"].as_u64()?).ok()?;
         let mut uncommitted = self.uncommitted.remove(name).unwrap_or_default();
         if let Some(connector) = self.connectors.get_mut(name) {
-            // Compaction may have removed some of them. Then no task runs until the leader has written all again.
+            // Compaction may have removed some task configurations. Then no task runs until the leader has written all again.
             let tasks: Option<Vec<_>> = (0..count).map(|task| uncommitted.remove(&task)).collect();
             connector.tasks = Arc::new(tasks.unwrap_or_default());
             connector.applied_config = Arc::clone(&connector.config);

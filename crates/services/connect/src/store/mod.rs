@@ -40,13 +40,13 @@ impl fmt::Display for TaskId {
     }
 }
 
-/// What a table's records add up to.
+/// The in-memory state that results from replaying a storage topic's records.
 pub(crate) trait State: Default + Send + Sync + 'static {
     /// Applies a record. `None` means that it is malformed and was skipped.
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()>;
 }
 
-/// A state that changes only by records, which are in a compacted topic or nowhere.
+/// A state built from records, which are either stored in a compacted topic or only applied in memory.
 pub(crate) struct Table<S> {
     pub state: watch::Sender<S>,
     log: Option<TopicLog>,

@@ -14,13 +14,13 @@ use super::{State, Table, offset_file};
 use crate::clients::connect_error;
 
 struct Stored {
-    /// As it was written. Java workers and compaction compare keys as bytes, so later offsets must reuse it.
+    /// The record key as it was written. Java workers and compaction compare keys as bytes, so later offsets must reuse it.
     key: String,
     partition: Fields,
     offset: Fields,
 }
 
-/// By connector and canonical partition.
+/// Source offsets, by connector and canonical source partition.
 #[derive(Default)]
 pub(crate) struct Offsets(BTreeMap<String, BTreeMap<String, Stored>>);
 

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::{State, TaskId, json_entry};
 
-/// What has a status.
+/// The connector or task that a status describes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Subject {
     Connector(String),

@@ -11,7 +11,7 @@ use headwater_registry_converters::{self as registry, RegistryConverter, Registr
 use crate::config::local_registry;
 use crate::settings::WorkerConfig;
 
-/// What a converter converts.
+/// The part of a record that a converter handles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Part {
     Key,
@@ -22,7 +22,7 @@ pub(crate) enum Part {
 impl Part {
     pub(crate) const ALL: [Self; 3] = [Self::Key, Self::Value, Self::Header];
 
-    /// The setting that names the class.
+    /// The setting that names the converter class.
     pub(crate) fn setting(self) -> &'static str {
         match self {
             Self::Key => "key.converter",
@@ -117,7 +117,7 @@ impl TaskConverter {
         }
     }
 
-    /// What a consumer gets for this key or value.
+    /// Serializes and deserializes a key or value, which gives the data that a consumer would see.
     pub(super) async fn read_back(&mut self, topic: &str, data: &SchemaAndValue) -> Result<SchemaAndValue> {
         let mut bytes = Vec::new();
         let written = self.serialize(topic, data, &mut bytes).await?;

@@ -40,7 +40,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long an attempt without records must run before its outage counts as over. Its first polls may precede the failing step.
 const IDLE_RECOVERY: Duration = Duration::from_secs(3);
 
-/// What the herder wants of a task.
+/// The herder's command to a task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Command {
     Run,
@@ -122,7 +122,7 @@ impl Task {
         self.command.has_changed().map_or(Command::Stop, |_| *self.command.borrow())
     }
 
-    /// `None` if the task is told to stop first.
+    /// Awaits `work`; returns `None` if the task is told to stop first.
     async fn unless_stopped<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         let mut command = self.command.clone();
         tokio::select! {
@@ -157,7 +157,7 @@ impl Attempt<'_> {
         }
     }
 
-    /// Records have gone all the way, so an outage is over.
+    /// Resets the retry backoff, because records have reached their destination.
     fn note_progress(&mut self) {
         self.backoff.reset(&self.task.status);
     }

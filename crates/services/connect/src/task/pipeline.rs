@@ -22,7 +22,8 @@ pub(super) struct StageError {
 }
 
 impl StageError {
-    /// Only then may the record be skipped. An outage, a refused authentication or an invalid setting would fail every record.
+    /// Whether the record itself caused the error, and so may be skipped. An outage, a refused authentication or an invalid setting
+    /// would fail every record.
     pub(super) fn is_fault_of_record(&self) -> bool {
         self.error.kind() == ErrorKind::Data
     }
@@ -36,7 +37,7 @@ pub(super) struct EncodedRecords {
 }
 
 pub(super) struct EncodedRecord {
-    /// Its index in the connector's batch.
+    /// The record's index in the connector's batch.
     pub index: usize,
     pub topic: Arc<str>,
     pub partition: Option<i32>,

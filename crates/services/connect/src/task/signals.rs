@@ -36,7 +36,7 @@ struct Position {
     offsets: BTreeMap<i32, i64>,
 }
 
-/// Dropping it ends the reader.
+/// Receives signals from the signal topic. Dropping it stops the topic's reader.
 pub(super) struct Signals(mpsc::Receiver<Signal>);
 
 impl Signals {
@@ -127,7 +127,7 @@ impl Reader {
                         value: value.to_vec(),
                         position: serde_json::json!(self.position).to_string(),
                     };
-                    // It fails only after the task has ended.
+                    // The send fails only after the task has ended.
                     let _ = self.sender.send(signal).await;
                 }
             }

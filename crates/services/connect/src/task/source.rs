@@ -41,7 +41,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
                 std::future::pending::<()>().await;
             }
         }
-        // After the fence, so that no earlier task can still commit offsets.
+        // Offsets are read after fencing, so that no earlier task can still commit any.
         let stored = offsets.read().await?;
         let source = connector.start(&attempt.properties, &stored, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((offsets, writer, source))
@@ -117,7 +117,7 @@ struct Running<'a, 'b> {
     /// Whether this attempt has polled any record.
     has_records: bool,
     signals: Option<Signals>,
-    /// With the position that the source must reach.
+    /// A verification's request to pause the task, with the position that the source must reach first.
     barrier: Option<(BarrierRequest, Fields)>,
 }
 

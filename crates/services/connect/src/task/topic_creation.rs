@@ -11,7 +11,7 @@ use crate::config::ConnectorConfig;
 use crate::worker::Worker;
 
 pub(super) struct TopicCreation {
-    /// `None` leaves it to the brokers.
+    /// The client that creates topics; `None` leaves topic creation to the brokers.
     admin: Option<SharedAdmin>,
     common: Config,
     existing: HashSet<String>,

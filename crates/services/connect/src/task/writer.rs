@@ -41,9 +41,9 @@ pub(super) struct Batch {
     pub offsets: SourceOffsets,
     /// Whether the source's transaction ends here; `None` for an empty poll, which only lets time-based commits happen.
     pub is_boundary: Option<bool>,
-    /// It is a commit of its own, and its outcome is reported.
+    /// Whether the batch is committed alone and its outcome is reported to the task.
     pub confirm: bool,
-    /// No batch follows soon.
+    /// Whether to commit without waiting, because no batch follows soon.
     pub is_flush: bool,
 }
 
@@ -54,16 +54,16 @@ pub(super) enum Event {
     Rejected(Vec<RecordFailure>),
     /// Kafka refused a record, and that is tolerated.
     Skipped(String),
-    /// The last event.
+    /// The producer has failed. No event follows.
     Failed(Error),
 }
 
-/// The task's end. Dropping it drops the producer, which aborts an open transaction.
+/// The task's handle to its producer. Dropping it drops the producer, which aborts an open transaction.
 pub(super) struct Writer {
     batches: Option<mpsc::Sender<Batch>>,
     /// The producer starts before the connector's task, which has the observer.
     observer: Option<oneshot::Sender<Box<dyn WriteObserver>>>,
-    /// The task empties it before each poll, so it holds only the events of the queued batches.
+    /// The producer's events. The task drains the channel before each poll, so it holds only those of the queued batches.
     pub events: mpsc::UnboundedReceiver<Event>,
 }
 
@@ -71,16 +71,16 @@ pub(super) struct Writer {
 #[derive(Clone, Copy)]
 struct Policy {
     interval: Duration,
-    /// Also as soon as the source has nothing more.
+    /// Whether to commit also as soon as the source has no more records.
     is_eager: bool,
-    /// Only at the ends of the source's transactions.
+    /// Whether to commit only at the ends of the source's transactions.
     follows_source: bool,
     /// A record that Kafka refuses is skipped. In a transaction it cannot be.
     skips_records: bool,
 }
 
 impl Writer {
-    /// With exactly-once support it returns when earlier producers of this task are fenced.
+    /// Starts the producer. With exactly-once support, waits until earlier producers of this task are fenced.
     pub(super) async fn start(
         attempt: &Attempt<'_>,
         offsets: Arc<ConnectorOffsets>,
@@ -198,7 +198,7 @@ enum Channel<'a> {
 /// The records of one commit.
 struct Session<'a> {
     channel: Channel<'a>,
-    /// With the records' indexes in their batches, and their source offsets.
+    /// Pending sends, each with the record's index in its batch and its source offset.
     deliveries: VecDeque<(usize, Option<i64>, Delivery)>,
     /// The acknowledged records that have source offsets.
     written: Vec<WrittenRun>,
@@ -208,7 +208,7 @@ struct Session<'a> {
 struct Refusal {
     index: usize,
     error: Error,
-    /// The producer itself has refused it. A broker's error is also that of other records of the request and of the transaction.
+    /// Whether the producer itself rejected the record. A broker's error also affects other records of the request and transaction.
     is_local: bool,
 }
 
@@ -370,7 +370,7 @@ impl Actor {
             while let Some(refusal) = session.enqueue(&batch.encoded.bytes, &mut records).await {
                 self.skip(refusal)?;
             }
-            // So a long commit needs no more memory than a short one.
+            // Acknowledgements are collected early, so that a long commit needs no more memory than a short one.
             while let Some(refusal) = session.settle(false).await {
                 self.skip(refusal)?;
             }

@@ -13,17 +13,18 @@ pub(super) struct Backlog {
     records: Vec<SinkRecord>,
     /// For each of `records`, its index in `batch`.
     origins: Vec<usize>,
-    /// By index in `batch`. They are handled with their neighbours, so that an outage does not repeat their dead letters.
+    /// Conversion failures, by index in `batch`. They are handled with the adjacent records, so that an outage does not repeat their
+    /// dead letters.
     failures: BTreeMap<usize, StageError>,
     next_record: usize,
-    /// An index in `batch`.
+    /// The index of the first record of the polled batch that is still in the backlog.
     next_consumed: usize,
 }
 
 /// A consumed record that has left the backlog.
 pub(super) struct Taken<'a> {
     pub consumed: ConsumedRecord<'a>,
-    /// Its index in the `put`; `None` if a transform has dropped it or its conversion has failed.
+    /// The record's index in the `put`; `None` if a transform has dropped it or its conversion has failed.
     pub index: Option<usize>,
     pub failure: Option<StageError>,
 }

@@ -45,7 +45,7 @@ pub(super) async fn run(
     let pipeline = Pipeline::new(&task.worker.config, attempt.connector)?;
     let start = async {
         sleep_until(pace.next_put).await;
-        // The connector first: during its outage the task stays out of the group.
+        // The sink starts before the consumer, so the task stays out of the group while the destination is down.
         let sink = connector.start(&attempt.properties, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((sink, Outputs::open(attempt).await?, subscribe(attempt).await?))
     };
@@ -75,7 +75,7 @@ pub(super) async fn run(
         running.commit().await;
     }
     stop_in_time(running.sink.stop()).await;
-    // If it cannot leave the group, its session expires.
+    // If the consumer cannot leave the group, its session expires.
     let _ = running.consumer.close().await;
     outcome
 }

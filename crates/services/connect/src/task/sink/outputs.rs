@@ -19,10 +19,10 @@ const MAX_PAYLOAD_BYTES: usize = 512 << 10;
 
 #[derive(Default)]
 pub(super) struct Outputs {
-    /// Created for the first record.
+    /// The producer, created when the first record is sent.
     producer: Option<SharedProducer>,
     reporter_topics: HashSet<String>,
-    /// With the descriptions of their topics.
+    /// Unacknowledged sends, each with a description of its topic for error messages.
     unacknowledged: Vec<(String, SharedDelivery)>,
 }
 
@@ -40,7 +40,7 @@ impl Outputs {
         Ok(Self::default())
     }
 
-    /// Sends the record as it was consumed.
+    /// Sends the consumed record's original key and value to the dead-letter queue.
     pub(super) async fn send_dead_letter(
         &mut self,
         attempt: &Attempt<'_>,
@@ -145,7 +145,7 @@ fn producer(attempt: &Attempt<'_>) -> Result<SharedProducer> {
         .map_err(connect_error)
 }
 
-/// `replicas` gets the number of brokers.
+/// Creates a topic unless it exists. `replicas` maps the number of brokers to the replication factor.
 async fn create_topic(
     attempt: &Attempt<'_>,
     name: &str,

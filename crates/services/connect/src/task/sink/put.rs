@@ -50,7 +50,7 @@ impl Pace {
 #[derive(Debug)]
 struct Host {
     command: watch::Receiver<Command>,
-    /// The task serves these with its consumer, which has the right cluster and credentials.
+    /// The sink's requests for end offsets. The task serves them with its consumer, which has the right cluster and credentials.
     end_offset_requests: mpsc::Sender<(TopicPartition, oneshot::Sender<Result<i64>>)>,
 }
 

@@ -10,14 +10,14 @@ use super::{Job, lock};
 use crate::store::statuses::RunState;
 use crate::task::pipeline::EncodedRecords;
 
-/// After this the task continues, and accepts no records from the verification.
+/// The longest pause of a task. It then continues, and accepts no records from the verification.
 const MAX_STOP: Duration = Duration::from_secs(30);
 const STATE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Records, and the channel for the outcome of their write.
 type Write = (EncodedRecords, oneshot::Sender<Result<()>>);
 
-/// The task's side.
+/// A verification's request to pause, as the source task receives it.
 pub(in crate::task) struct Request(oneshot::Sender<Barrier>);
 
 impl Request {
@@ -33,7 +33,7 @@ impl Request {
     }
 }
 
-/// The verification's side. The task continues when it is dropped.
+/// The verification's handle to a paused source task. Dropping it resumes the task.
 pub(super) struct Barrier(oneshot::Sender<Write>);
 
 impl Barrier {

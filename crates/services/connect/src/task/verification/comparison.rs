@@ -13,9 +13,9 @@ use tokio::sync::watch;
 use super::report::{Counts, Difference, Kind, Report};
 use super::sorter::Runs;
 
-/// The entries in memory.
+/// The size of the entries that are buffered in memory before they are sorted to disk.
 const RUN_BYTES: usize = 8 << 20;
-/// The keys that are kept for a repair.
+/// The maximum number of differing keys that are kept for a repair.
 const MAX_KEYS: usize = 100_000;
 const MAX_KEY_BYTES: usize = 8 << 20;
 const MAX_LISTED: usize = 1000;
@@ -23,7 +23,7 @@ const MAX_LISTED_PER_DESTINATION: u64 = 100;
 const MAX_LISTED_KEY_CHARS: usize = 500;
 const NULL: u64 = 0;
 
-/// Destinations with keys.
+/// Pairs of a destination topic or table and a key.
 pub(super) type Keys = HashSet<(Arc<str>, String)>;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -55,13 +55,13 @@ impl RecordPosition {
 struct Entry {
     destination: usize,
     key: String,
-    /// None for a row.
+    /// The record's position in its topic; `None` for a table row.
     position: Option<RecordPosition>,
-    /// Names with digests. None for a delete.
+    /// Column names with digests of their values; `None` for a delete.
     columns: Option<Vec<(usize, u64)>>,
 }
 
-/// The sum of one key's entries.
+/// One key's table row and the result of replaying its records.
 #[derive(Default)]
 struct KeyState {
     row: Option<Vec<(usize, u64)>>,
@@ -274,7 +274,7 @@ async fn on_disk<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send 
     })
 }
 
-/// It does not depend on the width of a number, the scale of a decimal, or the order of a map.
+/// Hashes a value, independently of the width of a number, the scale of a decimal, and the order of a map.
 fn digest(value: &Value) -> u64 {
     let mut hasher = DefaultHasher::new();
     match value {

@@ -20,13 +20,13 @@ pub(super) const KEY_FORMAT: Options = Options { replace_null_with_default: fals
 pub(super) struct Topic {
     pub tables: Vec<CapturedTable>,
     path: &'static [&'static str],
-    /// With the marker that an event has if the value is unchanged and not in the log.
+    /// The columns, each with the placeholder that an event has if the value is unchanged and not in the database's log.
     columns: BTreeMap<Arc<str>, Option<Value>>,
 }
 
 pub(super) struct Events {
     pub pipeline: Pipeline,
-    /// Those that can be compared.
+    /// The topics that can be compared with their tables.
     pub topics: BTreeMap<Arc<str>, Topic>,
 }
 
@@ -113,7 +113,7 @@ impl Events {
         Ok(unless_invalid(effect)?.unwrap_or(Effect::Invalid))
     }
 
-    /// For an event as the connector makes it.
+    /// The effect of a connector's change event on a row, after transforms and converters.
     pub(super) async fn of_event(&mut self, event: Record) -> Result<Effect> {
         self.pipeline.read_back(event).await?.map_or(Ok(Effect::None), |record| self.effect(&record))
     }

@@ -19,7 +19,7 @@ use super::events::{Events, KEY_FORMAT, unless_invalid};
 use super::topics::TopicReader;
 use crate::task::pipeline::EncodedRecords;
 
-/// The records of one repair.
+/// The size limit for the records of one repair.
 const MAX_BYTES: usize = 32 << 20;
 
 pub(super) struct Repair<'a> {
@@ -190,7 +190,7 @@ fn deletion(table: &CapturedTable, key: &str) -> Option<Vec<Record>> {
     let schema = table.blank.key.schema.as_ref()?;
     let key = match (json::read(key, Some(schema), KEY_FORMAT), schema.fields()) {
         (Ok(Value::Struct(key)), _) => key,
-        // After `ExtractField$Key`.
+        // After `ExtractField$Key`, the key is the value of its only field.
         (_, [field]) => {
             Struct::from_values(schema.clone(), vec![json::read(key, Some(&field.schema), KEY_FORMAT).ok()?])
         }

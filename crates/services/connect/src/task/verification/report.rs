@@ -22,9 +22,9 @@ pub(crate) struct Report {
     pub step: &'static str,
     pub rows_read: u64,
     pub records_read: u64,
-    /// By a source's topic or a sink's table.
+    /// The key counts for each topic of a source or table of a sink.
     pub destinations: BTreeMap<String, Counts>,
-    /// The first few of each destination.
+    /// The first few differences of each topic or table.
     pub differences: Vec<Difference>,
     /// What was not compared or not repaired.
     pub notes: Vec<String>,
@@ -32,7 +32,7 @@ pub(crate) struct Report {
     pub error: Option<String>,
 }
 
-/// Numbers of keys.
+/// The number of keys with each outcome of the comparison.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct Counts {
     pub equal: u64,

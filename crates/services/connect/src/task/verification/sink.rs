@@ -92,7 +92,7 @@ async fn await_commits(job: &Job, ends: &Offsets) -> Result<Offsets> {
     }
 }
 
-/// Reads to the present ends.
+/// Adds the topics' records up to the current end offsets to the comparison.
 async fn read(
     job: &Job,
     reader: &mut TopicReader<'_>,

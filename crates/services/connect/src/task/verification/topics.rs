@@ -22,7 +22,7 @@ pub(super) struct TopicReader<'a> {
     admin: SharedAdmin,
     consumer: SharedConsumer,
     topics: BTreeSet<String>,
-    /// Those of which no record has been read.
+    /// The topics from which no record has been read.
     pub unread_topics: BTreeSet<String>,
     /// A number for each assigned partition.
     numbers: BTreeMap<TopicPartition, usize>,
@@ -60,7 +60,7 @@ impl<'a> TopicReader<'a> {
         })
     }
 
-    /// Moves the ends to the present, including those of new topics and partitions.
+    /// Refreshes the end offsets to read to, including those of new topics and partitions.
     pub(super) async fn extend(&mut self) -> Result<()> {
         let mut partitions = Vec::new();
         for topic in &self.topics {
@@ -95,7 +95,7 @@ impl<'a> TopicReader<'a> {
         assign.await.flatten().map_err(connect_error)
     }
 
-    /// None at the ends. A batch may have records after them.
+    /// The next batch, or `None` at the end offsets. A batch may have records after them.
     pub(super) async fn next(&mut self) -> Result<Option<Batch>> {
         let positions = self.consumer.positions().await.map_err(connect_error)?;
         if self
