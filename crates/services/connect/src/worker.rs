@@ -29,7 +29,7 @@ pub(crate) struct Worker {
     pub config: Arc<WorkerConfig>,
     /// `HOST:PORT` of its REST API.
     pub id: String,
-    /// Of its REST API; empty if it has none.
+    /// The URL of the worker's REST API; empty if it has none.
     pub url: String,
     pub base: BaseConfig,
     pub admin: SharedAdmin,

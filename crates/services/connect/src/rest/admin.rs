@@ -13,7 +13,7 @@ use crate::loggers::{self, LEVELS};
 use crate::store::configs::logger_entry;
 use crate::worker::VERSION;
 
-/// Clients choose features by it.
+/// The Kafka version that the REST API reports. Clients choose features by it.
 const KAFKA_VERSION: &str = "4.3.1";
 
 pub(super) async fn root(instance: State) -> Result<Json<Value>> {

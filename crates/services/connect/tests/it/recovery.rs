@@ -45,7 +45,7 @@ fn a_worker_aborts_the_transactions_of_its_killed_predecessor() {
             let mut producer = builder.build_transactional(id).await.unwrap();
             let transaction = producer.begin().await.unwrap();
             transaction.enqueue(Record::new(topic, value).with_key(key)).await.unwrap().await.unwrap();
-            // Dropping it would abort it.
+            // Dropping the transaction would abort it.
             std::mem::forget(transaction);
             producer
         })
