@@ -69,9 +69,9 @@ pub trait Connector: Send + Sync {
 /// A row of the worker's table of connectors.
 #[derive(Clone, Copy)]
 pub enum Plugin {
-    /// From an external system into topics.
+    /// A connector that copies from an external system into topics.
     Source(&'static dyn SourceConnector),
-    /// From topics into an external system.
+    /// A connector that copies from topics into an external system.
     Sink(&'static dyn SinkConnector),
 }
 

@@ -120,7 +120,7 @@ impl Context {
         self.retrying.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// What was reported so far.
+    /// The status details that the task has reported so far.
     #[must_use]
     pub fn report(&self) -> Report {
         let warnings = self.warnings().shown();

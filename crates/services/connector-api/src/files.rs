@@ -13,7 +13,7 @@ const SETTING: &str = "headwater.connect.allowed.paths";
 pub enum FileAccess {
     /// Every file of the process, as in Kafka Connect. For a worker that runs from Kafka's own worker file.
     Unrestricted,
-    /// Only files below some directories.
+    /// Connectors may access only files below the allowed directories.
     Restricted {
         /// A relative path is resolved against the first of these.
         allowed: Vec<PathBuf>,
@@ -29,7 +29,7 @@ impl FileAccess {
         message.contains(SETTING)
     }
 
-    /// Only the files below one directory.
+    /// Allows access only to the files below one directory.
     pub fn within(directory: impl Into<PathBuf>) -> Self {
         Self::Restricted { allowed: vec![directory.into()], denied: Vec::new() }
     }

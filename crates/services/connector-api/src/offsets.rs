@@ -86,7 +86,7 @@ impl PartialEq for Fields {
 
 impl Eq for Fields {}
 
-/// Compact JSON.
+/// Formats the fields as compact JSON.
 impl fmt::Display for Fields {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("{")?;
@@ -102,7 +102,7 @@ impl fmt::Display for Fields {
 pub struct SourceOffsets(std::collections::BTreeMap<String, (Fields, Option<Fields>)>);
 
 impl SourceOffsets {
-    /// No offsets.
+    /// An empty set of source offsets.
     #[must_use]
     pub fn new() -> Self {
         Self::default()

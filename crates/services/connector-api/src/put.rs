@@ -38,7 +38,7 @@ pub struct PutContext {
     retry_at: Option<Instant>,
 }
 
-/// For sinks.
+/// The methods that sinks call.
 impl PutContext {
     /// Reports a record that the external system refuses. The worker logs it and writes it to the dead-letter queue. Never report a
     /// record because of an outage.
@@ -95,7 +95,7 @@ impl PutContext {
     }
 }
 
-/// For the worker and for tests.
+/// The methods that the worker and tests call.
 impl PutContext {
     /// A context without a time budget. `is_tolerant` is `errors.tolerance=all`.
     #[must_use]
@@ -109,7 +109,7 @@ impl PutContext {
         Self { deadline: Some(Instant::now() + budget), ..self }
     }
 
-    /// Adds the worker.
+    /// Attaches the worker's callbacks for this `put`.
     #[must_use]
     pub fn with_host(self, host: Arc<dyn PutHost>) -> Self {
         Self { host: Some(host), ..self }

@@ -89,7 +89,7 @@ impl ReporterConfig {
 /// A result topic or an error topic.
 #[derive(Debug)]
 pub struct ReporterTopic {
-    /// Its name.
+    /// The reporter topic's name.
     pub name: String,
     /// The partitions of a new topic.
     pub partitions: i32,
@@ -120,10 +120,10 @@ impl ReporterTopic {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ReporterRecord {
-    /// Its topic.
+    /// The topic to which the report is written.
     pub topic: Arc<ReporterTopic>,
-    /// Its value.
+    /// The record's value.
     pub value: Arc<[u8]>,
-    /// Its headers.
+    /// The record's headers.
     pub headers: Vec<(&'static str, String)>,
 }

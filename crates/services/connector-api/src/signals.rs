@@ -3,7 +3,7 @@
 /// The topic that the worker reads for a task.
 #[derive(Clone, Debug)]
 pub struct SignalTopic {
-    /// Its name.
+    /// The signal topic's name.
     pub name: String,
     /// Records with another key are for other connectors.
     pub key: String,
@@ -16,7 +16,7 @@ pub struct SignalTopic {
 /// One record of a [`SignalTopic`].
 #[derive(Clone, Debug)]
 pub struct Signal {
-    /// Its value.
+    /// The signal record's value.
     pub value: Vec<u8>,
     /// The position after it. The task stores it in the same offset as the signal's effect.
     pub position: String,

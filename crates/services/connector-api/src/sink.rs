@@ -70,7 +70,7 @@ pub struct Partition {
 pub struct TopicInfo {
     /// The topic that is consumed, before any transform.
     pub name: String,
-    /// Its id, which is new if it is recreated.
+    /// The topic id, which changes if the topic is recreated.
     pub id: String,
     /// The number of its partitions.
     pub partitions: i32,
@@ -79,11 +79,11 @@ pub struct TopicInfo {
 /// A record after its converters and transforms.
 #[derive(Clone, Debug)]
 pub struct SinkRecord {
-    /// Its topic is the one that the transforms have left.
+    /// The record after the transforms, which may have changed its topic.
     pub record: Record,
-    /// Where it was read.
+    /// The partition from which the record was consumed.
     pub partition: Partition,
-    /// Its offset there.
+    /// The record's offset in its original partition.
     pub offset: i64,
 }
 
@@ -94,7 +94,7 @@ pub enum Durable {
     All,
     /// Nothing more than was reported before.
     Unchanged,
-    /// In these partitions, the records before these offsets.
+    /// In these partitions, the records before these offsets are durable.
     Before(BTreeMap<Partition, i64>),
 }
 

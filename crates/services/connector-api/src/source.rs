@@ -138,7 +138,7 @@ pub struct WrittenRun {
 /// The result of one poll.
 #[derive(Debug, Default)]
 pub struct SourceBatch {
-    /// In the order in which they are to be written.
+    /// The records, in the order in which they are to be written.
     pub records: Vec<Record>,
     /// The position after these records, for the partitions that have moved. They are stored only after all records of this and
     /// earlier batches. A batch may have offsets without records, and records without offsets.
@@ -163,8 +163,8 @@ pub enum Boundary {
 /// A record that cannot be written, for a reason other than an outage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordFailure {
-    /// Its index in [`SourceBatch::records`].
+    /// The failed record's index in [`SourceBatch::records`].
     pub index: usize,
-    /// Why.
+    /// Why the record failed.
     pub message: String,
 }

@@ -102,7 +102,7 @@ pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFi
 
     let bad = put_durably(&mut *task, fixture, 1..101, None).await;
     assert_eq!(bad, [0; 0], "good records are not reported");
-    // A crash: no stop.
+    // Simulates a crash: the task is dropped without `stop`.
     drop(task);
     assert_eq!(stored(fixture).await, Vec::from_iter(1..101), "what is reported as durable is stored once");
 

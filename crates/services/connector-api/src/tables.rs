@@ -28,7 +28,7 @@ pub trait SourceTables: Sync {
 /// A table, with examples of its events. They show what the transforms and converters make of it, even if it has no rows.
 #[derive(Clone, Debug)]
 pub struct CapturedTable {
-    /// Its qualified name.
+    /// The table's qualified name.
     pub name: String,
     /// Why it cannot be compared.
     pub obstacle: Option<&'static str>,
@@ -55,13 +55,13 @@ pub trait SinkTables: Send {
 pub enum Effect {
     /// Nothing, as for a heartbeat.
     None,
-    /// It sets these columns, and leaves the others unchanged.
+    /// The record sets these columns, and leaves the others unchanged.
     Write(TableRow),
-    /// It removes the row with this key.
+    /// The record removes the row with this key.
     Delete(TableRow),
-    /// It removes all rows of this table.
+    /// The record removes all rows of this table.
     Truncate(Arc<str>),
-    /// It cannot be converted or written.
+    /// The record cannot be converted or written.
     Invalid,
 }
 
