@@ -28,10 +28,10 @@ const BUILD_DIRECTORY: &str = "_app/";
 
 /// `index.html` carries the rest of its policy, with the hash of its start script; these directives work only in a header.
 const PAGE_POLICY: &str = "frame-ancestors 'none'; base-uri 'none'; object-src 'none'; form-action 'self'";
-/// For all that is not the page: if a browser opens it, nothing in it runs.
+/// The Content-Security-Policy of all responses except the HTML page. It lets no script run.
 pub(crate) const DATA_POLICY: &str = "default-src 'none'; frame-ancestors 'none'";
 
-/// By entity tag. Each file is compressed at its first request.
+/// Compressed assets by ETag. Each file is compressed at its first request.
 static COMPRESSED: LazyLock<Mutex<HashMap<String, Bytes>>> = LazyLock::new(Mutex::default);
 
 /// A file, or for any other path the page, which has its own router.

@@ -21,7 +21,7 @@ use crate::api::{ApiError, ErrorKind};
 use crate::error::Result;
 use crate::kafka::concurrently;
 
-/// Its name in the platform's report.
+/// The name of an external Connect cluster in the platform's report.
 pub(crate) const SERVICE: &str = "external-connect";
 const HIDDEN: &str = "[hidden]";
 const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
@@ -164,7 +164,7 @@ impl ExternalConnect {
         report
     }
 
-    /// Empty if topic tracking is disabled.
+    /// The topics that a connector has used; empty if topic tracking is disabled.
     async fn active_topics(self: Arc<Self>, name: String) -> ActiveTopics {
         let path = format!("/connectors/{}/topics", utf8_percent_encode(&name, PATH_SEGMENT));
         let mut by_name: BTreeMap<String, ActiveTopics> = self.get(&path).await.unwrap_or_default();

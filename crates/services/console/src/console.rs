@@ -79,7 +79,7 @@ impl Console {
 pub(crate) struct Call {
     pub(crate) console: Arc<Console>,
     pub(crate) caller: Caller,
-    /// With the caller's rights.
+    /// The Kafka client that has the caller's permissions.
     pub(crate) kafka: Kafka,
     authorization: Option<HeaderValue>,
 }

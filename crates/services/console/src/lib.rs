@@ -39,7 +39,7 @@ use headwater_host::{Context, Service};
 
 pub use metrics::MetricsEndpoint;
 
-/// The service's row.
+/// The definition of the console service.
 pub static CONSOLE: Service = Service {
     settings: settings::ROWS,
     media_types: &["application/json", "application/vnd.schemaregistry.v1+json", "application/octet-stream"],

@@ -19,7 +19,7 @@ const PRODUCE_TIME: &str = "kafka_network_requestmetrics_totaltimems";
 /// Where a node serves its metrics.
 #[derive(Clone)]
 pub struct MetricsEndpoint {
-    /// With or without `/metrics`.
+    /// The URL of the metrics endpoint, with or without `/metrics`.
     pub url: String,
     pub token: Option<String>,
 }
@@ -39,7 +39,7 @@ pub(crate) struct NodeFigures {
 pub(crate) struct Metrics {
     context: Context,
     local_nodes: fn(&str) -> Vec<MetricsEndpoint>,
-    /// By node id; `None` before the first scrape.
+    /// Each node's metrics, by node id; `None` before the first scrape.
     nodes: Mutex<Option<BTreeMap<i32, NodeFigures>>>,
 }
 

@@ -31,7 +31,7 @@ pub(crate) struct History {
     recent: Mutex<Recent>,
 }
 
-/// What only the last samples say.
+/// Measurements that are kept only for the latest samples.
 #[derive(Default)]
 struct Recent {
     /// Records per second by topic.

@@ -14,7 +14,7 @@ const MAX_WAIT: Duration = Duration::from_secs(5);
 /// The most live tails that decode and filter at one moment.
 const MAX_ACTIVE_TAILS: usize = 2;
 
-/// When one scan ends.
+/// The row, byte and time limits of one topic scan.
 #[derive(Clone, Copy)]
 pub(crate) struct Limits {
     pub(crate) rows: usize,
@@ -47,12 +47,12 @@ impl Budget {
         }
     }
 
-    /// For reading a bounded number of records.
+    /// Acquires a permit to read a bounded number of records.
     pub(crate) async fn scan(&self) -> Result<OwnedSemaphorePermit> {
         acquire(&self.scans, "scans").await
     }
 
-    /// For reading up to the limits.
+    /// Acquires a permit for a search, which may read up to the scan limits.
     pub(crate) async fn search(&self) -> Result<OwnedSemaphorePermit> {
         acquire(&self.searches, "searches").await
     }
@@ -61,7 +61,7 @@ impl Budget {
         acquire(&self.tails, "tails").await
     }
 
-    /// For one step of a live tail. Tails take turns.
+    /// Acquires a permit for one step of a live tail. Tails take turns.
     pub(crate) async fn tail_step(&self) -> OwnedSemaphorePermit {
         Arc::clone(&self.active_tails).acquire_owned().await.expect("the semaphore is never closed")
     }

@@ -26,7 +26,7 @@ pub(crate) struct Source {
     topic_id: Uuid,
     pub(crate) partition: i32,
     leader: i32,
-    /// From here on the outcome of transactions is not known.
+    /// From this offset on, the outcome of transactions is not known.
     pub(crate) last_stable_offset: i64,
 }
 
@@ -115,7 +115,7 @@ impl Source {
 /// The batches that were read of a response.
 pub(crate) struct Span {
     pub(crate) offsets: Range<i64>,
-    /// As stored.
+    /// The size of the records as stored in the log.
     pub(crate) bytes: usize,
 }
 

@@ -21,13 +21,13 @@ pub(crate) struct Import {
     pub(crate) query: ImportQuery,
     pub(crate) key_schema: Option<RegisteredSchema>,
     pub(crate) value_schema: Option<RegisteredSchema>,
-    /// Of the destination.
+    /// The partition count of the destination topic.
     pub(crate) partitions: i32,
 }
 
 pub(crate) struct Imported {
     pub(crate) format: Option<ImportFormat>,
-    /// They have no topic yet.
+    /// The imported records, whose topic is not set yet.
     pub(crate) records: Vec<Record>,
     pub(crate) warnings: Vec<String>,
 }

@@ -35,7 +35,7 @@ const MAX_KEYS: usize = 3_000_000;
 #[derive(Clone)]
 pub(crate) struct Selection {
     pub(crate) filter: Arc<Filter>,
-    /// Only records with exactly these bytes as key.
+    /// Selects only records with exactly these bytes as key.
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) uncommitted: bool,
     pub(crate) latest: bool,

@@ -59,7 +59,7 @@ impl Count {
     }
 }
 
-/// By topic id.
+/// Dead-letter counts, by topic id.
 #[derive(Default)]
 pub(crate) struct LetterCounts(Mutex<HashMap<Uuid, Count>>);
 

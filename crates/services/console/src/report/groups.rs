@@ -19,7 +19,7 @@ const MIN_LAG: i64 = 100;
 
 pub(super) struct ShareSettings {
     pub dead_letter_topic: Option<String>,
-    /// Its records can wait for a delivery time, and count as lag meanwhile.
+    /// Whether the share group's records can wait for a delivery time. They count as lag meanwhile.
     pub has_delivery_times: bool,
 }
 

@@ -14,7 +14,7 @@ use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::only;
 
-/// By their codes in DescribeConfigs.
+/// The names of config sources, indexed by their codes in DescribeConfigs.
 const SOURCES: [&str; 9] = [
     "UNKNOWN",
     "DYNAMIC_TOPIC_CONFIG",
