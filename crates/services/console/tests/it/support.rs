@@ -225,7 +225,7 @@ pub fn number(text: &Value) -> i64 {
     text.as_str().unwrap().parse().unwrap()
 }
 
-/// For a query.
+/// Percent-encodes text for a URL query.
 pub fn encoded(text: &str) -> String {
     text.bytes().map(|byte| format!("%{byte:02X}")).collect()
 }
