@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 const SAMPLE: &str = include_str!("../data/flights.csv");
 pub const AVRO_SCHEMA: &str = include_str!("../data/flight.avsc");
 
-/// A row of the sample.
+/// One flight of the sample data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Flight {
     scheduled: &'static str,
@@ -41,7 +41,7 @@ impl Flight {
         self.departure_delay.is_none()
     }
 
-    /// Such as `UA1545`.
+    /// The carrier code and flight number, such as `UA1545`.
     pub fn designator(&self) -> String {
         format!("{}{}", self.carrier, self.number)
     }

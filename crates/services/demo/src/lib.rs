@@ -38,7 +38,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The addresses of an empty node that needs no authentication.
 #[derive(Clone, Debug)]
 pub struct Addresses {
-    /// `HOST:PORT`.
+    /// The broker's address, as `HOST:PORT`.
     pub broker: String,
     /// The URL of the console, below which the other services are.
     pub services: String,
