@@ -10,7 +10,7 @@ use headwater_client::Record;
 pub enum Error {
     /// The store has reached its size limit. There is room again when stored records have been sent.
     Full {
-        /// The limit.
+        /// The store's size limit.
         max_bytes: u64,
     },
     /// A setting is invalid, or the cluster rejects this record, such as for its size.
@@ -55,9 +55,9 @@ impl From<rusqlite::Error> for Error {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SendError {
-    /// The record.
+    /// The record that was neither sent nor stored.
     pub record: Box<Record>,
-    /// The reason.
+    /// Why the record was neither sent nor stored.
     pub error: Error,
 }
 

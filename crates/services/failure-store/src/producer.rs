@@ -72,9 +72,9 @@ impl Builder {
 /// Where an accepted record is.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// In its topic.
+    /// The record was written to its topic.
     Sent(RecordMetadata),
-    /// In the store, from which it is sent later.
+    /// The record is in the failure store, from which it is sent later.
     Stored,
 }
 

@@ -40,14 +40,14 @@ pub(crate) struct Stored {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RejectedRecord {
-    /// The record.
+    /// The record that the cluster rejected.
     pub record: Record,
-    /// The cluster's reason.
+    /// Why the cluster rejected the record.
     pub reason: String,
     pub(crate) id: i64,
 }
 
-/// What the file holds.
+/// Totals of the records in the store's file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Totals {
     /// The waiting records of each topic that has any.
