@@ -11,7 +11,7 @@ use crate::settings::Settings;
 /// The first segments of the host's and the console's own paths.
 const RESERVED: [&str; 6] = ["/health", "/metrics", "/services", "/platform", "/api", "/_app"];
 
-/// With a slash at the start and none at the end; empty if it is not set.
+/// Returns `base.path` with a leading slash and no trailing one; empty if it is not set.
 pub(crate) fn normalize(settings: &Settings) -> String {
     let segments = settings.text("base.path").unwrap_or_default().split('/');
     segments.filter(|segment| !segment.is_empty()).flat_map(|segment| ["/", segment]).collect()

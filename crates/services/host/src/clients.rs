@@ -64,7 +64,7 @@ impl Clients {
     /// The client of type `T` that all clones share. It is dropped with the caller's cached credentials. `build` must not call this.
     ///
     /// # Errors
-    /// That of `build`, which is called again next time.
+    /// The error of `build`, which is called again next time.
     pub fn cached<T: Clone + Send + Sync + 'static, E>(
         &self,
         build: impl FnOnce() -> std::result::Result<T, E>,

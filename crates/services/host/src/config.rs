@@ -66,7 +66,7 @@ pub fn is_setting(table: &[&Service], key: &str) -> bool {
     key.starts_with(PREFIX) || section.is_some_and(|(name, _)| table.iter().any(|row| row.name == name))
 }
 
-/// What the host is started with. It has secrets, and so no `Debug`.
+/// The host's startup options. They contain secrets, so the type has no `Debug`.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Options {
     /// The services to run; all if empty. A service that is named alone responds at the root.

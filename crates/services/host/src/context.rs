@@ -109,7 +109,7 @@ impl Context {
         &self.common.client_properties
     }
 
-    /// `http` or `https`.
+    /// The URL scheme of the host's listeners: `http` or `https`.
     #[must_use]
     pub fn scheme(&self) -> &'static str {
         self.common.scheme

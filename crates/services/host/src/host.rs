@@ -68,7 +68,7 @@ impl Config {
     /// Reads the key store and the client's files, so that a node finds at its start what would fail each of its child processes.
     ///
     /// # Errors
-    /// What cannot be used, and why.
+    /// A configured file cannot be used; the error says which and why.
     pub fn check_files(&self) -> Result<(), StartError> {
         RelyingParty::new(self, 0)?;
         Loaded::of(self).map(drop)

@@ -20,7 +20,7 @@ struct Requests {
 pub(crate) struct Metrics {
     requests: Mutex<BTreeMap<(&'static str, StatusCode), Requests>>,
     collectors: RwLock<Vec<Collector>>,
-    /// Those whose labels name users' objects.
+    /// The collectors of metrics whose labels name users' objects.
     restricted: RwLock<Vec<Collector>>,
 }
 

@@ -23,7 +23,7 @@ pub struct Service {
     pub is_usual_port_optional: bool,
     /// The environment variable in which `headwater run --services` passes its URL.
     pub url_variable: Option<&'static str>,
-    /// Its settings, without the prefix.
+    /// The service's settings, named without its prefix.
     pub settings: &'static [Definition],
     /// The media types of request bodies, in lower case. A request without `Content-Type` is accepted, a form never.
     pub media_types: &'static [&'static str],

@@ -10,7 +10,7 @@ use headwater_client::config::Properties;
 #[derive(Clone)]
 pub struct Settings {
     values: BTreeMap<&'static str, Value>,
-    /// What was given for rows whose names end with `*`.
+    /// The values of settings that match a definition whose name ends with `*`.
     families: Properties,
 }
 

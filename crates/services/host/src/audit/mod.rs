@@ -30,7 +30,7 @@ pub(crate) struct AuditLog {
     started: Instant,
     buffer: Mutex<Buffer>,
     recorded: Notify,
-    /// By the name of the service.
+    /// The rules that exempt requests from auditing, by service name.
     exemptions: Mutex<HashMap<&'static str, Exemption>>,
 }
 

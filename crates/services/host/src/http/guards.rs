@@ -9,7 +9,7 @@ use axum::http::{HeaderMap, Method, StatusCode, header};
 
 use crate::error::HttpError;
 
-/// What a page can send to another site without a preflight request.
+/// The content types that a page can send to another site without a CORS preflight request.
 const FORM_TYPES: [&str; 3] = ["application/x-www-form-urlencoded", "multipart/form-data", "text/plain"];
 
 /// Whether a host name or address means this machine only.
@@ -21,7 +21,7 @@ pub(crate) fn is_loopback(host: &str) -> bool {
     )
 }
 
-/// For a connection to a loopback address. `allowed` has names without ports.
+/// Checks the `Host` header of a request to a loopback address. `allowed` has host names without ports.
 pub(super) fn check_host(headers: &HeaderMap, allowed: &[String]) -> Result<(), HttpError> {
     for value in headers.get_all(header::HOST) {
         let authority = Authority::try_from(value.as_bytes()).ok().filter(|it| !it.as_str().contains('@'));

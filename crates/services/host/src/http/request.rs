@@ -31,13 +31,13 @@ const MAX_ERROR_BYTES: usize = 1 << 20;
 /// The largest body that is read without credentials.
 const MAX_OPEN_BODY_BYTES: u64 = 32 << 10;
 
-/// What a request's connection contributes.
+/// The properties of the connection on which a request arrived.
 #[derive(Clone, Copy)]
 pub(super) struct Connection {
     pub(super) client: IpAddr,
-    /// Its local address is a loopback address.
+    /// Whether the connection's local address is a loopback address.
     pub(super) is_loopback: bool,
-    /// It exceeds `max.connections`, and is open only to say so.
+    /// Whether the connection exceeds `max.connections`, and is open only to return that error.
     pub(super) is_excess: bool,
 }
 

@@ -21,7 +21,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// How a request was authenticated.
 #[derive(Clone)]
 pub(super) enum Credentials {
-    /// By its `Authorization` header.
+    /// The request was authenticated by its `Authorization` header.
     Header(HeaderValue),
     Session(sessions::Key),
 }

@@ -28,7 +28,7 @@ struct BrokerToken {
     authorization: HeaderValue,
     digest: Digest,
     refusal_hint: String,
-    /// At half of its lifetime, well before open connections re-authenticate.
+    /// The token is refreshed at half of its lifetime, well before open connections re-authenticate.
     refresh_due: Instant,
     expiry: Instant,
 }
@@ -165,7 +165,7 @@ impl Grant {
                 }
             }
         });
-        // It fails only at the shutdown.
+        // Joining the task fails only at shutdown.
         let _ = task.await;
     }
 

@@ -43,7 +43,7 @@ const FAILURE_LIFETIME: Duration = Duration::from_secs(60);
 /// A sign-in whose browser is at the provider.
 struct Attempt {
     state: Digest,
-    /// Of the cookie of the browser that began it.
+    /// The digest of the cookie of the browser that began the sign-in.
     browser: Digest,
     nonce: String,
     verifier: String,
@@ -58,14 +58,14 @@ pub struct SignOnResponse {
     state: String,
     code: String,
     error: Option<String>,
-    /// RFC 9207.
+    /// The issuer of the authorization response (RFC 9207).
     iss: Option<String>,
 }
 
 /// The state of single sign-on in one host.
 pub(crate) struct RelyingParty {
     provider: Arc<Provider>,
-    /// The oldest first.
+    /// The pending sign-in attempts, oldest first.
     attempts: Mutex<VecDeque<Attempt>>,
     browser_cookie: Cookie,
     /// Takes a reason to the sign-in page. In a query, any link could put text on that page.

@@ -50,7 +50,7 @@ type Discovery = Result<Arc<Metadata>, HttpError>;
 pub(super) struct Provider {
     pub registration: Registration,
     http: Peers,
-    /// With its expiry.
+    /// The cached OIDC discovery document, with its expiry.
     discovery: Mutex<Option<(Discovery, Instant)>>,
 }
 
@@ -168,7 +168,7 @@ pub(super) fn error_code(text: &str) -> &str {
     if is_code { text } else { "unknown error" }
 }
 
-/// A form or a query.
+/// URL-encodes fields for a form body or a query string.
 pub(super) fn form(fields: &[(&str, &str)]) -> String {
     let pairs = fields.iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, RESERVED)));
     Vec::from_iter(pairs).join("&")

@@ -8,7 +8,7 @@ use crate::http::guards::is_loopback;
 
 const PREFIX: &str = "headwater.services.oidc.";
 
-/// It has a secret, and so no `Debug`.
+/// The OIDC client registration. It contains a secret, so it has no `Debug`.
 pub(crate) struct Registration {
     pub(super) issuer: String,
     /// Without a slash at the end. Redirects are built from it, never from a request's `Host`.

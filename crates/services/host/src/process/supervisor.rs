@@ -23,7 +23,7 @@ use crate::listener::Listeners;
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
 /// The longest pause. After a child that ran for this long, the back-off begins anew.
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
-/// What the child gets beyond its own shutdown timeout before it is killed.
+/// The time that the child process gets beyond its own shutdown timeout before it is killed.
 const EXIT_GRACE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
