@@ -20,9 +20,9 @@ pub fn is_retriable(status: u16) -> bool {
 
 /// A response with its whole body.
 pub struct Response {
-    /// The status.
+    /// The HTTP status code.
     pub status: StatusCode,
-    /// The headers.
+    /// The response headers.
     pub headers: HeaderMap,
     /// The body. That of an error may be truncated.
     pub body: Vec<u8>,

@@ -15,11 +15,11 @@ use tokio::task::{JoinHandle, JoinSet};
 /// A request that the server has received.
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// Such as `POST`.
+    /// The HTTP method, such as `POST`.
     pub method: String,
     /// The path and query as they were sent.
     pub target: String,
-    /// The headers.
+    /// The request headers.
     pub headers: HeaderMap,
     /// The body as text.
     pub body: String,
