@@ -35,7 +35,7 @@ impl Backoff {
         }
     }
 
-    /// Limits each delay.
+    /// Sets the maximum delay between retries.
     #[must_use]
     pub const fn max_delay(self, max_delay: Duration) -> Backoff {
         Backoff { max_delay, ..self }

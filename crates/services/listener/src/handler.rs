@@ -35,7 +35,7 @@ impl<T> Message<T> {
 
 /// What a handler returns to have it produced: nothing, a record, or several. It is sent only if the handler succeeds.
 pub trait Output {
-    /// The records.
+    /// Converts a handler's output to the records to produce.
     fn into_records(self) -> Vec<Record>;
 }
 

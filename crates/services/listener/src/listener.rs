@@ -92,7 +92,7 @@ impl Listener {
         self
     }
 
-    /// At least once by default.
+    /// Sets the delivery guarantee, which is at least once by default.
     pub fn guarantee(mut self, guarantee: Guarantee) -> Listener {
         self.policy.guarantee = guarantee;
         self

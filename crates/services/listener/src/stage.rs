@@ -21,7 +21,7 @@ use crate::partition::{Job, Partition};
 use crate::pool::RecordPool;
 use crate::worker::{self, Context};
 
-/// Also the longest time for which output waits to be produced.
+/// The interval between commits, which is also the longest time that a handler's output waits to be produced.
 const COMMIT_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(crate) struct Stage<H> {

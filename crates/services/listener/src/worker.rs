@@ -17,7 +17,7 @@ use crate::{Failure, Guarantee};
 /// Backoff while the deserializer cannot reach its schema registry.
 const UNAVAILABLE_BACKOFF: Duration = Duration::from_secs(1);
 
-/// What all workers of a listener use.
+/// The state that all workers of a listener share.
 pub(crate) struct Context<H> {
     pub handler: H,
     pub policy: Policy,
