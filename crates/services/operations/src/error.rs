@@ -16,7 +16,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// For `map_err`.
+    /// Returns a function for `map_err` that adds the file's path to an I/O error.
     pub(crate) fn of_file(path: &Path) -> impl FnOnce(std::io::Error) -> Self {
         move |error| Self::File(path.to_owned(), error)
     }

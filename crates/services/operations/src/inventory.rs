@@ -18,19 +18,19 @@ const TOPIC_SOURCE: i8 = 1;
 #[derive(Clone, Debug, Default)]
 pub struct Inventory {
     pub view: View,
-    /// Of the brokers that are up.
+    /// The log directories of the brokers that are up.
     pub directories: BTreeMap<i32, Vec<LogDirectory>>,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct LogDirectory {
     pub path: String,
-    /// Of its file system; `None` if the broker does not tell.
+    /// The size of the directory's file system; `None` if the broker does not report it.
     pub total_bytes: Option<u64>,
     pub usable_bytes: Option<u64>,
-    /// It is online and not cordoned.
+    /// Whether the log directory is online and not cordoned.
     pub takes_replicas: bool,
-    /// With their sizes.
+    /// The replicas in the log directory, with their sizes.
     pub replicas: BTreeMap<TopicPartition, u64>,
     /// A replica is being copied into it from another directory.
     pub has_future_replica: bool,
@@ -119,7 +119,7 @@ pub(crate) async fn log_directories(admin: &Admin, brokers: &[i32]) -> Result<De
 /// The settings of a topic.
 #[derive(Clone, Debug, Default)]
 pub struct TopicSettings {
-    /// The values in force.
+    /// The effective values of the topic's settings.
     pub values: BTreeMap<String, String>,
     /// The names of those that are set on the topic itself.
     pub overridden: BTreeSet<String>,

@@ -16,7 +16,7 @@ use crate::Observer;
 use crate::error::{Error, Result};
 use crate::partition_log::{Fetched, FetchedBatch, PartitionLog, truncated};
 
-/// It bounds the memory and the open files.
+/// The number of partitions that are copied concurrently, which bounds memory and open files.
 const PARTITIONS_AT_ONCE: usize = 16;
 const SAVE_INTERVAL_MS: u64 = 5_000;
 

@@ -44,7 +44,7 @@ struct Transaction {
     state: TransactionState,
 }
 
-/// By transactional id.
+/// Transactions by transactional id.
 type Transactions = BTreeMap<String, Transaction>;
 
 fn is_committing(transactions: &Transactions) -> bool {
@@ -89,7 +89,7 @@ pub(super) async fn take(
 struct Search<'a> {
     runtime: &'a Runtime,
     admin: &'a Admin,
-    /// Those that have not failed.
+    /// The partitions whose backup has not failed.
     partitions: Vec<TopicPartition>,
     stable_offsets: BTreeMap<TopicPartition, i64>,
     losses: &'a mut Losses,

@@ -25,7 +25,7 @@ const PRIVATE: u32 = 0o700;
 #[derive(Serialize, Deserialize)]
 struct Envelope {
     format: u32,
-    /// Of the text of `backup`.
+    /// The SHA-256 of the JSON text in `backup`.
     sha256: String,
     backup: Box<RawValue>,
 }
@@ -74,7 +74,7 @@ impl BackupDirectory {
         })
     }
 
-    /// What the next run continues from.
+    /// The manifest from which the next backup run continues.
     pub(super) fn latest(&self) -> Result<Option<Manifest>> {
         self.read(PROGRESS)?.map_or_else(|| self.read(MANIFEST), |progress| Ok(Some(progress)))
     }

@@ -25,7 +25,7 @@ pub(crate) struct Manifest {
     pub acls: Vec<Acl>,
     #[serde(default)]
     pub quotas: Vec<Quota>,
-    /// By group id.
+    /// Group settings, by group id.
     #[serde(default)]
     pub group_settings: BTreeMap<String, Settings>,
     /// What the last run could not copy or prove.
@@ -41,7 +41,7 @@ impl Manifest {
     pub(crate) fn upgrade(&mut self) {
         for stored in self.topics.iter_mut().flat_map(|topic| &mut topic.partitions) {
             stored.end_offset = stored.next_offset.unwrap_or(0);
-            // Its runs did not look for expired tombstones.
+            // The backup runs that wrote this manifest did not look for expired tombstones.
             let offset = stored.files.get(1).map_or(stored.end_offset, |_| stored.files[0].first_offset + 1);
             stored.verified =
                 stored.next_offset.map(|_| Verified { offset, time_ms: 0, tombstone_lifetime_ms: None });
@@ -60,11 +60,11 @@ pub(crate) struct Quota {
 pub(crate) struct Topic {
     pub name: String,
     pub id: String,
-    /// It grows when copied records are replaced, as after a truncation.
+    /// The version of the topic's copy. It grows when copied records are replaced, as after a truncation.
     #[serde(default)]
     pub version: u32,
     pub replication_factor: usize,
-    /// Those that are set on the topic itself.
+    /// The settings that are set on the topic itself.
     pub settings: Settings,
     /// The brokers' values of the settings that decide which records the topic accepts and keeps.
     #[serde(default)]
@@ -106,7 +106,7 @@ pub(crate) struct Partition {
     pub purged_before: i64,
     /// Offsets, from and before, that retention deleted between two runs.
     pub gaps: Vec<(i64, i64)>,
-    /// By group id.
+    /// Committed offsets, by group id.
     pub commits: BTreeMap<String, Commit>,
     /// The start offsets of share groups.
     #[serde(default)]
@@ -125,7 +125,7 @@ pub(crate) struct Verified {
     pub offset: i64,
     /// No record from `offset` on could be compacted before this time.
     pub time_ms: i64,
-    /// At that time.
+    /// The topic's tombstone retention at the time of the verification.
     pub tombstone_lifetime_ms: Option<i64>,
 }
 
@@ -135,7 +135,7 @@ pub(crate) struct RecordFile {
     pub first_offset: i64,
     #[serde(default)]
     pub generation: u32,
-    /// Its records from this offset on are not part of the partition.
+    /// The file's records from this offset on are not part of the partition.
     pub end_offset: Option<i64>,
     /// Only batches that were uncompressed in the cluster were packed. In older files all were.
     #[serde(default)]
@@ -194,7 +194,7 @@ impl Topic {
     }
 }
 
-/// With the numbers that the protocol has for types and operations.
+/// An ACL, with the protocol's numeric codes for types and operations.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Acl {
     resource_type: i8,

@@ -34,14 +34,14 @@ pub use restore::{restore, restore_undamaged};
 pub use save::{BackupReport, backup};
 pub use verify::{Verification, verify};
 
-/// What no backup holds.
+/// Describes the data that backups never include.
 pub const OMITTED: &str =
     "SCRAM credentials, delegation tokens, broker settings, and open or aborted transactions";
 pub(crate) const SCHEMAS_TOPIC: &str = "_schemas";
 /// The state of Connect and SQL, under their default names.
 const SERVICE_TOPICS: [&str; 3] =
     ["_headwater-connect-configs", "_headwater-connect-offsets", "_headwater-sql-default_-catalog"];
-/// Its offsets mark the partitions that a restore is filling.
+/// The group whose committed offsets mark the partitions that a restore is filling.
 const MARKER_GROUP: &str = "headwater-restore";
 
 /// Sentences about what a backup lacks.

@@ -17,7 +17,7 @@ pub struct RestoreOptions {
     pub topics: Vec<String>,
     /// Each partition ends before its first record with a later timestamp.
     pub until_ms: Option<i64>,
-    /// Without it the files are verified and the cluster is not changed.
+    /// Whether to perform the restore. If false, the files are verified and the cluster is not changed.
     pub execute: bool,
 }
 
@@ -27,7 +27,7 @@ pub struct RestorePlan {
     pub time_ms: i64,
     pub topics: Vec<TopicRestore>,
     pub acls: u64,
-    /// What will differ from the original.
+    /// Notes on how the restored data will differ from the original.
     pub notes: Vec<String>,
     /// What the cluster did not accept, and what remains to be done.
     pub omissions: Vec<String>,
@@ -40,13 +40,13 @@ pub struct TopicRestore {
     pub name: String,
     pub partitions: usize,
     pub replication_factor: usize,
-    /// In the backup, whatever their time.
+    /// The number of records in the backup, regardless of their timestamps.
     pub records: u64,
     pub groups: usize,
 }
 
 pub(super) struct Selection {
-    /// Sorted by name.
+    /// The topics to restore, sorted by name.
     pub topics: Vec<Topic>,
     /// Only the ACLs and group settings that belong to these topics are restored, and no quotas.
     pub is_partial: bool,

@@ -34,7 +34,7 @@ const WRITE_BYTES: usize = 256 * 1024;
 struct Batcher {
     compression: Compression,
     max_bytes: usize,
-    /// With the offsets of its records.
+    /// The batch that is being built, with the offset range of its records.
     open: Option<(Range<i64>, BatchBuilder)>,
 }
 

@@ -43,7 +43,7 @@ impl Origin {
 
 pub(super) struct References<'a> {
     directory: &'a BackupDirectory,
-    /// Sorted by name.
+    /// The topics, sorted by name.
     topics: &'a [Topic],
     targets: &'a BTreeMap<TopicPartition, Target>,
     /// The ids of the restored topics, by their ids in the backup.

@@ -34,7 +34,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(30);
 pub(super) struct Target {
     /// The offset of the first restored record.
     pub base: i64,
-    /// Its end offset before this run.
+    /// The target partition's end offset before this restore run.
     pub end: i64,
 }
 
@@ -52,7 +52,7 @@ pub(super) struct Replayer<'a> {
     directory: &'a BackupDirectory,
     pub references: References<'a>,
     until_ms: i64,
-    /// With the offset that the last record of each must get.
+    /// The batches in flight, each with the offset that its last record must get.
     in_flight: VecDeque<(TopicPartition, i64, Delivery)>,
 }
 

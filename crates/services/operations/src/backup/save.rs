@@ -24,15 +24,15 @@ use crate::partition_log::PartitionLog;
 
 const MAX_ROUNDS: usize = 5;
 
-/// What a run has done.
+/// The summary of a backup run.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct BackupReport {
     pub topics: u64,
     pub groups: u64,
     pub acls: u64,
-    /// Those that this run has added.
+    /// The number of records that this run has added to the backup.
     pub new_records: u64,
-    /// Of the whole backup.
+    /// The number of records in the whole backup.
     pub records: u64,
     pub bytes: u64,
     /// Topics that were deleted, created again or copied again, and open transactions.
@@ -118,11 +118,11 @@ pub(super) struct Run<'a> {
     pub manifest: Manifest,
     /// The indexes in the manifest of the topics to copy, by name.
     pub current: BTreeMap<String, usize>,
-    /// Their partitions that have not failed in this round, with their topic ids.
+    /// The partitions whose backup has not failed in this round, with their topic ids.
     pub partitions: BTreeMap<TopicPartition, Uuid>,
     /// The selectors of the versions that this run has replaced, by topic name.
     pub replaced: BTreeMap<String, String>,
-    /// Of this round.
+    /// The failures of this backup round.
     pub failures: Losses,
     pub notes: BTreeSet<String>,
     /// Records that were written, less those of the tails that they replace.

@@ -102,7 +102,7 @@ pub async fn cancel(
     observer: &mut dyn Observer,
 ) -> Result<()> {
     let (mut view, silent) = probed_view(admin).await?;
-    // Their rates stay set, but limit no topic's replicas.
+    // Unresponsive brokers keep their throttle rates, but the rates apply to no topic's replicas.
     silent.into_iter().for_each(|id| view.mark_down(id));
     for partitions in partitions.chunks(ELECTIONS_AT_ONCE) {
         let targets = partitions.iter().map(|name| (name.clone(), None)).collect();
@@ -185,7 +185,7 @@ impl Mover<'_> {
             }
             let left = moves.len() as u64;
             self.observer.progress("partitions", begun.max(left).min(total).saturating_sub(left), total);
-            // Also at the end: brokers learn of it a moment after the controller.
+            // Waits after the last reassignment too, because brokers learn of its completion a moment after the controller.
             self.runtime.sleep(POLL_INTERVAL).await;
             if left == 0 {
                 return Ok(());

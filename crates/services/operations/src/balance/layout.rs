@@ -17,15 +17,15 @@ pub(super) struct Partition<'a> {
 #[derive(Default)]
 pub(super) struct Broker<'a> {
     pub rack: Option<&'a str>,
-    /// It takes part: it has a log directory that is online and not cordoned.
+    /// Whether the broker takes part in balancing: it has a log directory that is online and not cordoned.
     pub is_open: bool,
     pub load: Load,
-    /// Its replicas by topic.
+    /// The broker's replicas, by topic.
     pub held: BTreeMap<&'a str, BTreeSet<Replica>>,
 }
 
 pub(super) struct Layout<'a> {
-    /// In the order of the inventory.
+    /// The partitions, in the order of the cluster inventory.
     pub partitions: Vec<Partition<'a>>,
     pub brokers: BTreeMap<i32, Broker<'a>>,
 }

@@ -40,7 +40,7 @@ const TOLERANCE: f64 = 0.05;
 /// Differences in bytes are measured against at least this much, so that a nearly empty cluster is balanced by counts alone.
 const MIN_BYTE_SCALE: f64 = 4.0 * 1024.0 * 1024.0;
 
-/// What a broker holds.
+/// A broker's replica count, bytes and leader count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Load {
     pub replicas: u64,
@@ -81,7 +81,7 @@ pub struct Plan {
     pub elections: Vec<TopicPartition>,
     /// Only on brokers whose replicas stay: where new replicas are put is not known before.
     pub directory_moves: Vec<DirectoryMove>,
-    /// Of each broker, before and after.
+    /// Each broker's load before and after the reassignment.
     pub loads: BTreeMap<i32, (Load, Load)>,
 }
 
@@ -119,7 +119,7 @@ impl Plan {
         racks::spread(&mut layout);
         topics::spread(&mut layout);
         brokers::even_out(&mut layout);
-        // That can allow a move which the racks prevented before.
+        // Spreading a topic can allow a move that rack constraints prevented before.
         while topics::spread(&mut layout) {
             brokers::even_out(&mut layout);
         }

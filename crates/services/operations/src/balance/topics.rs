@@ -27,7 +27,7 @@ pub(super) fn spread(layout: &mut Layout<'_>) -> bool {
 
 struct TopicSpread<'a> {
     topic: &'a str,
-    /// Of the topic, on each broker that takes part.
+    /// The topic's size on each broker that takes part in balancing.
     bytes: BTreeMap<i32, u64>,
     /// Pairs of brokers between which no replica of the topic can move.
     blocked: BTreeSet<(i32, i32)>,

@@ -24,7 +24,7 @@ const MIN_RELIEF_AMOUNT: Load = Load { replicas: 4, bytes: 64 * 1024 * 1024, lea
 struct Growth<'a> {
     topic: &'a str,
     bytes_per_day: f64,
-    /// Until retention deletes as much as arrives.
+    /// The bytes by which the log can grow until retention deletes as much as arrives.
     limit: f64,
 }
 

@@ -11,7 +11,7 @@ use crate::inventory::{Inventory, TopicSettings};
 
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
-    /// For the commands in findings.
+    /// The bootstrap servers for the commands that findings suggest.
     pub(super) bootstrap_servers: String,
     pub(super) now_ms: i64,
     /// The time between the two looks at offsets.
@@ -19,9 +19,9 @@ pub struct Facts {
     pub(super) inventory: Inventory,
     pub(super) unknown: Vec<Unknown>,
     pub(super) settings: BTreeMap<String, TopicSettings>,
-    /// Of the partitions that have a leader.
+    /// The logs of the partitions that have a leader.
     pub(super) logs: BTreeMap<TopicPartition, Log>,
-    /// By topic.
+    /// The record sample of each topic.
     pub(super) samples: BTreeMap<String, Sample>,
     pub(super) groups: Vec<Group>,
     pub(super) share_groups: Vec<ShareGroup>,
@@ -45,7 +45,7 @@ pub(super) struct Log {
     pub bytes: u64,
     /// Between its start and end offsets.
     pub records: u64,
-    /// Those written between the two looks.
+    /// The number of records written between the two measurements.
     pub new_records: u64,
     /// The average of the last day.
     pub records_per_day: f64,
@@ -69,7 +69,7 @@ pub(super) struct Group {
     pub idle_members: usize,
     /// The topics that are assigned to its members.
     pub topics: Vec<String>,
-    /// At the second look.
+    /// The group's lag at the second measurement.
     pub lag: u64,
     /// Between the two looks, in the partitions for which it has offsets.
     pub produced: u64,
@@ -82,9 +82,9 @@ pub(super) struct ShareGroup {
     /// `None` if the group could not be described.
     pub members: Option<usize>,
     pub dead_letter_topic: Option<String>,
-    /// Its records can wait for a delivery time, and count as lag meanwhile.
+    /// Whether the share group's records can wait for a delivery time. They count as lag meanwhile.
     pub has_delivery_times: bool,
-    /// At the first and at the second look.
+    /// Each share-partition's start offset and lag at the first and second measurement.
     pub progress: BTreeMap<TopicPartition, [ShareProgress; 2]>,
 }
 

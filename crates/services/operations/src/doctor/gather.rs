@@ -94,7 +94,7 @@ impl Examination {
 
 struct Reader<'a> {
     admin: &'a Admin,
-    /// Those whose leaders respond.
+    /// The partitions whose leaders respond.
     partitions: Vec<TopicPartition>,
     /// Listing groups or transactions needs a response from every broker.
     all_brokers_respond: bool,

@@ -17,16 +17,16 @@ use serde::Serialize;
 pub use self::facts::Facts;
 pub use self::gather::Examination;
 
-/// One piece of advice.
+/// A problem found in the cluster, with evidence and advice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
     /// The name of the rule, for scripts.
     pub check: &'static str,
-    /// What is wrong, as a heading.
+    /// A heading that states the problem.
     pub title: String,
     /// What was seen, and why it matters.
     pub evidence: String,
-    /// What to do.
+    /// The recommended fix.
     pub advice: String,
     /// A shell command that does it, if the cluster can be changed to fix it.
     pub command: Option<String>,
@@ -55,7 +55,7 @@ const RULES: [fn(&Facts) -> Vec<Finding>; 19] = [
     clients::tiny_batches,
 ];
 
-/// Applies all rules.
+/// Applies all diagnostic rules to the facts gathered from the cluster.
 pub fn examine(facts: &Facts) -> Vec<Finding> {
     RULES.iter().flat_map(|rule| rule(facts)).collect()
 }

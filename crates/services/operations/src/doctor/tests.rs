@@ -35,7 +35,7 @@ fn healthy() -> Facts {
             Sample { batches: 10, records: 500, bytes: 500_000, largest_record: 1_200 },
         )]
         .into(),
-        // It keeps up, and has committed two thirds of the interval.
+        // The group keeps up, and has committed two thirds of the records produced in the interval.
         groups: vec![Group {
             id: "g".to_owned(),
             members: 3,

@@ -14,7 +14,7 @@ use crate::error::{Error, Result, all};
 #[derive(Default)]
 pub(super) struct GroupState {
     pub has_members: bool,
-    /// In the mirrored topics that are not promoted.
+    /// The group's offsets in the mirrored topics that are not promoted.
     pub offsets: GroupOffsets,
 }
 

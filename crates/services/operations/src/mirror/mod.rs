@@ -36,7 +36,7 @@ use crate::exact::PartitionLog;
 /// How often topics, settings and groups are read.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 const IDLE_INTERVAL: Duration = Duration::from_millis(200);
-/// It bounds the memory: each has one Fetch response and its copy.
+/// The number of partitions mirrored concurrently. It bounds memory: each holds one Fetch response and its copy.
 const PARTITIONS_AT_ONCE: usize = 16;
 const COPY_AGAIN: &str = "To copy the topic again, delete it in the target.";
 
@@ -45,7 +45,7 @@ pub struct MirrorOptions<'a> {
     pub has_group: &'a dyn Fn(&str) -> bool,
     /// The user has named topics, so only the ACLs of those topics and their groups are copied, and no quotas.
     pub is_partial: bool,
-    /// Of new copies; `None` is the target's default.
+    /// The replication factor of new mirror topics; `None` is the target cluster's default.
     pub replication_factor: Option<i16>,
 }
 
@@ -67,7 +67,7 @@ pub struct MirrorStatus {
     pub failures: BTreeSet<String>,
     /// Errors that are retried.
     pub outages: BTreeSet<String>,
-    /// What differs or is left out.
+    /// Notes on what differs between the clusters or is not mirrored.
     pub notes: BTreeSet<String>,
     /// Every partition has caught up or is stopped.
     #[serde(skip)]

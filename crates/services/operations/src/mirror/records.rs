@@ -20,7 +20,7 @@ const FETCHES_PER_PASS: usize = 32;
 /// A partition in both clusters.
 #[derive(Default)]
 pub(super) struct Mirrored {
-    /// From the log start offset to the high watermark.
+    /// The source partition's offsets, from the log start offset to the high watermark.
     pub source: Range<i64>,
     /// The source's last stable offset.
     pub stable_offset: i64,

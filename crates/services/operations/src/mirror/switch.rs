@@ -33,9 +33,9 @@ pub struct SwitchPlan {
     /// The ACLs to create.
     pub acls: Vec<String>,
     pub quotas: usize,
-    /// What differs or is left out.
+    /// Notes on what differs between the clusters or is not mirrored.
     pub notes: BTreeSet<String>,
-    /// What the user must change first.
+    /// The problems that the user must fix before switching to the target cluster.
     pub blockers: BTreeSet<String>,
     /// The source's ACLs, quotas and group settings that are copied.
     #[serde(skip)]

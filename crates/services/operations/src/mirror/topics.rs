@@ -19,7 +19,7 @@ pub(super) struct MirroredTopic {
     /// Zero until the target has a copy.
     pub copy_id: Uuid,
     pub partition_count: usize,
-    /// Of the target's topic with this name, whether or not it is a copy.
+    /// The partition count of the target cluster's topic with this name, whether or not it is a mirror.
     pub target_partition_count: usize,
     /// The name and the settings in the source.
     pub saved: manifest::Topic,
