@@ -9,7 +9,7 @@ use crate::{Job, Problem, Report, Subject, SubjectKind};
 pub struct Visibility {
     /// DESCRIBE on the cluster reveals connectors' statuses, and the names of all topics, groups and queries.
     pub cluster: bool,
-    /// Of [`Report::named_topics`].
+    /// The topics of [`Report::named_topics`] that the caller may describe.
     pub topics: BTreeSet<String>,
     pub groups: BTreeSet<String>,
 }
