@@ -34,7 +34,7 @@ pub(crate) struct Entry {
     /// The topics that the name of a stream or table was authorized to hide. Absent if it may hide any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub may_hide: Option<Vec<String>>,
-    /// For `/status`, such as `stream/NAME/create`.
+    /// The command's id in `/status`, such as `stream/NAME/create`.
     pub command_id: String,
     pub message: String,
     pub statement: String,
@@ -57,7 +57,7 @@ pub(crate) struct State {
     pub catalog: Catalog,
     /// One for each command that took effect.
     nonces: Vec<u64>,
-    /// By query id.
+    /// The origin of each persistent query, by query id.
     pub origins: BTreeMap<String, Origin>,
     pub owners: Owners,
     /// The last message of each command id.

@@ -40,7 +40,7 @@ mod unusable;
 use headwater_host::Service;
 use headwater_host::platform::sql as api;
 
-/// The service's row.
+/// The definition of the SQL service.
 pub static SQL: Service = Service {
     usual_port: Some(8088),
     url_variable: Some("KSQL_URL"),

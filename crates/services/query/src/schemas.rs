@@ -17,7 +17,7 @@ const MAX_SCHEMAS: usize = 1_000;
 /// How long the call that starts a lookup in the background waits for it.
 const BACKGROUND_WAIT: Duration = Duration::from_millis(50);
 
-/// A subject and an id.
+/// A registry subject and a schema id.
 type Key = (String, SchemaId);
 /// `None` for a schema that SQL cannot use.
 type Compiled = Option<Arc<WriterSchema>>;

@@ -171,7 +171,7 @@ pub(super) async fn start(
         .set("processing.guarantee", guarantee(server, query))
         .set("application.server", context.advertised_address())
         .state_dir(context.state_directory().await.map_err(QueryError::temporary)?)
-        // Only the topic for which its creator was authorized.
+        // Dead letters go only to the topic for which the query's creator was authorized.
         .bad_records(
             dead_letter_topic(&query.properties)
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),

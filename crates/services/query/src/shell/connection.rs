@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::{Outcome, Shell, Stop};
 use crate::api::Names;
 
-/// Until the headers of a response.
+/// How long to wait for the headers of a response.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_DOCUMENT_BYTES: usize = 64 << 20;
 

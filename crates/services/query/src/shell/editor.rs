@@ -40,7 +40,7 @@ pub(super) fn remember(editor: &mut Editor, text: &str, history: Option<&Path>) 
     }
 }
 
-/// What the shell does itself.
+/// A command that the SQL shell handles without the server.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Local<'a> {
     Exit,

@@ -27,13 +27,13 @@ use crate::transient::{Query, Survey};
 /// The most variables of one session.
 const MAX_VARIABLES: usize = 1_000;
 
-/// What SET and DEFINE change, until the end of the request.
+/// The properties and variables that SET and DEFINE change, until the end of the request.
 #[derive(Default)]
 pub(crate) struct Session {
     pub properties: Properties,
-    /// By their names in lower case.
+    /// The session's variables, by lower-case name.
     pub variables: BTreeMap<String, String>,
-    /// For the response of the next statement that has one.
+    /// Warnings to attach to the next statement that has a response.
     warnings: Vec<String>,
 }
 

@@ -61,7 +61,7 @@ pub(crate) async fn ranges(admin: &SharedAdmin, topic: &str) -> Result<Vec<Range
 pub(super) async fn of_source(call: &Call, state: &State, source: &Source) -> Result<Vec<Range>> {
     let admin = call.caller.clients().admin()?;
     let mut ranges = match ranges(&admin, &source.topic).await {
-        // Its first entry creates it.
+        // The processing log's topic does not exist until its first entry is written.
         Err(failure) if failure.code == BAD_STATEMENT && source.topic == call.server.processing_log.topic => {
             Vec::new()
         }

@@ -73,14 +73,14 @@ impl futures_core::Stream for Pieces {
 pub(crate) struct Output {
     layout: Layout,
     sender: mpsc::Sender<Vec<u8>>,
-    /// Only whole items.
+    /// Response bytes that are not sent yet. The buffer never ends inside an item.
     buffer: Vec<u8>,
     columns: Vec<Field>,
     is_live: bool,
     has_items: bool,
     /// Whether records were skipped.
     pub(super) is_incomplete: bool,
-    /// Those that have not been written.
+    /// The warnings that have not been written to the response yet.
     warnings: Vec<String>,
     last_write: Instant,
 }

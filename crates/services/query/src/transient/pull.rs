@@ -29,12 +29,12 @@ const MAX_SEARCHES: usize = 10_000;
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Lookup {
     table: String,
-    /// Base64.
+    /// The serialized key, in Base64.
     key: String,
     /// The range of window starts.
     from_ms: i64,
     to_ms: i64,
-    /// By default that of the key's hash.
+    /// The partition to query; by default the one that the key hashes to.
     #[serde(default)]
     partition: Option<i32>,
 }
@@ -203,7 +203,7 @@ impl Table {
 pub(super) struct StoreScan {
     table: Table,
     remaining: Vec<Location>,
-    /// In the last of `remaining`.
+    /// The scan position in the last partition of `remaining`.
     cursor: Vec<u8>,
 }
 

@@ -53,7 +53,7 @@ impl Part {
         self.position < self.range.end
     }
 
-    /// Its next record is unknown, and may be the earliest of all.
+    /// Whether the scan must wait for this partition, whose next record is not fetched yet and may be the earliest of all.
     fn blocks(&self) -> bool {
         self.lags() && self.queue.is_empty()
     }
@@ -62,7 +62,7 @@ impl Part {
 pub(super) struct Scan {
     consumer: SharedConsumer,
     admin: SharedAdmin,
-    /// Those whose new partitions it follows.
+    /// The topics whose new partitions are added to the scan.
     pub topics: BTreeSet<String>,
     discover_at: Instant,
     parts: BTreeMap<TopicPartition, Part>,
