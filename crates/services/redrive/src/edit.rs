@@ -6,7 +6,7 @@ use headwater_client::typed::{Headers, Part};
 use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-/// Editing is recursive.
+/// Limits the depth of a field path, because edits are applied recursively.
 const MAX_PATH_DEPTH: usize = 32;
 
 /// One change. Paths are those of filters: `key`, `value`, `value.lines.0.count`, `headers.source`.
@@ -70,7 +70,7 @@ impl Edit {
         Ok(Self(Change::Field(part, names, text.map(json))))
     }
 
-    /// `None` for a header.
+    /// Whether the edit changes the key or the value; `None` for a header.
     pub(crate) fn part(&self) -> Option<Part> {
         match self.0 {
             Change::Whole(part, _) | Change::Field(part, ..) => Some(part),

@@ -51,7 +51,7 @@ const DIALECTS: &[Dialect] = &[
         messages: &["kafka_dlt-exception-message", "kafka_dlt-key-exception-message"],
         added: &["kafka_dlt-", "kafka_deliveryAttempt", "springDeserializerException"],
     },
-    // `@RetryableTopic`.
+    // The headers that Spring Kafka's `@RetryableTopic` writes.
     Dialect {
         writer: Writer::Spring,
         origin: "kafka_original-",
@@ -96,7 +96,7 @@ const DIALECTS: &[Dialect] = &[
 pub(crate) enum Identity {
     Same,
     Other,
-    /// It may be another one, for this reason.
+    /// The record at the source offset may not be the dead letter's original, for this reason.
     Doubtful(&'static str),
     /// The letter has only the offset, and nothing contradicts it.
     Unverified,
@@ -111,7 +111,7 @@ pub(crate) struct Letter<'a> {
     pub topic: Option<&'a str>,
     pub partition: Option<i32>,
     pub offset: Option<i64>,
-    /// What letters are grouped by: usually the type of the error.
+    /// The cause by which dead letters are grouped: usually the type of the error.
     pub cause: String,
     pub message: String,
 }
@@ -210,7 +210,7 @@ impl<'a> Letter<'a> {
             (Writer::Spring, _) => {
                 self.original_timestamp().map_or(Identity::Unverified, |it| same_if(it == source.timestamp))
             }
-            // These letters have the timestamp of their record.
+            // Dead letters of Connect and Streams keep the original record's timestamp.
             (Writer::Connect | Writer::Streams, _)
                 if has_same_content || source.timestamp == self.record.timestamp =>
             {

@@ -12,13 +12,13 @@ use crate::letter::Letter;
 /// The default selects every letter that was not sent yet, and sends it unchanged.
 #[derive(Default)]
 pub struct Options {
-    /// Only letters whose cause or message contains this text, in any case.
+    /// Selects only dead letters whose cause or message contains this text, ignoring case.
     pub cause: Option<String>,
-    /// Only letters from this source topic.
+    /// Selects only dead letters from this source topic.
     pub source: Option<String>,
-    /// Only letters with this timestamp or a later one.
+    /// Selects only dead letters with this timestamp or a later one.
     pub since_ms: Option<i64>,
-    /// Only letters with an earlier timestamp.
+    /// Selects only dead letters before this timestamp.
     pub until_ms: Option<i64>,
     /// All must match. They see the record's key and value, and the letter's headers, partition, offset and timestamp.
     pub filters: Vec<Filter>,
@@ -36,7 +36,7 @@ pub struct Options {
     pub trusts_offsets: bool,
     /// Letters are also sent if it is unknown whether they were sent before their topic was restored.
     pub allows_duplicates: bool,
-    /// Applied in order.
+    /// The edits that are applied, in order, to each record before it is resent.
     pub edits: Vec<Edit>,
     /// Records keep their original timestamp instead of getting the current time.
     pub keeps_timestamps: bool,

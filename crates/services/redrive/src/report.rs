@@ -12,7 +12,7 @@ const MAX_CAUSES: usize = 200;
 const OTHER_CAUSES: &str = "(other causes)";
 const MAX_TEXT_BYTES: usize = 300;
 
-/// How far a run is.
+/// The progress of a redrive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     /// The offsets that were read, of `total_offsets`.
@@ -52,10 +52,10 @@ pub struct Report {
 /// The letters with one cause from one source topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Cause {
-    /// Empty if the letters name none.
+    /// The cause of the failure; empty if the dead letters name none.
     pub cause: String,
     pub source: Option<String>,
-    /// That of the first letter.
+    /// The error message of the first dead letter with this cause.
     pub message: String,
     pub letters: u64,
     pub oldest_ms: i64,
@@ -127,7 +127,7 @@ pub(crate) fn shortened(text: &str) -> String {
 }
 
 impl Report {
-    /// What a user should know about the selected letters, as sentences.
+    /// Warnings about the selected dead letters, as sentences.
     pub fn warnings(&self) -> Vec<String> {
         let counts = [
             (
@@ -146,7 +146,7 @@ impl Report {
             .collect()
     }
 
-    /// One JSON object.
+    /// The report as one JSON object.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("all keys are strings or numbers")
     }

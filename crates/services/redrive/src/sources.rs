@@ -23,7 +23,7 @@ struct Window {
 
 pub(crate) struct Sources {
     reader: Reader,
-    /// The newest first.
+    /// Cached ranges of source records, newest first.
     windows: VecDeque<Window>,
 }
 
