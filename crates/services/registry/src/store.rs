@@ -23,7 +23,7 @@ const FENCE_LIFETIME: Duration = Duration::from_secs(600);
 const LOAD_BATCH_BYTES: usize = 256 << 10;
 const LOAD_QUEUE: usize = 16;
 
-/// What the log's callback changes.
+/// The state that is updated for each record of the schemas topic.
 struct Applied {
     state: RwLock<Arc<Registry>>,
     /// The offset of the last record that was skipped.
@@ -52,7 +52,7 @@ impl Loader {
         self.batch.push(record);
         if self.batch_bytes >= LOAD_BATCH_BYTES {
             self.batch_bytes = 0;
-            // It fails only after a panic of the thread, which `finish` reports.
+            // The send fails only after a panic of the receiving thread, which `finish` reports.
             let _ = self.batches.send(std::mem::take(&mut self.batch));
         }
     }
@@ -85,7 +85,7 @@ pub(crate) struct Store {
     log: TopicLog,
     applied: Arc<Applied>,
     transactional_id: String,
-    /// With the time of its fence.
+    /// The writer of the schemas topic, with the time at which it fenced earlier writers.
     writer: Mutex<Option<(ExclusiveWriter, Instant)>>,
     /// After a refresh has timed out, requests do not wait for the brokers until then.
     refresh_paused_until: std::sync::Mutex<Instant>,

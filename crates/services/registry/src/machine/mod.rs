@@ -54,7 +54,7 @@ impl Identity {
     }
 }
 
-/// What every member is assigned.
+/// The election result, which every group member receives as its assignment.
 #[derive(Serialize, Deserialize)]
 struct Assignment {
     error: u8,
@@ -64,7 +64,7 @@ struct Assignment {
     version: u8,
 }
 
-/// Who writes to the schemas topic.
+/// The registry instance that writes to the schemas topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Leader {
     This,
@@ -91,7 +91,7 @@ pub(crate) fn assign<'a>(members: impl Iterator<Item = (&'a str, &'a [u8])>) -> 
     serde_json::to_vec(&assignment).expect("a struct of strings and numbers")
 }
 
-/// What an assignment means for the member with this id.
+/// Determines the leader from the group assignment that this member received.
 pub(crate) fn leader(assignment: &[u8], member_id: &str) -> Leader {
     let reason = match serde_json::from_slice(assignment) {
         Ok(Assignment { error: 0, master: Some(id), .. }) if id == member_id => return Leader::This,

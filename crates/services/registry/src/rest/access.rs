@@ -35,7 +35,7 @@ fn acl_names(subject: &Subject) -> impl Iterator<Item = &str> {
     topic_of(subject).into_iter().chain(subject.topic().is_none().then(|| subject.unqualified()))
 }
 
-/// Reading.
+/// Authorization of reads.
 impl Call {
     pub(super) async fn require_read(&self, subject: &Subject) -> Result<(), Failure> {
         if topic_of(subject).is_none() {
@@ -129,7 +129,7 @@ impl Call {
     }
 }
 
-/// Changing.
+/// Authorization of changes.
 impl Call {
     pub(super) async fn require_change(&self, change: Change, scope: &Subject) -> Result<(), Failure> {
         if scope.is_context() {

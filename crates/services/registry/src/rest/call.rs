@@ -20,7 +20,7 @@ type Pairs = Vec<(String, String)>;
 pub(super) struct Call {
     pub instance: Arc<Instance>,
     pub caller: Caller,
-    /// That of the path's prefix.
+    /// The schema context that the request path's prefix names.
     pub context: Context,
     path: Pairs,
     query: Pairs,
@@ -86,7 +86,7 @@ fn negotiate(accept: &str) -> Option<&'static str> {
         .map(|(media_type, _)| media_type)
 }
 
-/// Parameters.
+/// Access to the request's path and query parameters.
 impl Call {
     pub(super) fn path(&self, name: &str) -> Option<&str> {
         find(&self.path, name)
