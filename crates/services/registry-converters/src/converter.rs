@@ -23,7 +23,7 @@ pub struct RegistryConverter {
     is_key: bool,
     options: Options,
     client: RegistryClient,
-    /// By the schema's identity, then by topic.
+    /// Cached serialization targets, by Connect schema identity and then by topic.
     targets: SchemaCache<HashMap<String, Arc<Target>>>,
     /// By topic and text, for equal schemas with different identities and for values without a schema.
     targets_by_text: HashMap<(String, String), Arc<Target>>,

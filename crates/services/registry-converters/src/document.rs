@@ -58,12 +58,12 @@ pub(crate) fn integer(object: &Value, name: &str) -> Option<i32> {
     object.get(name)?.as_i64()?.try_into().ok()
 }
 
-/// Empty unless the value is an array.
+/// The items of an array; empty for any other value.
 pub(crate) fn items(value: Option<&Value>) -> &[Value] {
     if let Some(Value::Array(items)) = value { items } else { &[] }
 }
 
-/// Empty unless the value is an object.
+/// The members of an object; empty for any other value.
 pub(crate) fn members(value: Option<&Value>) -> impl Iterator<Item = (&str, &Value)> {
     let entries = if let Some(Value::Map(entries)) = value { &entries[..] } else { &[] };
     entries.iter().filter_map(|(key, value)| Some((key.as_str()?, value)))

@@ -36,7 +36,7 @@ pub const ALL: &[RegistryPlugin] = &[
     RegistryPlugin { class: "io.confluent.connect.protobuf.ProtobufConverter", format: SchemaType::Protobuf },
 ];
 
-/// By class name, or by its last part with or without `Converter`.
+/// Finds a converter by its class name, or by its simple name with or without `Converter`.
 pub fn find(name: &str) -> Option<&'static RegistryPlugin> {
     let name = name.trim();
     ALL.iter().find(|plugin| {

@@ -14,7 +14,7 @@ const MAX_ANYTHING_DEPTH: usize = 100;
 
 /// Reads the records of one schema.
 pub(crate) struct Reader {
-    /// None for values without a schema.
+    /// The root of the mapped schema; `None` for schemaless values.
     root: Option<Node>,
 }
 

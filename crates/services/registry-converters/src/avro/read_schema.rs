@@ -40,7 +40,7 @@ pub(super) struct Mapper<'a> {
     expansion: Expansion,
 }
 
-/// Where a type is used.
+/// Whether an Avro type is optional where it is used, and its default there.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Place<'a> {
     is_optional: bool,

@@ -10,7 +10,7 @@ use crate::document::{self, Expansion, integer, items, members, text};
 use crate::settings::Options;
 
 pub(super) struct Mapper<'a> {
-    /// By the names of the references; the schema itself has the empty name.
+    /// The JSON Schema documents by reference name; the main schema has the empty name.
     pub documents: &'a BTreeMap<String, Value>,
     pub options: &'a Options,
     pub expansion: Expansion,

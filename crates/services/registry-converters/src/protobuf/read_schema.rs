@@ -12,7 +12,7 @@ use crate::settings::Options;
 
 const UNION: &str = "io.confluent.connect.protobuf.Union";
 
-/// One value of a field.
+/// The Connect schema and wire layout of one value of a Protobuf field.
 pub(super) struct Node {
     pub schema: Schema,
     pub layout: Layout,
@@ -24,7 +24,7 @@ pub(super) enum Layout {
     Wrapper(Box<Node>),
     /// The message of the schema's logical type.
     Logical,
-    /// Sorted by number.
+    /// A message's fields, sorted by field number.
     Message(Vec<Slot>),
 }
 

@@ -138,7 +138,7 @@ impl File<'_> {
     }
 }
 
-/// What the field's type does not say, as Confluent's option.
+/// Confluent's field option for the schema details that the Protobuf type cannot express.
 fn field_meta(schema: &Schema) -> String {
     let parameter =
         |key: &str, value: &dyn std::fmt::Display| format!("{{ key: \"{key}\", value: \"{value}\" }}");
