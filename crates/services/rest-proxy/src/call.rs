@@ -135,7 +135,7 @@ impl Call {
         records: Vec<Result<Record>>,
     ) -> Result<Vec<Result<RecordMetadata>>> {
         let producer = self.producer()?;
-        // Otherwise the producer would wait for a missing partition.
+        // Explicit partitions are checked first, because the producer would wait for a missing one.
         let partitions =
             match records.iter().flatten().any(|record| record.partition.is_some_and(|index| index != 0)) {
                 true => self.admin()?.describe_topic(topic).await?.partitions.len(),

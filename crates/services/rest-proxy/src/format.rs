@@ -17,7 +17,7 @@ use crate::error::{ErrorKind, Result};
 pub(crate) enum Format {
     Binary,
     Json,
-    /// Only in v3.
+    /// Plain text, which only the v3 API supports.
     String,
     Avro,
     JsonSchema,
@@ -78,7 +78,7 @@ fn part_name(part: Part) -> &'static str {
 pub(crate) enum SchemaChoice {
     Id(i32),
     Version(Version),
-    /// It is registered if the subject does not have it.
+    /// A schema's text, which is registered if the subject does not have it.
     Text(SchemaText),
 }
 
@@ -105,7 +105,7 @@ pub(crate) struct Serializer {
 }
 
 impl Serializer {
-    /// With a format that needs a schema, it accepts only null.
+    /// A serializer without a schema. If the format needs one, it accepts only null.
     pub(crate) fn without_schema(format: Format, part: Part) -> Serializer {
         Serializer { format, schema: None, part }
     }

@@ -40,7 +40,7 @@ const SETTINGS: &[Definition] = &[
     int("max.consumer.instances", is("256")).at_least(0.0).doc("The most consumer instances on one server."),
 ];
 
-/// The service's row.
+/// The definition of the REST proxy service.
 pub static REST_PROXY: Service = Service {
     usual_port: Some(8082),
     is_usual_port_optional: true,

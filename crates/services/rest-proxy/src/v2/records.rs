@@ -26,7 +26,7 @@ const MAX_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) struct Parameters {
     timeout: Option<i64>,
     max_bytes: Option<i64>,
-    /// Not in Confluent's API, whose clients may refuse unknown members.
+    /// Whether to return record headers. Confluent's API has none, and its clients may reject unknown fields.
     #[serde(default)]
     headers: bool,
 }

@@ -57,7 +57,7 @@ pub(super) struct List<T> {
 struct ListMetadata {
     #[serde(rename = "self")]
     url: String,
-    /// Lists have one page.
+    /// The link to the next page is always null, because lists are not paginated.
     next: (),
 }
 

@@ -80,7 +80,7 @@ pub(super) async fn list(call: Call, Path(cluster): Path<String>) -> Result<Json
     let mut topics = Vec::new();
     for (_, description) in admin.run(async move |admin| admin.describe_topics(&names).await).await?? {
         match description {
-            // It was deleted after the listing.
+            // The topic was deleted after it was listed.
             Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {}
             description => topics.push(Topic::new(&call, &cluster, description?)),
         }
