@@ -10,7 +10,7 @@ use crate::{Error, Registration, RegistryClient, ResolvedSchema, Result, topic_s
 /// A key or value as JSON.
 #[derive(Clone, Debug)]
 pub struct Decoded {
-    /// One line of JSON.
+    /// The decoded data as one line of JSON.
     pub json: String,
     /// The id or the GUID that the record names.
     pub id: SchemaId,

@@ -8,9 +8,9 @@ use crate::{Error, Result};
 /// A schema as it is sent to a registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SchemaText {
-    /// Its language.
+    /// The schema's format: Avro, Protobuf or JSON Schema.
     pub format: SchemaType,
-    /// Its source.
+    /// The schema's source text.
     pub text: String,
     /// The registered schemas that it uses.
     pub references: Vec<Reference>,
@@ -28,9 +28,9 @@ impl SchemaText {
 pub struct Reference {
     /// The name of an Avro type, the target of a `$ref`, or the path of an import.
     pub name: String,
-    /// The subject.
+    /// The subject of the referenced schema.
     pub subject: String,
-    /// The version.
+    /// The version of the referenced schema.
     pub version: i32,
 }
 
@@ -68,12 +68,12 @@ impl ResolvedSchema {
         })
     }
 
-    /// Its language.
+    /// The schema's format: Avro, Protobuf or JSON Schema.
     pub fn format(&self) -> SchemaType {
         self.source.format
     }
 
-    /// Its text and its direct references.
+    /// The schema's text and direct references.
     pub fn source(&self) -> &SchemaText {
         &self.source
     }
@@ -83,7 +83,7 @@ impl ResolvedSchema {
         &self.dependencies
     }
 
-    /// Its model, for normal forms and compatibility checks.
+    /// The parsed schema, for normalization and compatibility checks.
     pub fn parsed(&self) -> &Schema {
         &self.parsed
     }

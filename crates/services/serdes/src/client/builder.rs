@@ -41,7 +41,7 @@ pub struct Builder {
     authorization: Option<Authorization>,
 }
 
-/// What the client needs besides HTTP.
+/// The capacity and expiry times of the registry client's caches.
 pub(crate) struct CacheSettings {
     pub capacity: usize,
     pub missing_ttl: Duration,

@@ -33,7 +33,7 @@ pub(super) type Authorization = Arc<dyn Fn() -> String + Send + Sync>;
 type Exchange = std::result::Result<Response<Bytes>, Box<dyn std::error::Error + Send + Sync>>;
 
 pub(super) struct Endpoint {
-    /// Without credentials, for messages.
+    /// The registry's URL without credentials, for error messages.
     pub url: String,
     pub is_encrypted: bool,
     pub host: String,

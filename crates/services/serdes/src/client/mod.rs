@@ -41,14 +41,14 @@ struct Shared {
     contexts: Cache<(String, SchemaId), Arc<str>>,
     /// By context and id. A schema that cannot be parsed stays so, and is cached like any other.
     schemas: Cache<(Arc<str>, SchemaId), Result<Arc<ResolvedSchema>>>,
-    /// By subject and id.
+    /// Cached lookups of missing schemas, by subject and id.
     missing: Cache<(String, SchemaId), (Instant, Error)>,
 }
 
 /// How records name a registered schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Registration {
-    /// Its id in this registry.
+    /// The schema's id in this registry.
     pub id: i32,
     /// Registries before version 8 have no GUIDs.
     pub guid: Option<[u8; 16]>,
@@ -75,11 +75,11 @@ impl fmt::Display for Version {
 /// A version of a subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubjectVersion {
-    /// The subject.
+    /// The subject under which the schema is registered.
     pub subject: String,
-    /// The version.
+    /// The schema's version within the subject.
     pub version: i32,
-    /// The id and the GUID.
+    /// The schema's id and GUID.
     pub registration: Registration,
     /// The schema as the registry stores it.
     pub schema: SchemaText,
@@ -98,7 +98,7 @@ impl RegistryClient {
         Self::builder(urls).build()
     }
 
-    /// For authentication, TLS and other settings.
+    /// Starts building a registry client with authentication, TLS or other settings.
     pub fn builder(urls: &str) -> Builder {
         Builder::new(urls)
     }

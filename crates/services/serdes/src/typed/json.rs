@@ -17,7 +17,7 @@ pub type JsonSerde<T> = Serde<Json<T>>;
 pub struct Json<T>(PhantomData<fn(T) -> T>);
 
 impl<T: Serialize + DeserializeOwned> JsonSerde<T> {
-    /// With the schema that `#[derive(JsonSchema)]` gives, in draft 7.
+    /// Creates a JSON serde with the draft 7 schema from `#[derive(JsonSchema)]`.
     pub fn new(client: &RegistryClient) -> Result<Self>
     where
         T: JsonSchema,
@@ -26,7 +26,7 @@ impl<T: Serialize + DeserializeOwned> JsonSerde<T> {
         Self::with_schema(client, &serde_json::to_string(&schema).map_err(unfit::<T>)?)
     }
 
-    /// With a schema of your own.
+    /// Creates a JSON serde with the given JSON Schema.
     pub fn with_schema(client: &RegistryClient, schema: &str) -> Result<Self> {
         Ok(Self::with(client, Json(PhantomData), OwnSchema::new(SchemaText::new(SchemaType::Json, schema))?))
     }

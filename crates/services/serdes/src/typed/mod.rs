@@ -68,7 +68,7 @@ mod sealed {
     /// The schema of a Rust type.
     pub struct OwnSchema {
         pub schema: ResolvedSchema,
-        /// For Protobuf, that of the type's message.
+        /// The schema's codec; for Protobuf, that of the Rust type's message.
         pub codec: RecordCodec,
         /// The names of its direct imports.
         pub imports: Vec<String>,
@@ -101,7 +101,7 @@ pub struct Serde<M> {
     mapping: Arc<M>,
     own: Arc<OwnSchema>,
     settings: Settings,
-    /// For values and for keys.
+    /// The cached writers, one set for values and one for keys.
     writers: Arc<[Writers; 2]>,
     /// The first sources of records with the type's own schema. They are found without a lock.
     own_prefixes: Arc<[OnceLock<OwnPrefix>; MAX_OWN_PREFIXES]>,
@@ -126,7 +126,7 @@ struct Settings {
     placement: IdPlacement,
     selection: SchemaSelection,
     normalize: bool,
-    /// For the blocking traits, which do not say what they serialize.
+    /// Whether the serde handles keys. The blocking traits do not pass that with each call.
     is_for_keys: bool,
 }
 
@@ -206,7 +206,7 @@ impl<M: Mapping> Serde<M> {
         self.changed(|settings| settings.normalize = true)
     }
 
-    /// For the key of a `TypedTopic`. An `AsyncTopic` does not need this.
+    /// Makes this the key serde of a `TypedTopic`. An `AsyncTopic` does not need this.
     #[must_use]
     pub fn for_keys(self) -> Self {
         self.changed(|settings| settings.is_for_keys = true)
@@ -336,7 +336,7 @@ impl<M: Mapping> Serde<M> {
         known.find(|it| it.part == field.part && it.topic == field.topic).map(|it| &it.bytes)
     }
 
-    /// For the blocking traits.
+    /// The topic and record part (key or value) for a call through the blocking traits.
     fn field<'a>(&self, topic: &'a str) -> Field<'a> {
         Field::new(topic, if self.settings.is_for_keys { Part::Key } else { Part::Value })
     }

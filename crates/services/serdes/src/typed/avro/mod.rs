@@ -46,7 +46,7 @@ pub struct Avro<T> {
 }
 
 impl<T: Serialize + DeserializeOwned> AvroSerde<T> {
-    /// With the schema that `#[derive(AvroSchema)]` gives.
+    /// Creates an Avro serde with the schema from `#[derive(AvroSchema)]`.
     pub fn new(client: &RegistryClient) -> Result<Self>
     where
         T: AvroSchema,
@@ -54,7 +54,7 @@ impl<T: Serialize + DeserializeOwned> AvroSerde<T> {
         Self::with_schema(client, &serde_json::to_string(&T::get_schema()).map_err(unfit::<T>)?)
     }
 
-    /// With the text of an `.avsc` file.
+    /// Creates an Avro serde from the text of an `.avsc` file.
     pub fn with_schema(client: &RegistryClient, schema: &str) -> Result<Self> {
         let own = OwnSchema::new(SchemaText::new(SchemaType::Avro, schema))?;
         let schema = Schema::parse_str(schema).map_err(|error| Error::Schema(error.to_string()))?;

@@ -149,7 +149,7 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
 struct Blocks<'a, 'de> {
     plan: &'a Plan,
     input: &'a mut Input<'de>,
-    /// In the current block; 0 after the last.
+    /// The items left in the current Avro block; 0 after the last block.
     remaining: usize,
 }
 
