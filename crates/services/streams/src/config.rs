@@ -60,7 +60,7 @@ pub(crate) struct Listeners {
 /// How the clients reach the cluster.
 #[derive(Clone)]
 pub(crate) enum Connection {
-    /// By the properties, optionally with a login given as a value.
+    /// Connects as the properties specify, optionally with credentials given separately.
     Properties(Option<Credentials>),
     Base(Box<BaseConfig>),
 }

@@ -54,7 +54,7 @@ impl Error {
         Error { message: format!("{context}: {}", self.message), ..self }
     }
 
-    /// The cause.
+    /// The category of the error.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
         self.kind

@@ -73,7 +73,7 @@ pub(crate) struct Instance {
     pub(crate) threads: Vec<ThreadLink>,
     pub(crate) status: watch::Sender<Status>,
     pub(crate) hosts: Mutex<HostMap>,
-    /// Of the input topics, once they exist.
+    /// The partition counts of the input topics, once they exist.
     pub(crate) partition_counts: Mutex<BTreeMap<String, i32>>,
     /// The id of each input partition's topic at this instance's last commit.
     pub(crate) committed_topic_ids: Mutex<BTreeMap<TopicPartition, headwater_client::Uuid>>,

@@ -20,7 +20,7 @@ pub(crate) struct TopicInfo {
 }
 
 pub(crate) type Topics = BTreeMap<String, TopicInfo>;
-/// From the log start offset to the high watermark.
+/// Each partition's offsets, from the log start offset to the high watermark.
 pub(crate) type LogRanges = BTreeMap<TopicPartition, Range<i64>>;
 
 pub(crate) fn partition(topic: &str, index: i32) -> TopicPartition {

@@ -34,25 +34,25 @@ pub struct Metrics {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TaskStatus {
-    /// The task.
+    /// The task's id.
     pub id: TaskId,
     /// The index of its stream thread, from 0.
     pub thread: usize,
-    /// What it is doing.
+    /// The task's current state.
     pub state: TaskState,
     /// Offsets that are still to be processed or restored, if they are known.
     pub lag: Option<i64>,
 }
 
-/// What a task is doing.
+/// The state of a stream task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TaskState {
-    /// It is active and does not process records yet.
+    /// The task is active but still restoring, and does not process records yet.
     Restoring,
-    /// It processes records.
+    /// The task is processing records.
     Running,
-    /// It follows the changelogs of a task that is active elsewhere.
+    /// The task is a standby: it follows the changelogs of a task that is active elsewhere.
     Standby,
 }
 

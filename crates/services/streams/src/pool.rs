@@ -28,7 +28,7 @@ thread_local! {
 pub struct Pool(pub(crate) Arc<Shared>);
 
 pub(crate) struct Shared {
-    /// Its cores are the stream cores, and then the background core.
+    /// The runtime, whose cores are those for stream threads followed by one for background work.
     pub(crate) runtime: Runtime,
     pub(crate) database: SharedDatabase,
     base: BaseConfig,

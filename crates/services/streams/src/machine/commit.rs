@@ -22,7 +22,7 @@ pub(crate) struct CommitInfo {
     pub(crate) changelogs: Vec<(i32, Uuid)>,
 }
 
-/// murmur2.
+/// Hashes a name with Kafka's murmur2.
 pub(crate) fn hash(name: &str) -> i32 {
     partition_for_key(name.as_bytes(), i32::MAX)
 }

@@ -10,7 +10,7 @@ use headwater_topology::{InternalTopic, Subtopology, Topology};
 pub(crate) struct TopicDefaults {
     /// 0 is the broker's default.
     pub(crate) replication_factor: i16,
-    /// They take precedence over those of the topology.
+    /// Settings for internal topics, which take precedence over those of the topology.
     pub(crate) configs: BTreeMap<String, String>,
 }
 

@@ -52,11 +52,11 @@ enum Phase {
     Ended(Option<Error>),
 }
 
-/// What the driver does next.
+/// The next action that the group member's state machine requests.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Step {
     Heartbeat(Box<StreamsGroupHeartbeatRequest>),
-    /// Its response is ignored.
+    /// Sends the heartbeat that leaves the group. Its response is ignored.
     Leave(Box<StreamsGroupHeartbeatRequest>),
     Describe,
     WaitUntil(u64),

@@ -18,7 +18,7 @@ use crate::machine::assignment::Endpoint;
 
 const MAX_CONNECTIONS: u64 = 256;
 const MAX_REQUEST_BYTES: usize = 256 << 10;
-/// For the next request to arrive, and for a response to be written.
+/// How long a connection waits for the next request to arrive, or for a response to be written.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 

@@ -11,11 +11,11 @@ use crate::error::Result;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WindowedValue<K, V> {
-    /// The key.
+    /// The record key.
     pub key: K,
-    /// The window.
+    /// The time window to which the value belongs.
     pub window: Window,
-    /// The value.
+    /// The key's value in this window.
     pub value: V,
 }
 

@@ -19,7 +19,7 @@ const ERROR_KINDS: [ErrorKind; 3] = [ErrorKind::Unavailable, ErrorKind::Config, 
 pub enum Query {
     /// The entry of a key in a key-value store, or the latest one in a versioned store.
     Get {
-        /// The key.
+        /// The serialized key to look up.
         key: Vec<u8>,
     },
     /// Entries of a key-value store.
@@ -73,7 +73,7 @@ pub(super) struct Request {
     pub(super) query: Query,
 }
 
-/// Who sends a request.
+/// The application id and shared secret of a request's sender.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Caller<'a> {
     pub(super) secret: &'a [u8],

@@ -15,7 +15,7 @@ const ENTRY_OVERHEAD_BYTES: usize = 72;
 
 /// A key and its value; `None` is a deletion. A commit moves a `Slice` into the database without a copy.
 type Writes = BTreeMap<Box<[u8]>, Option<Slice>>;
-/// The end is exclusive.
+/// A range of store keys, whose end is exclusive.
 type KeyRange = (Box<[u8]>, Box<[u8]>);
 
 /// Uncommitted changes. The writes are newer than the deleted ranges.

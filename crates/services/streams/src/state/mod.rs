@@ -42,7 +42,7 @@ pub(crate) struct StoreId {
     pub(crate) partition: i32,
 }
 
-/// What the holder of a store does with it.
+/// The state of the task that owns a state store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StoreStatus {
     Restoring,

@@ -26,7 +26,7 @@ pub(super) struct TaskInput {
     pub(super) partition: TopicPartition,
     pub(super) exists: bool,
     pub(super) committed: Option<CommittedOffset>,
-    /// For the next commit. Its topic id is the one to which `committed` belongs.
+    /// The metadata for the next offset commit. Its topic id is the one to which `committed` belongs.
     pub(super) info: CommitInfo,
     pub(super) partition_count: i32,
 }
@@ -42,7 +42,7 @@ struct RestoringTask {
     id: TaskId,
     role: Role,
     stores: Vec<RestoringStore>,
-    /// Empty for a standby.
+    /// The task's input partitions; empty for a standby.
     inputs: Vec<TaskInput>,
 }
 

@@ -43,9 +43,9 @@ pub(super) struct Worker {
     watermarks: Watermarks,
     recommit_at: Tick,
     last_work_at: Tick,
-    /// In the order of their next turns.
+    /// The active tasks, in the order in which they run next.
     active: VecDeque<ActiveTask>,
-    /// Empty until all global tables are loaded.
+    /// The global stores; empty until all global tables are loaded.
     globals: Vec<Arc<CommittedStore>>,
     is_running: bool,
     publish_at: Tick,
