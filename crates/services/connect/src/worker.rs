@@ -27,13 +27,13 @@ const LAST_ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Worker {
     pub config: Arc<WorkerConfig>,
-    /// `HOST:PORT` of its REST API.
+    /// The worker id: `HOST:PORT` of its REST API.
     pub id: String,
-    /// The URL of the worker's REST API; empty if it has none.
+    /// Of its REST API; empty if it has none.
     pub url: String,
     pub base: BaseConfig,
     pub admin: SharedAdmin,
-    /// For the producers and consumers of tasks, so that their load does not delay the worker's heartbeats.
+    /// A separate thread for the tasks' producers and consumers, so that their load does not delay the worker's heartbeats.
     pub task_thread: ClientThread,
     pub configs: ConfigStore,
     pub statuses: Table<Statuses>,

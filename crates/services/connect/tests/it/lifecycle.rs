@@ -54,7 +54,7 @@ fn a_source_and_a_sink_continue_after_pause_restart_and_a_new_worker() {
         advance(40);
 
         drop(worker);
-        // No request starts this one.
+        // The restarted worker must start without a REST request.
         let worker = Worker::open(&options);
         advance(50);
         worker.ask(&format!("DELETE /connectors/{source}"));
