@@ -22,7 +22,8 @@ pub trait Connector: Send + Sync {
     /// The connector's own settings. The worker adds the common ones, and checks types and ranges before `validate`.
     fn config_def(&self) -> ConfigDef;
 
-    /// Whether it uses a setting that `config_def` does not have, such as one that it passes to a client. The worker warns of all others.
+    /// Whether the connector uses a setting that `config_def` lacks, such as one that it passes to a client. The worker warns of all
+    /// others.
     fn passes_on(&self, _setting: &str) -> bool {
         false
     }
@@ -69,14 +70,14 @@ pub trait Connector: Send + Sync {
 /// A row of the worker's table of connectors.
 #[derive(Clone, Copy)]
 pub enum Plugin {
-    /// A connector that copies from an external system into topics.
+    /// From an external system into topics.
     Source(&'static dyn SourceConnector),
-    /// A connector that copies from topics into an external system.
+    /// From topics into an external system.
     Sink(&'static dyn SinkConnector),
 }
 
 impl Plugin {
-    /// The part that both kinds have.
+    /// The interface that source and sink connectors share.
     #[must_use]
     pub fn connector(self) -> &'static dyn Connector {
         match self {

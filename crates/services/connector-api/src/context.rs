@@ -12,11 +12,11 @@ use crate::warnings::{Kind, Warnings};
 /// How far a long job, such as a snapshot, has come.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// Such as `snapshot of public.orders`.
+    /// The work in progress, such as `snapshot of public.orders`.
     pub description: String,
     /// The rows or records that are done.
     pub done: u64,
-    /// An estimate of all of them.
+    /// The estimated total number of rows or records.
     pub total: Option<u64>,
 }
 
@@ -120,7 +120,7 @@ impl Context {
         self.retrying.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The status details that the task has reported so far.
+    /// What was reported so far.
     #[must_use]
     pub fn report(&self) -> Report {
         let warnings = self.warnings().shown();

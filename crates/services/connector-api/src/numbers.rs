@@ -1,6 +1,6 @@
 //! Finds the JSON numbers that a value without a schema cannot hold.
 
-/// Enough to identify every `f64`.
+/// The number of significant decimal digits that identifies every `f64`.
 const MAX_FLOAT_DIGITS: usize = 17;
 
 /// The first number in valid JSON that would change as an `i64` or an `f64`.

@@ -70,31 +70,31 @@ pub struct Partition {
 pub struct TopicInfo {
     /// The topic that is consumed, before any transform.
     pub name: String,
-    /// The topic id, which changes if the topic is recreated.
+    /// Its id, which is new if it is recreated.
     pub id: String,
-    /// The number of its partitions.
+    /// The topic's partition count.
     pub partitions: i32,
 }
 
 /// A record after its converters and transforms.
 #[derive(Clone, Debug)]
 pub struct SinkRecord {
-    /// The record after the transforms, which may have changed its topic.
+    /// Its topic is the one that the transforms have left.
     pub record: Record,
-    /// The partition from which the record was consumed.
+    /// Where it was read.
     pub partition: Partition,
-    /// The record's offset in its original partition.
+    /// Its offset there.
     pub offset: i64,
 }
 
-/// What would survive a crash of the worker and of the external system. Only that is committed.
+/// The records that would survive a crash of the worker and of the external system. Only their offsets are committed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Durable {
-    /// Every record that was put so far.
+    /// Every record that was put so far is durable.
     All,
-    /// Nothing more than was reported before.
+    /// No more records are durable than were reported before.
     Unchanged,
-    /// In these partitions, the records before these offsets are durable.
+    /// In these partitions, the records before these offsets.
     Before(BTreeMap<Partition, i64>),
 }
 

@@ -28,12 +28,12 @@ pub trait SourceConnector: Connector {
         false
     }
 
-    /// For a comparison of the tables with their topics. None if the connector does not support that.
+    /// Access to the source's tables, to compare them with their topics. `None` if the connector does not support that.
     fn tables(&self) -> Option<&dyn SourceTables> {
         None
     }
 
-    /// Whether its batches use [`Boundary::Continue`]. `transaction.boundary=connector` needs it.
+    /// Whether the source's batches use [`Boundary::Continue`], as `transaction.boundary=connector` requires.
     fn defines_transactions(&self, _properties: &Properties) -> bool {
         false
     }
@@ -138,7 +138,7 @@ pub struct WrittenRun {
 /// The result of one poll.
 #[derive(Debug, Default)]
 pub struct SourceBatch {
-    /// The records, in the order in which they are to be written.
+    /// In the order in which they are to be written.
     pub records: Vec<Record>,
     /// The position after these records, for the partitions that have moved. They are stored only after all records of this and
     /// earlier batches. A batch may have offsets without records, and records without offsets.
@@ -150,7 +150,7 @@ pub struct SourceBatch {
     pub confirm: bool,
 }
 
-/// What follows a batch, for a worker with exactly-once support and `transaction.boundary=connector`.
+/// Whether the transaction ends after a batch, for a worker with exactly-once support and `transaction.boundary=connector`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Boundary {
     /// The transaction is complete.
@@ -163,8 +163,8 @@ pub enum Boundary {
 /// A record that cannot be written, for a reason other than an outage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordFailure {
-    /// The failed record's index in [`SourceBatch::records`].
+    /// Its index in [`SourceBatch::records`].
     pub index: usize,
-    /// Why the record failed.
+    /// Why.
     pub message: String,
 }

@@ -40,7 +40,7 @@ pub trait SinkFixture {
     /// Valid settings of a connector that writes the records.
     fn properties(&self) -> Properties;
 
-    /// The record of an item.
+    /// Builds the test record with this id.
     fn record(&self, id: u64) -> Record;
 
     /// A record that can never be written, if there is such a thing.
@@ -102,7 +102,7 @@ pub async fn check_sink(connector: &dyn SinkConnector, fixture: &mut impl SinkFi
 
     let bad = put_durably(&mut *task, fixture, 1..101, None).await;
     assert_eq!(bad, [0; 0], "good records are not reported");
-    // Simulates a crash: the task is dropped without `stop`.
+    // A crash: no stop.
     drop(task);
     assert_eq!(stored(fixture).await, Vec::from_iter(1..101), "what is reported as durable is stored once");
 

@@ -28,9 +28,9 @@ pub trait SourceTables: Sync {
 /// A table, with examples of its events. They show what the transforms and converters make of it, even if it has no rows.
 #[derive(Clone, Debug)]
 pub struct CapturedTable {
-    /// The table's qualified name.
+    /// Its qualified name.
     pub name: String,
-    /// Why it cannot be compared.
+    /// Why the table cannot be compared with its topic.
     pub obstacle: Option<&'static str>,
     /// A read event whose columns are null or zero.
     pub blank: Record,
@@ -53,15 +53,15 @@ pub trait SinkTables: Send {
 /// What a record means for a table.
 #[derive(Clone, Debug)]
 pub enum Effect {
-    /// Nothing, as for a heartbeat.
+    /// The record changes no row, as with a heartbeat.
     None,
-    /// The record sets these columns, and leaves the others unchanged.
+    /// It sets these columns, and leaves the others unchanged.
     Write(TableRow),
-    /// The record removes the row with this key.
+    /// It removes the row with this key.
     Delete(TableRow),
-    /// The record removes all rows of this table.
+    /// It removes all rows of this table.
     Truncate(Arc<str>),
-    /// The record cannot be converted or written.
+    /// It cannot be converted or written.
     Invalid,
 }
 
