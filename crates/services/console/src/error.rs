@@ -27,7 +27,7 @@ impl ApiError {
         Self::new(ErrorKind::Internal, cause.to_string())
     }
 
-    /// The failure that an error code in a response stands for.
+    /// Converts a response's error code to a `Result`.
     pub(crate) fn check(code: i16) -> Result<()> {
         match ErrorCode::from_code(code) {
             code if code.is_error() => Err(headwater_client::Error::api(code, None).into()),

@@ -78,7 +78,7 @@ impl Kafka {
         }
     }
 
-    /// Those of `wanted` that a response's bit set of authorized operations lacks; none if the broker did not report it.
+    /// The operations of `wanted` that are missing from a response's authorized operations; none if the broker did not report them.
     pub(crate) fn denied(
         &self,
         authorized: i32,
@@ -208,7 +208,7 @@ pub(crate) fn partition_sizes(directories: &LogDirectories) -> HashMap<TopicPart
     sizes
 }
 
-/// The topics of brokers and services.
+/// Whether the topic is internal to the brokers or services.
 pub(crate) fn is_internal(topic: &TopicMetadata) -> bool {
     topic.is_internal || name_of(topic).starts_with('_')
 }

@@ -41,7 +41,7 @@ pub(crate) struct GroupMember {
     pub(crate) assignment: Vec<TopicPartition>,
 }
 
-/// Where a group is in a partition.
+/// A group's committed offset and lag in one partition.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Position {
     pub(crate) committed: Option<i64>,

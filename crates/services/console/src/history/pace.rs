@@ -47,7 +47,8 @@ impl Track {
         read.map(|read| read.max(0))
     }
 
-    /// Only what samples have seen counts, and only while the offset is still the same.
+    /// Since when the group has been stuck in this partition. Only sampled time counts, and only while the committed offset is
+    /// unchanged.
     pub(crate) fn stuck_since(&self, position: &Position, stuck_ms: i64) -> Option<i64> {
         let last = self
             .samples

@@ -29,7 +29,7 @@ const CLUSTER: (Scope, &str) = (Scope::Cluster, "");
 
 struct Sampler {
     console: Arc<Console>,
-    /// `None` until the file has been read.
+    /// The path of the history file; `None` until the file has been read.
     path: Option<PathBuf>,
     /// The time and the end offsets of the last sample, if it succeeded.
     last: Option<(i64, HashMap<TopicPartition, i64>)>,

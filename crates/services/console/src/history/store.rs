@@ -26,7 +26,7 @@ pub(crate) enum Scope {
     Group,
 }
 
-/// The means of consecutive slots.
+/// A time series at one resolution: the mean of each consecutive time slot.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct Tier {
     /// The number of the last slot since the epoch.
@@ -58,7 +58,7 @@ impl Tier {
     }
 }
 
-/// Time series, by resource name and then by metric name.
+/// By the name of a resource, then of a figure.
 type Resources = BTreeMap<String, BTreeMap<String, [Tier; 3]>>;
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -143,7 +143,7 @@ impl Store {
         self.scopes.get(&scope)?.get(name)?.get(figure)
     }
 
-    /// The finest tier that covers the range.
+    /// Builds a chart from the finest resolution that covers the time range.
     pub(crate) fn chart(&self, resource: (Scope, &str), figures: &[&str], now: i64, range_ms: i64) -> Chart {
         let range_ms = range_ms.clamp(1, WEEK_MS);
         let index =

@@ -26,7 +26,7 @@ pub(crate) struct Source {
     topic_id: Uuid,
     pub(crate) partition: i32,
     leader: i32,
-    /// From this offset on, the outcome of transactions is not known.
+    /// From here on the outcome of transactions is not known.
     pub(crate) last_stable_offset: i64,
 }
 
@@ -115,7 +115,7 @@ impl Source {
 /// The batches that were read of a response.
 pub(crate) struct Span {
     pub(crate) offsets: Range<i64>,
-    /// The size of the records as stored in the log.
+    /// As stored.
     pub(crate) bytes: usize,
 }
 
@@ -125,7 +125,7 @@ pub(crate) struct Entry {
     pub(crate) timestamp: i64,
     pub(crate) is_marker: bool,
     pub(crate) transaction: Option<TransactionOutcome>,
-    /// Where its key, value and headers begin, counted from the first byte that the chunk ever had.
+    /// Where the record's key, value and headers begin, counted from the first byte ever stored in the chunk.
     start: usize,
     key: Option<u32>,
     value: Option<u32>,

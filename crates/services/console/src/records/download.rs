@@ -12,7 +12,7 @@ use super::format::{Decoded, Decoder, hex};
 use crate::api::{Format, TransactionOutcome};
 use crate::stream::push_line;
 
-/// The CSV header starts with a byte order mark, without which Excel does not read UTF-8.
+/// With a byte order mark, without which Excel does not read UTF-8.
 pub(crate) const CSV_HEADER: &str = "\u{feff}partition,offset,timestamp,key,value,headers\r\n";
 
 /// Appends one record of a partition.
@@ -50,7 +50,7 @@ struct LineHeader {
     value_checksum: Option<String>,
 }
 
-/// The bytes that a member of a line stands for.
+/// Decodes a JSON field of a downloaded line back to the record's bytes.
 fn bytes_of(json: &RawValue) -> Option<Vec<u8>> {
     let text =
         serde_json::from_str::<Option<String>>(json.get()).unwrap_or_else(|_| Some(json.get().to_owned()));

@@ -28,7 +28,7 @@ const MAX_MSGPACK_DEPTH: usize = 100;
 
 pub(crate) struct Decoded<'a> {
     pub(crate) format: Format,
-    /// The decoded text. It is empty for hex, because the record list needs only the first bytes.
+    /// Empty for hex, of which rows need only the beginning.
     pub(crate) text: Cow<'a, str>,
     pub(crate) prefix_bytes: usize,
     pub(crate) schema: Option<SchemaRef>,
@@ -40,7 +40,7 @@ impl<'a> Decoded<'a> {
         Self { format, text: text.into(), prefix_bytes: 0, schema: None, error: None }
     }
 
-    /// Detects the format of a key or value without using the schema registry.
+    /// Without the registry.
     pub(crate) fn detect(bytes: Option<&'a [u8]>, is_key: bool) -> Self {
         let Some(bytes) = bytes else { return Self::new(Format::Null, "") };
         match as_text(bytes) {
@@ -74,13 +74,13 @@ pub(crate) struct Decoder {
     registry: Result<Arc<Registry>>,
     key_format: Option<Format>,
     value_format: Option<Format>,
-    /// Cached schemas, by subject and id.
+    /// By subject and id.
     schemas: HashMap<(String, SchemaId), Result<KnownSchema>>,
 }
 
 struct KnownSchema {
     codec: RecordCodec,
-    /// A subject and a version that have it.
+    /// A subject and version under which the schema is registered.
     usage: Option<(String, i32)>,
 }
 

@@ -31,11 +31,11 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 /// The most keys that a scan for the latest values remembers, at 8 bytes each.
 const MAX_KEYS: usize = 3_000_000;
 
-/// Which records become rows.
+/// The criteria for the records that a scan returns.
 #[derive(Clone)]
 pub(crate) struct Selection {
     pub(crate) filter: Arc<Filter>,
-    /// Selects only records with exactly these bytes as key.
+    /// Only records with exactly these bytes as key.
     pub(crate) key: Option<Vec<u8>>,
     pub(crate) uncommitted: bool,
     pub(crate) latest: bool,
@@ -78,7 +78,7 @@ struct Reader {
     /// Where the caller's cursor was. A scan for the latest values starts earlier, to learn the keys that have newer records.
     cursor: i64,
     chunk: Chunk,
-    /// `None` while it is in `loading`, and after a failure.
+    /// The partition's loader; `None` while it runs in `loading`, and after a failure.
     loader: Option<Loader>,
     loading: JoinSet<(Loader, Result<Chunk>)>,
 }
@@ -137,7 +137,7 @@ impl<'a> Scan<'a> {
         }
     }
 
-    /// Blocks, so it has to run on a blocking thread of the runtime.
+    /// Runs the scan. This blocks, so it needs a blocking thread of the runtime.
     pub(crate) fn run(&mut self, limits: Limits, sink: Sink<'_>) -> Result<EndReason> {
         if self.load_first_chunks(sink)?.is_break() {
             return Ok(EndReason::Limit);

@@ -37,7 +37,7 @@ struct Position {
 struct Count {
     position: Position,
     taken: Instant,
-    /// `None` if the topic could not be read.
+    /// The redrive preview; `None` if the dead-letter topic could not be read.
     preview: Option<headwater_redrive::Report>,
 }
 
@@ -59,7 +59,7 @@ impl Count {
     }
 }
 
-/// Dead-letter counts, by topic id.
+/// By topic id.
 #[derive(Default)]
 pub(crate) struct LetterCounts(Mutex<HashMap<Uuid, Count>>);
 

@@ -277,7 +277,7 @@ pub(super) async fn check(call: Call, Query(query): Query<AccessQuery>) -> Resul
         true => StandardAuthorizer(config).authorize_protected_by(acls.iter(), member, operation),
         false => StandardAuthorizer(config).authorize_by(acls.iter(), member, operation),
     };
-    // Only about the caller can the broker itself be asked, and it knows its super users.
+    // The broker can be queried only for the caller's own permissions. Its response also accounts for super users.
     let resource = match kind {
         AclResourceType::Topic => Some(headwater_host::Resource::Topic(&name)),
         AclResourceType::Cluster => Some(headwater_host::Resource::Cluster),

@@ -28,7 +28,8 @@ pub(super) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Without sizes the log directories have only their volumes' figures, which is much less to send.
+    /// Describes the brokers. Without `with_sizes`, log directories report only their volumes' capacity, which makes the response much
+    /// smaller.
     pub(super) async fn take(call: &Call, with_sizes: bool) -> Result<Self> {
         let metadata = call.kafka.metadata(None).await?;
         let work = async move |admin: &Admin| Ok((View::of_brokers(admin, &metadata).await?, metadata));

@@ -20,7 +20,7 @@ use crate::history::Scope;
 use crate::kafka::{all, partition, partitions_of};
 use crate::lag::{self, GroupState};
 
-/// Furthest behind first.
+/// Summaries of the groups, the most lagging first.
 pub(super) async fn summaries(call: &Call, mut groups: Vec<GroupState>) -> Result<Vec<TopicGroup>> {
     call.console.next_records.measure(&call.kafka, &mut groups).await?;
     let summarize = |group| call.console.history.summarize(group);
@@ -229,7 +229,7 @@ pub(super) async fn set_offsets(
     }))
 }
 
-/// `None` deletes an offset, which undoes the first reset of a partition.
+/// Writes a group's offsets. `None` deletes the committed offset, which undoes a reset of a partition that had none.
 async fn write_offsets(
     call: &Call,
     group: &GroupState,

@@ -68,7 +68,7 @@ pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
     )
 }
 
-/// For a path that is forwarded. Another server could resolve such a segment, and so leave the path that was checked here.
+/// Rejects dot segments in a forwarded path. The other server could resolve them to a path that was not checked here.
 fn refuse_dot_segments(path: &str, service: &str) -> crate::error::Result<()> {
     let is_dots = |segment: &str| {
         matches!(segment.to_ascii_lowercase().replace("%2e", ".").split(';').next(), Some("." | ".."))

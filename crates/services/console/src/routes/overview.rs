@@ -287,7 +287,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
         produce_p99_ms: nodes.iter().flatten().filter_map(|it| it.produce_ms[1]).reduce(f64::max),
         disk_bytes,
         disk_free_bytes: free().min(),
-        // The estimate assumes that the logs grow evenly across the log directories.
+        // As if the logs grew evenly over the directories.
         disk_days_left: free()
             .min()
             .zip(growth)
@@ -297,7 +297,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
     }))
 }
 
-/// `None` unless the first series has grown over a long enough time.
+/// The daily growth of the chart's first series; `None` unless it has grown over a long enough time.
 fn growth_per_day(chart: &Chart) -> Option<f64> {
     let mut points = chart
         .times

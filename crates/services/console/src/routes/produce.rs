@@ -153,7 +153,7 @@ async fn registered(
     Ok(Some(RegisteredSchema { id, codec: call.registry()?.codec(&topic_subject(topic, part), id).await? }))
 }
 
-/// An error if no record was written.
+/// Produces the records. Fails if none was written.
 async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<ProducedMany> {
     // A producer would create a topic that does not exist.
     let topic = call.kafka.topic(name).await?;
