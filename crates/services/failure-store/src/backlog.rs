@@ -19,7 +19,7 @@ pub struct Status {
     pub waiting_records: u64,
     /// The records that the cluster has rejected after they were stored.
     pub rejected_records: u64,
-    /// The size of both kinds.
+    /// The total size of the waiting and the rejected records.
     pub bytes: u64,
     /// The limit of `bytes`.
     pub max_bytes: u64,
@@ -40,12 +40,12 @@ pub(crate) struct Backlog {
     /// The settings of the producers that send stored records.
     pub producers: ProducerBuilder,
     max_bytes: u64,
-    /// `None` when it is closed.
+    /// The failure store; `None` after it is closed.
     store: Mutex<Option<Store>>,
     /// Records that wait for the store's lock. One transaction takes all, so concurrent sends share a sync.
     inserts: Mutex<Vec<Insert>>,
     state: watch::Sender<State>,
-    /// One for each topic in `Totals::waiting`.
+    /// One resend task for each topic in `Totals::waiting`.
     resenders: Mutex<JoinSet<()>>,
 }
 

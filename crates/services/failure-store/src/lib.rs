@@ -27,7 +27,7 @@
 //!
 //! **It does not know** the application's database. For a record that must be sent if and only if a transaction commits, use an outbox.
 
-// Other people build on this crate.
+// This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]
 
 mod backlog;

@@ -14,7 +14,7 @@ use crate::{Error, SendError};
 
 const DEFAULT_MAX_BYTES: u64 = 1 << 30;
 const DEFAULT_SEND_TIMEOUT: Duration = Duration::from_secs(5);
-/// Leaves room for the default `linger.ms`.
+/// The minimum send timeout, which leaves room for the default `linger.ms`.
 const MIN_SEND_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// The settings of a [`DurableProducer`].
@@ -69,7 +69,7 @@ impl Builder {
     }
 }
 
-/// Where an accepted record is.
+/// Whether an accepted record was sent to Kafka or stored locally.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// The record was written to its topic.

@@ -10,7 +10,7 @@ use rusqlite::{Connection, OptionalExtension as _, Params, params};
 
 use crate::Error;
 
-/// `HWFS`, in the file's header.
+/// The SQLite application id in the file's header: `HWFS` in ASCII.
 const APPLICATION_ID: i32 = 0x4857_4653;
 const VERSION: i32 = 1;
 /// `rejection` is null while a record waits. `AUTOINCREMENT` keeps the id of a rejected record from being used again.
@@ -63,7 +63,7 @@ pub(crate) fn size(record: &Record) -> u64 {
     let len = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
     let headers: usize =
         record.headers.iter().map(|(name, value)| ROW_OVERHEAD_BYTES + name.len() + len(value)).sum();
-    // The topic is in the index too.
+    // The topic name counts twice, because the index stores it too.
     (ROW_OVERHEAD_BYTES + 2 * record.topic.len() + len(&record.key) + len(&record.value) + headers) as u64
 }
 
