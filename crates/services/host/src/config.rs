@@ -84,7 +84,7 @@ impl Options {
         Self { client: properties([("bootstrap.servers", bootstrap_servers)]), ..Self::default() }
     }
 
-    /// The same with one more setting.
+    /// Returns these options with one more setting.
     #[must_use]
     pub fn set(mut self, key: &str, value: &str) -> Self {
         self.settings.insert(key.to_owned(), value.to_owned());
@@ -100,7 +100,7 @@ pub struct Config {
     pub(crate) services: Vec<(&'static Service, Settings)>,
     /// The service that was named alone.
     pub(crate) alone: Option<&'static Service>,
-    /// The configured address, or the default.
+    /// The listener's configured address, or the default.
     pub(crate) listener: HostPort,
     pub(crate) advertised: Option<HostPort>,
 }

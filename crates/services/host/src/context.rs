@@ -41,7 +41,7 @@ pub(crate) struct Common {
     /// Cancelled when the shutdown begins.
     pub(crate) stopping: CancellationToken,
     pub(crate) peers: Peers,
-    /// `None` if callers need not authenticate.
+    /// The authenticator; `None` if callers need not authenticate.
     pub(crate) authenticator: Option<Authenticator>,
     pub(crate) sessions: Sessions,
     pub(crate) relying_party: Option<RelyingParty>,

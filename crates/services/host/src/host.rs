@@ -32,7 +32,8 @@ use crate::settings::Settings;
 use crate::tasks::Tasks;
 use crate::tls::ServerTls;
 
-/// At least two, so that a handler that computes does not stall all others; few, because the broker has the cores.
+/// The number of runtime threads: at least two, so that a CPU-bound handler does not stall all others, and few, because the broker
+/// needs the cores.
 const WORKERS: std::ops::RangeInclusive<usize> = 2..=4;
 /// Services parse nested input recursively. Only touched pages cost memory.
 const STACK_BYTES: usize = 8 << 20;
@@ -41,7 +42,7 @@ const RESUME_BACKOFF: Duration = Duration::from_secs(5);
 
 /// Running services on a runtime of their own. Dropping the value stops them, and blocks until they have stopped.
 pub struct Host {
-    /// `None` only while the value is dropped.
+    /// The tokio runtime; `None` only while the host is being dropped.
     runtime: Option<Runtime>,
     server: Arc<Server>,
     tasks: Tasks,

@@ -24,7 +24,7 @@ const COLLECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// A report is reused for this many times as long as its collection took, up to `MAX_REUSE`.
 const REUSE_FACTOR: u32 = 5;
 const MAX_REUSE: Duration = Duration::from_secs(10);
-/// An older report is marked as unknown.
+/// A service report that is older than this is marked as unknown.
 const MAX_AGE: Duration = Duration::from_secs(120);
 
 /// Returns `None` after the service has stopped.

@@ -10,14 +10,15 @@ use crate::error::HttpError;
 /// A service. Write a row as `Service { usual_port: Some(8081), ..Service::new("registry", "/registry", start) }`.
 #[derive(Clone, Copy, Debug)]
 pub struct Service {
-    /// Its name on the command line and in metrics. Its settings begin with `headwater.NAME.`.
+    /// The service's name on the command line and in metrics. Its settings begin with `headwater.NAME.`.
     pub name: &'static str,
-    /// Its path on the shared port, such as `/registry`; empty for the service at the root. The router sees paths without it.
+    /// The service's path prefix on the shared port, such as `/registry`; empty for the service at the root. The router sees paths
+    /// without it.
     pub prefix: &'static str,
     /// Builds the router. It runs at the host's start, inside the runtime, and must do no IO: an unused service costs nothing.
     /// Stored work is resumed through [`Context::resume_if_topic_exists`].
     pub start: fn(Context) -> Router,
-    /// The port on which its users expect it.
+    /// The service's conventional port, such as 8081 for the schema registry.
     pub usual_port: Option<u16>,
     /// Whether `usual.ports` only warns if that port is taken. A service that is added must not fail a start that worked before.
     pub is_usual_port_optional: bool,

@@ -15,7 +15,7 @@ use crate::oidc::Grant;
 
 const LIFETIME: Duration = Duration::from_secs(12 * 3_600);
 const MAX_SESSIONS: usize = 1_024;
-/// One user's sign-ins cannot end the sessions of all others.
+/// Sessions are limited per user, so that one user's sign-ins cannot evict all other sessions.
 const MAX_SESSIONS_PER_USER: usize = 16;
 
 #[derive(Clone)]
@@ -52,7 +52,7 @@ impl Sessions {
         open
     }
 
-    /// Returns the value of `Set-Cookie`.
+    /// Starts a session and returns the value of its `Set-Cookie` header.
     pub(crate) fn start(&self, user: &str, credentials: SessionCredentials) -> HeaderValue {
         let token = random_token();
         let mut open = self.current();

@@ -82,14 +82,14 @@ impl Settings {
         }
     }
 
-    /// A boolean that has a default.
+    /// The value of a boolean setting that has a default.
     #[must_use]
     pub fn boolean(&self, name: &str) -> bool {
         let Value::Boolean(value) = self.value(name) else { panic!("the setting {name} is not a boolean") };
         *value
     }
 
-    /// A short, int or long that has a default.
+    /// The value of a short, int or long setting that has a default.
     #[must_use]
     pub fn integer(&self, name: &str) -> i64 {
         let Value::Integer(value) = self.value(name) else { panic!("the setting {name} is not an integer") };

@@ -41,7 +41,7 @@ pub fn delete_state(directory: &Path) -> io::Result<()> {
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
             Ok(())
         }
-        // This fails, as it should, if the user has files there.
+        // Removing the parent directory fails, as intended, if the user has files in it.
         outcome => outcome.map(|()| drop(fs::remove_dir(directory))),
     }
 }

@@ -11,7 +11,7 @@ use tokio_util::task::TaskTracker;
 /// How a named task ends.
 pub type TaskResult = Result<(), Box<dyn std::error::Error + Send + Sync>>;
 
-/// The tasks with one name.
+/// The state of all background tasks that share a name.
 #[derive(Default)]
 struct Record {
     running: usize,

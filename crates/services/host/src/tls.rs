@@ -24,7 +24,7 @@ pub(crate) struct ServerTls {
 }
 
 impl ServerTls {
-    /// `None` without a key store.
+    /// Loads the listeners' TLS configuration; `None` without a key store.
     pub(crate) fn load(config: &Config) -> Result<Option<Self>, StartError> {
         let failed = |message| StartError::about("headwater.services.ssl.keystore", message);
         let store =

@@ -75,7 +75,7 @@ impl Auditor {
         Self(log.map(|log| (Arc::clone(log), service, client)))
     }
 
-    /// `user` is a name without `User:`.
+    /// Records an audit event. `user` is the principal's name without `User:`.
     pub fn record(&self, user: Option<&str>, event: Event) {
         let Some((log, service, client)) = &self.0 else { return };
         let principal = user.map(|user| format!("User:{user}")).unwrap_or_default();

@@ -176,7 +176,7 @@ impl Server {
         routes: &Arc<Routes>,
         connection: Connection,
     ) -> io::Result<()> {
-        // Each open response holds a clone.
+        // Each open response holds a clone of this flag, so its reference count shows whether the connection is idle.
         let was_used = Arc::new(AtomicBool::new(false));
         let service = service_fn(|request: Request<Incoming>| {
             let (server, routes, open) = (Arc::clone(self), Arc::clone(routes), Arc::clone(&was_used));

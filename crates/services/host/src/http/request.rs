@@ -56,7 +56,7 @@ pub(crate) struct Handler {
 impl Handler {
     pub(crate) fn new(config: &Config, common: Arc<Common>) -> Self {
         let mut allowed_hosts = config.host.list("allowed.hosts").to_vec();
-        // Other instances on this machine use it.
+        // Other instances on this machine connect through the advertised host name.
         allowed_hosts.push(common.advertised.host.clone());
         allowed_hosts.extend(common.relying_party.as_ref().map(|party| party.console_host()));
         Self {
@@ -182,7 +182,7 @@ impl Handler {
         let outcome = timeout_at(deadline, credentials.authenticate(&self.common)).await.map_err(late)?;
         let event = |outcome| Event::new(Category::Authentication, outcome, "Authenticate");
         match &outcome {
-            // A session was recorded at its sign-in.
+            // A session's authentication was already audited at its sign-in.
             Ok((caller, _)) if session.is_none() => {
                 auditor.record(Some(caller.name()), event(Outcome::Success))
             }

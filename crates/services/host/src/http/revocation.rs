@@ -61,7 +61,7 @@ impl Credentials {
 
 struct Guarded {
     body: Body,
-    /// `None` after it has completed.
+    /// The task that completes when the credentials are revoked; `None` after that.
     revoked: Option<AbortOnDropHandle<()>>,
 }
 

@@ -19,7 +19,7 @@ use crate::error::HttpError;
 
 /// The pause after a refresh that the provider did not respond to.
 const RETRY_BACKOFF: Duration = Duration::from_secs(2);
-/// No session lasts longer.
+/// The maximum lifetime of a session.
 const MAX_LIFETIME: Duration = Duration::from_secs(86_400);
 
 /// The token that the brokers get.
@@ -148,7 +148,7 @@ impl Grant {
         if !is_due() {
             return;
         }
-        // In a task, so that a cancelled request does not lose the new refresh token.
+        // The refresh runs in its own task, so that a cancelled request does not lose the new refresh token.
         let grant = Arc::clone(self);
         let task = tokio::spawn(async move {
             let Some(refresh_token) = refresh_token.as_mut() else { return };

@@ -32,9 +32,9 @@ pub(crate) use grant::Grant;
 use provider::{Provider, error_code, form};
 pub(crate) use registration::Registration;
 
-/// How long a user may take at the provider.
+/// How long a user may take to sign in at the identity provider.
 const ATTEMPT_LIFETIME: Duration = Duration::from_secs(600);
-/// Beyond this, the oldest attempt is dropped.
+/// The maximum number of pending sign-ins. Beyond it, the oldest is dropped.
 const MAX_ATTEMPTS: usize = 4_096;
 const MAX_PAGE_BYTES: usize = 2_048;
 /// How long the reason for a failure waits for the sign-in page.
@@ -112,7 +112,7 @@ pub struct SignOn<'a> {
 }
 
 impl Context {
-    /// `None` unless `headwater.services.oidc.*` is set.
+    /// The single sign-on API; `None` unless `headwater.services.oidc.*` is set.
     #[must_use]
     pub fn sign_on(&self) -> Option<SignOn<'_>> {
         let common = &self.common;

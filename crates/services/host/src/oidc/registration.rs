@@ -11,7 +11,7 @@ const PREFIX: &str = "headwater.services.oidc.";
 /// The OIDC client registration. It contains a secret, so it has no `Debug`.
 pub(crate) struct Registration {
     pub(super) issuer: String,
-    /// Without a slash at the end. Redirects are built from it, never from a request's `Host`.
+    /// The console's URL, without a trailing slash. Redirects are built from it, never from a request's `Host`.
     pub(super) console_url: String,
     pub(super) console_host: String,
     pub(super) client_id: String,

@@ -38,7 +38,7 @@ fn audiences(claims: &Claims) -> Vec<&str> {
     claims.texts("aud").ok().flatten().unwrap_or_default()
 }
 
-/// Zero without the claim `exp`.
+/// The time until the token expires; zero without an `exp` claim.
 pub(super) fn remaining_lifetime(claims: &Claims) -> Duration {
     let expiry_ms = claims.time_ms("exp").ok().flatten().and_then(|ms| u64::try_from(ms).ok());
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();

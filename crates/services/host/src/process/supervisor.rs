@@ -149,7 +149,7 @@ impl Worker {
             tracing::debug!(%error, "cannot pass the options to the services' process");
         }
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
-        // If this fails, so does `wait` below.
+        // An error of `waitid` can be ignored, because the later `wait` then fails too.
         let _ = retry_on_intr(|| waitid(WaitId::Pid(Pid::from_child(&child)), options));
         self.shared.state().child = None;
         self.shared.changed.notify_all();
