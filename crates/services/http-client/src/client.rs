@@ -19,14 +19,14 @@ const MAX_REDIRECTS: usize = 5;
 /// An HTTP proxy. HTTPS passes through it by `CONNECT`.
 #[derive(Clone)]
 pub struct Proxy {
-    /// Such as `http://proxy:3128`.
+    /// The proxy's URL, such as `http://proxy:3128`.
     pub url: Url,
     /// The user and password for basic authentication.
     pub credentials: Option<(String, String)>,
 }
 
 impl Proxy {
-    /// The password is used only with a user.
+    /// Describes a proxy. The password is used only if a user is given.
     #[must_use]
     pub fn new(url: Url, user: Option<&str>, password: &Secret) -> Self {
         Self { url, credentials: user.map(|user| (user.to_owned(), password.expose().to_owned())) }
@@ -71,7 +71,7 @@ pub struct Options {
     pub connect_timeout: Duration,
     /// The limit for a request, from connecting to the end of its response.
     pub request_timeout: Duration,
-    /// A longer response body is a fatal error.
+    /// The size limit of a response body. Exceeding it is a fatal error.
     pub max_response_bytes: usize,
     /// The proxy for all requests.
     pub proxy: Option<Proxy>,

@@ -96,7 +96,8 @@ impl Response {
         ConnectError::fatal(format!("The response from {} is not {expected}: {why}", origin(&self.url)))
     }
 
-    /// One line. Some servers quote the request in their errors, so its credentials and its URL's path and query are removed.
+    /// A one-line excerpt of the body. Some servers quote the request in their errors, so its credentials and its URL's path and query
+    /// are removed.
     fn excerpt(&self) -> String {
         let mut text = String::from_utf8_lossy(self.content()).into_owned();
         let credentials =

@@ -62,7 +62,7 @@ impl Reply {
     }
 }
 
-/// Serves until it is dropped. The handler and the test share a state.
+/// An HTTP server for tests, which runs until it is dropped. The handler and the test share a state.
 pub struct TestServer<S> {
     url: String,
     state: Arc<Mutex<S>>,
@@ -90,7 +90,7 @@ impl<S: Send + 'static> TestServer<S> {
         Self { url, state, acceptor }
     }
 
-    /// Such as `http://127.0.0.1:4711`.
+    /// The server's URL, such as `http://127.0.0.1:4711`.
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url
