@@ -24,7 +24,7 @@
 //!
 //! **It does not know** how records are consumed, or how the connection is made.
 
-// Other people build on this crate.
+// This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]
 
 use std::time::Duration;
