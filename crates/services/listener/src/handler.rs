@@ -57,16 +57,16 @@ impl Output for Vec<Record> {
     }
 }
 
-/// Why a call did not succeed.
+/// Why a call of the handler failed.
 pub(crate) enum CallError {
     Failed(Failure),
     /// The deserializer cannot reach its schema registry. That says nothing about the record.
     Unavailable(headwater_client::Error),
 }
 
-/// A format and a function of the user.
+/// A deserializer combined with the user's handler function.
 pub(crate) trait Handler: Send + Sync + 'static {
-    /// The most records of one call.
+    /// The maximum number of records in one call of the handler.
     const MAX_RECORDS: usize;
 
     fn call(

@@ -16,7 +16,7 @@
 //! Invariants: the records of a key in a partition are handled in order, one at a time; an offset is committed only after every
 //! earlier record is finished and its output is acknowledged, except with [`Guarantee::AtMostOnce`]; memory is bounded for each partition.
 
-// Other people build on this crate.
+// This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]
 
 mod backoff;

@@ -19,7 +19,7 @@ const MAX_BYTES: usize = 16 << 20;
 pub(crate) enum QueueKey {
     Partition,
     Key(Vec<u8>),
-    /// A record without a key has no order.
+    /// A record without a key needs no ordering, so it gets its own queue, keyed by its offset.
     Offset(i64),
 }
 

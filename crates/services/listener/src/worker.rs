@@ -65,7 +65,7 @@ impl<H: Handler> Worker<'_, H> {
                             .for_each(|index| self.finish(index, self.forward(&records[index], &failure)));
                         continue;
                     }
-                    // One call for each record finds those that fail.
+                    // The batch failed. Calling the handler once per record finds the records that cause it.
                     Err(_) => {}
                 }
             }
