@@ -27,9 +27,9 @@ pub mod stop_check;
 pub use error::{Error, Result};
 pub use inventory::{Inventory, LogDirectory, TopicSettings};
 
-/// Is told how long work proceeds.
+/// Receives progress reports from a long-running operation.
 pub trait Observer {
-    /// A sentence for the user.
+    /// Shows a message to the user.
     fn say(&mut self, sentence: &str);
 
     /// `done` of `total` units are finished; `unit` is plural, such as "records".

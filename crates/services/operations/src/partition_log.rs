@@ -44,7 +44,7 @@ pub(crate) struct Fetched {
 
 pub(crate) struct FetchedBatch<'a> {
     pub batch: BatchView<'a>,
-    /// It is neither a marker nor part of a transaction that the response lists as aborted.
+    /// Whether the batch is neither a transaction marker nor part of a transaction that the response lists as aborted.
     pub is_visible: bool,
 }
 

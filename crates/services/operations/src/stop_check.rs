@@ -55,7 +55,7 @@ impl fmt::Display for Breakage {
 #[non_exhaustive]
 pub struct Verdict {
     pub breakages: Vec<Breakage>,
-    /// Why the stop may break more than that.
+    /// Missing information, because of which stopping the node may break more than is reported.
     pub unknown: Vec<Unknown>,
     /// The partitions whose only replica is on the node. Waiting does not help them.
     pub unreplicated: Vec<TopicPartition>,

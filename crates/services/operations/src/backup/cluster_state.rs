@@ -133,7 +133,7 @@ pub(crate) async fn restore_group_settings(
     Ok(omissions)
 }
 
-/// Returns the omissions.
+/// Restores the client quotas, and returns messages about those that were not restored.
 pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Vec<String>> {
     let change = |quota: &Quota| {
         let parts =

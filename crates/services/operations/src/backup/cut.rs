@@ -30,7 +30,7 @@ pub(super) struct Cut {
     pub stable_offsets: BTreeMap<TopicPartition, i64>,
     /// High watermarks. Partitions that cannot be read are missing.
     pub end_offsets: BTreeMap<TopicPartition, i64>,
-    /// `None` for a group that cannot be read.
+    /// Each group's committed offsets; `None` for a group that cannot be read.
     pub groups: BTreeMap<Group, Option<GroupOffsets>>,
     /// False if the groups could not be listed.
     pub has_all_groups: bool,
@@ -95,7 +95,7 @@ struct Search<'a> {
     losses: &'a mut Losses,
     unreadable_groups: BTreeSet<Group>,
     has_all_groups: bool,
-    /// Why the cut cannot be proven.
+    /// Why the backup's end offsets cannot be proven transactionally consistent.
     doubt: Option<String>,
 }
 
@@ -144,7 +144,7 @@ impl Search<'_> {
         }
     }
 
-    /// `None` if one of the producers may have committed meanwhile.
+    /// Tries once to read a consistent set of offsets; `None` if one of the transactional producers may have committed meanwhile.
     async fn attempt(&mut self, ids: &BTreeSet<String>, groups: &BTreeSet<Group>) -> Option<Cut> {
         let ids = Vec::from_iter(ids.iter().cloned());
         let before = self.transactions(&ids).await;

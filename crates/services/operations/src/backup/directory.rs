@@ -17,7 +17,7 @@ use crate::error::{Error, Result};
 
 const MANIFEST: &str = "manifest.json";
 const PROGRESS: &str = "progress.json";
-/// It also marks the directory as a backup's before the first manifest exists.
+/// The lock file, which also identifies a backup directory before the first manifest exists.
 const LOCK: &str = "backup.lock";
 /// A backup has every record, whatever the ACLs say.
 const PRIVATE: u32 = 0o700;
@@ -32,7 +32,7 @@ struct Envelope {
 
 pub(super) struct BackupDirectory {
     root: PathBuf,
-    /// Held by a run that writes.
+    /// The directory lock, held while a backup is written.
     _lock: Option<File>,
 }
 

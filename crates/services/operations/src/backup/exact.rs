@@ -21,7 +21,7 @@ use crate::exact::digest::{Digest, checksum};
 use crate::exact::{self, PartitionLog};
 use crate::inventory::partition;
 
-/// Each holds one file in memory.
+/// The number of partitions restored concurrently. Each holds one backup file in memory.
 const PARTITIONS_AT_ONCE: usize = 4;
 const APPEND_BYTES: usize = 1024 * 1024;
 

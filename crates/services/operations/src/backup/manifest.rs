@@ -69,7 +69,7 @@ pub(crate) struct Topic {
     /// The brokers' values of the settings that decide which records the topic accepts and keeps.
     #[serde(default)]
     pub inherited_settings: Settings,
-    /// The time of the last run that found it.
+    /// The time of the last backup run that found the topic.
     #[serde(default)]
     pub last_seen_ms: i64,
     /// The time of the first run that did not find it, or that began its next version.
@@ -89,12 +89,12 @@ pub(crate) struct Partition {
     /// The log start offset during the last run.
     #[serde(default)]
     pub start_offset: i64,
-    /// The high watermark in the last cut.
+    /// The high watermark at the last backup's consistency point.
     #[serde(default)]
     pub end_offset: i64,
     /// The end offset and the leader epoch of the last record.
     pub last_record: Option<(i64, i32)>,
-    /// Of new files. It grows before an offset is copied again, so that no file is overwritten.
+    /// The generation of new record files. It grows before an offset is copied again, so that no file is overwritten.
     #[serde(default)]
     pub generation: u32,
     pub verified: Option<Verified>,

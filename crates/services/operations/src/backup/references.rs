@@ -26,7 +26,7 @@ type OffsetMap = Vec<(Range<i64>, i64)>;
 /// Where the record of a dead letter is after the restore.
 pub(super) struct Origin {
     topic_id: String,
-    /// -1 if the record is not restored.
+    /// The new offset of the dead letter's original record; -1 if that record is not restored.
     offset: String,
 }
 
@@ -122,7 +122,7 @@ impl<'a> References<'a> {
         Ok(records)
     }
 
-    /// `None` if the record at this old offset is not restored.
+    /// Maps an offset in the backup to the restored offset; `None` if the record is not restored.
     fn translate(&mut self, name: &TopicPartition, offset: i64) -> Result<Option<i64>> {
         if !self.maps.contains_key(name) {
             self.maps.insert(name.clone(), self.read_map(name)?);

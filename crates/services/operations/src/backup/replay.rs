@@ -56,7 +56,7 @@ pub(super) struct Replayer<'a> {
     in_flight: VecDeque<(TopicPartition, i64, Delivery)>,
 }
 
-/// How far one partition has come.
+/// The restore progress of one partition.
 struct Cursor {
     name: TopicPartition,
     target: Target,

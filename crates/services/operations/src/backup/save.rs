@@ -154,7 +154,7 @@ impl Run<'_> {
         self.failures.insert(format!("{name} was not copied: {cause}"));
     }
 
-    /// Returns the reasons for another round.
+    /// Runs one round of the backup, and returns any reasons why another is needed.
     async fn round(
         &mut self,
         listing: &Listing,

@@ -12,7 +12,7 @@ use crate::partition_log::{FetchedBatch, PartitionLog, is_abort_marker};
 /// The transactions in a range of offsets that are not committed at its end.
 #[derive(Debug, Default)]
 pub(super) struct Uncommitted {
-    /// First offsets, by producer id.
+    /// The first offset of each open transaction, by producer id.
     open: BTreeMap<i64, i64>,
     /// The offsets of abort markers, by producer id and first offset.
     aborted: BTreeMap<(i64, i64), i64>,

@@ -78,7 +78,7 @@ impl Run<'_> {
         Ok(listing)
     }
 
-    /// Sets `current` and `partitions`.
+    /// Updates the topics and partitions to back up from a new topic listing.
     pub(super) async fn update_topics(&mut self, listing: &Listing) -> Result<()> {
         self.failures.extend(
             listing.skipped.iter().map(|(name, cause)| format!("Topic {name} was not copied: {cause}")),

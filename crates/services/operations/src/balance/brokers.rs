@@ -57,7 +57,7 @@ impl Mean {
         (load.replicas as f64 - self.replicas, load.bytes as f64 - self.bytes)
     }
 
-    /// The same as parts of the mean.
+    /// A surplus of replicas and bytes as fractions of the mean per broker.
     fn scaled(self, (replicas, bytes): (f64, f64)) -> (f64, f64) {
         (replicas / self.replicas.max(1.0), bytes / self.bytes.max(MIN_BYTE_SCALE))
     }
@@ -176,7 +176,7 @@ fn best_step(
         let paying = steps.filter(|step| gain(step) > MIN_GAIN / mean.replicas.max(1.0));
         paying.max_by(|a, b| gain(a).total_cmp(&gain(b)))
     };
-    // Replicas of this size close both gaps at the same time.
+    // Moving replicas of this size evens out the replica count and the bytes at the same time.
     let fitting = best(&mut nearest(outgoing, bytes / replicas).map(|out| (out, None)));
     let single =
         || best(&mut nearest(outgoing, bytes).chain(outgoing.first().copied()).map(|out| (out, None)));

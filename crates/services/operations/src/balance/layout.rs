@@ -52,7 +52,7 @@ impl<'a> Layout<'a> {
         self.brokers[&id].load
     }
 
-    /// The ids of the brokers that take part.
+    /// The ids of the brokers that take part in balancing.
     pub(super) fn open_brokers(&self) -> Vec<i32> {
         self.brokers.iter().filter(|(_, broker)| broker.is_open).map(|(id, _)| *id).collect()
     }

@@ -79,7 +79,8 @@ pub struct Plan {
     pub reassignments: Vec<Reassignment>,
     /// Partitions that keep their replicas, and whose preferred leader does not lead.
     pub elections: Vec<TopicPartition>,
-    /// Only on brokers whose replicas stay: where new replicas are put is not known before.
+    /// Moves between log directories, only on brokers whose replicas stay, because the directory of a new replica is not known in
+    /// advance.
     pub directory_moves: Vec<DirectoryMove>,
     /// Each broker's load before and after the reassignment.
     pub loads: BTreeMap<i32, (Load, Load)>,

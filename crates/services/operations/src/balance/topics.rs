@@ -34,7 +34,7 @@ struct TopicSpread<'a> {
 }
 
 impl TopicSpread<'_> {
-    /// From the broker with the most replicas of the topic to the one with the fewest. The total load decides between equals.
+    /// Picks a move from the broker with the most replicas of the topic to the one with the fewest. The total load breaks ties.
     fn next_move(&mut self, layout: &Layout<'_>) -> Option<(i32, i32, Replica)> {
         let mut order: Vec<_> =
             self.bytes.keys().map(|id| (layout.topic_count(self.topic, *id), *id)).collect();

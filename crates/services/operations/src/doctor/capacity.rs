@@ -12,7 +12,7 @@ const DISK_WARNING_DAYS: f64 = 14.0;
 const DAY_MS: f64 = 86_400_000.0;
 /// A partition is hot if it has this many times the average of its topic's other partitions.
 const HOT_FACTOR: u64 = 4;
-/// Smaller topics are too small to matter.
+/// Topics with fewer records are not checked for hot partitions.
 const MIN_HOT_RECORDS: u64 = 10_000;
 /// Kafka's documented rule of thumb. Failovers and restarts take time for each replica.
 const MAX_REPLICAS: u64 = 4_000;
@@ -34,7 +34,7 @@ impl Growth<'_> {
     }
 }
 
-/// `None` for compacted topics, whose size depends on their keys.
+/// Estimates a partition's growth; `None` for compacted topics, whose size depends on their keys.
 fn growth<'a>(facts: &Facts, name: &'a TopicPartition) -> Option<Growth<'a>> {
     let settings = facts.settings.get(&name.topic)?;
     let Log { bytes, records, records_per_day, .. } = facts.log(name);

@@ -27,7 +27,7 @@ pub struct Facts {
     pub(super) share_groups: Vec<ShareGroup>,
     pub(super) transactions: Vec<OpenTransaction>,
     pub(super) certificates: Vec<Certificate>,
-    /// `None` without an authorizer.
+    /// The cluster's ACL information; `None` without an authorizer.
     pub(super) access: Option<Access>,
 }
 
@@ -43,11 +43,11 @@ pub(super) struct Access {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Log {
     pub bytes: u64,
-    /// Between its start and end offsets.
+    /// The number of offsets between the log's start and end.
     pub records: u64,
     /// The number of records written between the two measurements.
     pub new_records: u64,
-    /// The average of the last day.
+    /// The write rate, averaged over the last day.
     pub records_per_day: f64,
 }
 
@@ -79,7 +79,7 @@ pub(super) struct Group {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ShareGroup {
     pub id: String,
-    /// `None` if the group could not be described.
+    /// The number of members; `None` if the group could not be described.
     pub members: Option<usize>,
     pub dead_letter_topic: Option<String>,
     /// Whether the share group's records can wait for a delivery time. They count as lag meanwhile.
@@ -99,9 +99,9 @@ pub(super) struct OpenTransaction {
     pub partition: TopicPartition,
     pub first_offset: i64,
     pub producer_id: i64,
-    /// When it began if its coordinator knows it, otherwise the timestamp of its last record.
+    /// The transaction's start time if its coordinator knows it, otherwise the timestamp of its last record.
     pub since_ms: i64,
-    /// `None` if no coordinator knows it, so that no timeout will end it.
+    /// `None` if no coordinator knows the transaction, in which case no timeout will end it.
     pub transactional_id: Option<String>,
 }
 

@@ -32,7 +32,7 @@ pub struct Finding {
     pub command: Option<String>,
 }
 
-/// The most urgent first.
+/// The diagnostic rules, the most urgent first.
 const RULES: [fn(&Facts) -> Vec<Finding>; 19] = [
     durability::unknown,
     durability::nodes_down,

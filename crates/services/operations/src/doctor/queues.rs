@@ -6,7 +6,7 @@ use super::clients::MIN_LAG_INTERVAL_MS;
 use super::{Facts, Finding, word};
 
 pub(super) const ACCEPTS_DEAD_LETTERS: &str = "errors.deadletterqueue.group.enable";
-/// A smaller backlog may be a few slow jobs.
+/// The minimum lag of a stalled share-partition. A smaller backlog may be just a few slow jobs.
 const MIN_STALLED_LAG: u64 = 100;
 
 pub(super) fn refused_dead_letters(facts: &Facts) -> Vec<Finding> {

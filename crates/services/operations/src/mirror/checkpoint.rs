@@ -11,7 +11,8 @@ use crate::exact::PartitionLog;
 pub(super) const CHECKPOINT_GROUP: &str = "headwater-mirror";
 const PARTITIONS_PER_REQUEST: usize = 1_000;
 
-/// It is stored before the first batch of a leader epoch is copied, so it gives the epoch of the copy's end after any crash.
+/// A mirrored partition's checkpoint. It is stored before the first batch of a leader epoch is copied, so it gives the epoch of the
+/// copy's end after any crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     /// The source's leader epoch from `epoch_start` on; -1 if it is unknown.

@@ -55,7 +55,7 @@ pub struct MirrorOptions<'a> {
 pub struct MirrorStatus {
     pub topics: usize,
     pub partitions: usize,
-    /// The offsets that the source has.
+    /// The number of offsets in the source partitions.
     pub total: i64,
     /// The offsets that the target has not committed yet.
     pub lag: i64,
@@ -93,9 +93,9 @@ pub struct Mirror<'a> {
     options: MirrorOptions<'a>,
     topics: BTreeMap<String, MirroredTopic>,
     partitions: BTreeMap<TopicPartition, Mirrored>,
-    /// Since the last refresh of the topics.
+    /// The notes collected since the last refresh of the topics.
     notes: BTreeSet<String>,
-    /// Since the offsets were last listed.
+    /// The retriable errors since the offsets were last listed.
     outages: BTreeSet<String>,
 }
 

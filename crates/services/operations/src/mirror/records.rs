@@ -26,9 +26,9 @@ pub(super) struct Mirrored {
     pub stable_offset: i64,
     /// A promoted copy counts as ending where it was promoted.
     pub copy: Range<i64>,
-    /// `None` until it is loaded for the end of `copy`, and checked against the source.
+    /// The checkpoint; `None` until it is loaded for the copy's end offset and checked against the source.
     pub checkpoint: Option<Checkpoint>,
-    /// The offsets are from this pass.
+    /// Whether the partition's offsets were listed in the current mirroring pass.
     is_listed: bool,
 }
 

@@ -59,7 +59,7 @@ impl SwitchPlan {
 }
 
 impl Mirror<'_> {
-    /// Changes neither cluster.
+    /// Plans the switchover to the target cluster, without changing either cluster.
     pub async fn plan_switch(&mut self) -> Result<SwitchPlan> {
         self.read_topics().await?;
         self.list_offsets().await;

@@ -16,12 +16,12 @@ use crate::inventory::{TopicSettings, offsets, partition};
 #[derive(Default)]
 pub(super) struct MirroredTopic {
     pub source_id: Uuid,
-    /// Zero until the target has a copy.
+    /// The topic id in the target cluster; zero until the copy exists.
     pub copy_id: Uuid,
     pub partition_count: usize,
     /// The partition count of the target cluster's topic with this name, whether or not it is a mirror.
     pub target_partition_count: usize,
-    /// The name and the settings in the source.
+    /// The topic's name and settings in the source cluster.
     pub saved: manifest::Topic,
     /// The origins of the copy.
     pub origins: TopicOrigins,

@@ -14,7 +14,7 @@ use crate::error::Result;
 use crate::exact::PartitionLog;
 use crate::exact::digest::{Digest, checksum};
 
-/// A sentence for each partition.
+/// The result of comparing a mirror with its source, with one message for each partition.
 #[derive(Clone, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct Comparison {
