@@ -22,11 +22,11 @@ const STEP_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a statement waits for the end of the topic before it uses the catalog that it has.
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The value of a record.
+/// A command, as stored in a record value of the catalog topic.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Entry {
-    /// The number of commands before it.
+    /// The command's sequence number: the number of commands before it.
     pub sequence: u64,
     /// Tells its writer whether this command or another one got the sequence number.
     pub nonce: u64,
@@ -47,7 +47,7 @@ pub(crate) struct Entry {
 pub(crate) struct Origin {
     pub user: String,
     sequence: u64,
-    /// How often it was resumed or replaced. Either starts a query again that an error has stopped.
+    /// How often the query was resumed or replaced. Either restarts a query that an error has stopped.
     pub restarts: u64,
 }
 
@@ -55,7 +55,7 @@ pub(crate) struct Origin {
 #[derive(Clone, Default)]
 pub(crate) struct State {
     pub catalog: Catalog,
-    /// One for each command that took effect.
+    /// The nonce of each command that took effect.
     nonces: Vec<u64>,
     /// The origin of each persistent query, by query id.
     pub origins: BTreeMap<String, Origin>,
@@ -68,7 +68,7 @@ pub(crate) struct State {
     pub blocked: Option<String>,
 }
 
-/// What follows the service's prefix in a query's application id. It is never used again.
+/// The part of a query's application id after the service's prefix. It is never reused.
 pub(crate) fn application(sequence: u64, query_id: &str) -> String {
     let legal = query_id.chars().map(|it| if it.is_ascii_alphanumeric() { it } else { '_' });
     format!("{sequence}-{}", legal.take(100).collect::<String>())
@@ -174,7 +174,7 @@ impl CatalogLog {
         state.blocked.clone().map_or(Ok(state), |reason| Err(Failure::unavailable(reason)))
     }
 
-    /// False if another command came first.
+    /// Appends a command to the catalog topic. Returns false if another command took its sequence number first.
     pub(crate) async fn append(&self, entry: &Entry) -> Result<bool> {
         let value = serde_json::to_vec(entry).expect("an entry has only string keys");
         self.log.write(LogEntry::put(format!("{}-{:016x}", entry.sequence, entry.nonce), value)).await?;

@@ -47,7 +47,7 @@ pub(crate) fn registry_access(
     }
 }
 
-/// The host of one statement or query.
+/// The environment that the SQL engine uses for one statement or query.
 pub(crate) struct QueryHost {
     server: Arc<Server>,
     pub diagnostics: Mutex<Diagnostics>,
@@ -57,7 +57,7 @@ pub(crate) struct QueryHost {
     schemas: Schemas,
     /// Set when lookups of schemas must no longer block.
     background: OnceLock<Handle>,
-    /// Such a query writes no errors to the processing log, because each entry could cause the next one.
+    /// A query that reads the processing log writes no errors to it, because each entry could cause the next one.
     pub reads_processing_log: AtomicBool,
     pub error_count: AtomicU64,
     pub first_error: OnceLock<String>,
@@ -213,7 +213,7 @@ impl Host for QueryHost {
     }
 }
 
-/// With the caller's credentials. The planner runs in `block_in_place`, where the runtime can be waited for.
+/// Topic lookups with the caller's credentials. The planner runs in `block_in_place`, so it may block on the runtime.
 impl Topics for Call {
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, String> {
         match Handle::current().block_on(async { self.caller.clients().admin()?.describe_topic(topic).await })

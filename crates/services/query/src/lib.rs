@@ -59,7 +59,7 @@ pub static SQL: Service = Service {
         "/healthcheck",
     ],
     ..Service::new("sql", "/sql", |context| {
-        // Statements are recorded one by one.
+        // Each statement is audited separately, so the HTTP requests are not.
         context.exempt_from_audit(|_, _| true);
         rest::router(server::Server::start(context))
     })

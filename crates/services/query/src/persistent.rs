@@ -34,7 +34,7 @@ const BACKOFF: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Dur
 pub(crate) struct Instance {
     pub running: Option<Arc<Running>>,
     pub table: Option<TableStore>,
-    /// Why it last failed, until it runs again.
+    /// The query's last error, kept until it runs again.
     pub error: Option<String>,
     unusable_records: BTreeMap<Cause, u64>,
     pub bad_records: bad_records::BadRecordHistory,

@@ -39,7 +39,7 @@ impl ProcessingLog {
         }
     }
 
-    /// The first entry creates the topic.
+    /// Queues an error for the processing log. The first entry creates the topic.
     pub(crate) fn write(&self, query_id: &str, error: &ProcessingError) {
         self.errors.fetch_add(1, Ordering::Relaxed);
         let queue = self.queue.get_or_init(|| {

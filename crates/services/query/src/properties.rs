@@ -103,7 +103,8 @@ pub(crate) fn all(
     })
 }
 
-/// What a new persistent query keeps. The server's settings for running queries are left out, so that a change applies to all.
+/// The properties stored with a new persistent query. The server's settings for running queries are left out, so that a change applies
+/// to all.
 pub(crate) fn stored(settings: &Settings, session: &Properties) -> Properties {
     let mut properties = effective(settings, session);
     let follows_server = |name: &str| name.starts_with(STREAMS) || name == ERROR_POLICY;

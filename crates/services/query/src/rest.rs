@@ -64,7 +64,7 @@ fn malformed(error: impl std::fmt::Display) -> Failure {
     Failure::http(StatusCode::BAD_REQUEST, format!("The request's JSON is invalid: {error}"))
 }
 
-/// Not axum's extractor, because clients also send bodies without a content type.
+/// Parses a JSON body. axum's extractor is not used, because clients also send bodies without a content type.
 fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T> {
     serde_json::from_slice(body).map_err(malformed)
 }

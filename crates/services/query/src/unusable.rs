@@ -29,7 +29,7 @@ impl Policy {
         }
     }
 
-    /// `Break` fails the query.
+    /// Applies the policy to a record that cannot be processed. `Break` fails the query.
     pub(crate) fn decide(self, cause: Cause) -> ControlFlow<()> {
         match (self, cause) {
             (Policy::Fail, _) | (Policy::FailOnOverflow, Cause::Overflow) => ControlFlow::Break(()),

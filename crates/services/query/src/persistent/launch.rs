@@ -16,7 +16,7 @@ use crate::properties::{self, OFFSET_RESET, Properties, STREAMS};
 use crate::server::Server;
 use crate::unusable::{Policy, dead_letter_topic};
 
-/// Within the host's limit for a shutdown.
+/// The time to close a query, which must fit within the host's shutdown timeout.
 const CLOSE_TIMEOUT_MS: u64 = 8_000;
 /// `max.message.bytes` of internal topics, whose records can have a joined row and the source record for a dead letter.
 const INTERNAL_TOPIC_BYTES: usize = 8 << 20;

@@ -178,7 +178,7 @@ impl Execution<'_> {
         Ok(())
     }
 
-    /// What has to exist before the command takes effect. It stays if the command then fails.
+    /// Creates the resources that must exist before the command takes effect. They remain if the command then fails.
     async fn prepare(&self, state: &State, after: &Catalog, prepared: &Prepared) -> Result<()> {
         if let Some(query) = prepared.command.query() {
             check_dead_letter_topic(self.call, query).await?;

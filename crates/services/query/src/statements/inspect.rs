@@ -176,7 +176,7 @@ async fn queries(call: &Call, state: &State, extended: bool) -> Result<Value> {
     Ok(json!({"@type": "queries", "queries": all}))
 }
 
-/// With the replicas of each partition. Without `all`, not those whose names start with an underscore.
+/// Lists topics with each partition's replica count. Names that start with an underscore are included only with `all`.
 async fn topics(call: &Call, all: bool) -> Result<Vec<(String, Vec<usize>)>> {
     let admin = call.caller.clients().admin()?;
     let described = admin.run(async move |admin| {

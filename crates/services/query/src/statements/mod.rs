@@ -65,7 +65,7 @@ impl Session {
     }
 }
 
-/// The statements that a resource takes.
+/// The kinds of statements that a REST endpoint accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Accepted {
     Queries,
@@ -80,7 +80,7 @@ pub(crate) enum Executed {
     Query(Box<Query>),
 }
 
-/// A statement with all that it runs in.
+/// A statement with its execution context.
 struct Execution<'a> {
     call: &'a Call,
     text: &'a str,

@@ -122,7 +122,7 @@ impl Active {
         Ok(queries)
     }
 
-    /// False if the caller sees no query with this id.
+    /// Cancels a query. Returns false if no query with this id is visible to the caller.
     pub(crate) async fn cancel(&self, call: &Call, id: &str) -> Result<bool> {
         let queries = self.visible(call).await?;
         Ok(queries

@@ -221,7 +221,7 @@ struct Response<'a> {
     host: &'a QueryHost,
     output: &'a mut Output,
     is_provisional: bool,
-    /// `None` after the header has been sent.
+    /// The rows that are held back until the response header is sent; `None` afterwards.
     held: Option<Vec<ResultRow>>,
     /// The bytes of rows that can still be held.
     room: usize,

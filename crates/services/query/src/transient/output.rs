@@ -35,7 +35,7 @@ pub(crate) enum Layout {
     Arrays {
         is_delimited: bool,
     },
-    /// PRINT at those two resources: lines of text.
+    /// Lines of text, for the output of PRINT.
     Text,
     Script,
 }
@@ -148,7 +148,7 @@ impl Output {
         self.item(|out, _| serde_json::to_writer(out, value).expect("all keys are strings"));
     }
 
-    /// Cancelling it loses nothing.
+    /// Sends the buffered output. Cancelling this future loses no data.
     pub(crate) async fn flush(&mut self) {
         if !self.buffer.is_empty() {
             let permit = self.sender.reserve().await;
@@ -280,7 +280,7 @@ impl Output {
         self.flush().await;
     }
 
-    /// Reports it with the next rows, if there has been nothing else to send for a while.
+    /// Reports the scan's progress with the next rows, if there has been nothing else to send for a while.
     pub(super) fn progress(&mut self, read: u64, total: u64) {
         if self.last_write.elapsed() > PROGRESS_INTERVAL {
             self.event(&ScriptEvent::Progress { read, total });

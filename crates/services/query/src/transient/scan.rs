@@ -22,7 +22,7 @@ const POLL_RECORDS: usize = 4_000;
 /// A range that ends in a transaction marker is seen to be complete after this time.
 const POLL_TIMEOUT: Duration = Duration::from_millis(50);
 const FOLLOW_TIMEOUT: Duration = Duration::from_secs(1);
-/// Above this, records are passed on without waiting for the partitions that lag.
+/// With more buffered bytes than this, records are passed on without waiting for lagging partitions.
 const MAX_BUFFERED_BYTES: usize = 16 << 20;
 /// The most that one call of [`Scan::merge`] returns, apart from its last record.
 const MAX_MERGED_BYTES: usize = 1 << 20;
@@ -66,7 +66,7 @@ pub(super) struct Scan {
     pub topics: BTreeSet<String>,
     discover_at: Instant,
     parts: BTreeMap<TopicPartition, Part>,
-    /// Whether it goes on after the ends of the ranges.
+    /// Whether the scan continues with new records after the end offsets.
     follows: bool,
     buffered_bytes: usize,
     /// The time spent in polls since a position last moved.
@@ -133,7 +133,8 @@ impl Scan {
         self.discover_at = Instant::now() + DISCOVERY_INTERVAL;
         let before = self.parts.len();
         for topic in &self.topics {
-            // After a failure, as for a topic that does not exist at the moment, the next attempt finds them.
+            // If the lookup fails, for example because the topic does not exist at the moment, the next attempt finds the new
+            // partitions.
             for partition in offsets::partitions(&self.admin, topic).await.unwrap_or_default() {
                 self.parts
                     .entry(partition.clone())

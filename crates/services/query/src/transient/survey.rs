@@ -113,7 +113,7 @@ impl Survey {
                 return planned;
             };
             let ranges = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
-            // The examples up to the deadline count.
+            // A timeout is not an error: the sample records found until then are used.
             tokio::time::timeout_at(deadline, self.read(call, topic, ranges, None))
                 .await
                 .unwrap_or(Ok(()))?;
