@@ -20,7 +20,7 @@ fn bytes_of(record: &ConsumerRecord, part: Part) -> Option<&[u8]> {
     if part == Part::Key { record.key.as_deref() } else { record.value.as_deref() }
 }
 
-/// `None` without a registry, and for bytes that name no schema or do not fit it.
+/// Decodes a key or value with its schema; `None` without a registry, and for bytes that name no schema or do not fit it.
 async fn decode(
     options: &Options,
     letter: &Letter<'_>,

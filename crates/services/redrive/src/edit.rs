@@ -9,11 +9,11 @@ use serde_json::value::RawValue;
 /// Limits the depth of a field path, because edits are applied recursively.
 const MAX_PATH_DEPTH: usize = 32;
 
-/// One change. Paths are those of filters: `key`, `value`, `value.lines.0.count`, `headers.source`.
+/// One edit of a record. Paths are written as in filters: `key`, `value`, `value.lines.0.count`, `headers.source`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Edit(Change);
 
-/// A new text of `None` removes.
+/// The kinds of edits. A replacement text of `None` removes the key, value, field or header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Change {
     Whole(Part, Option<String>),

@@ -26,14 +26,14 @@ const BLOCK_OFFSETS: i64 = 4_096;
 /// A partition, and the first offset of a block.
 type BlockId = (i32, i64);
 
-/// One bit for each offset of a block.
+/// A bitmap of the resent dead letters in a fixed range of offsets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Block([u64; BLOCK_OFFSETS as usize / 64]);
 
 impl Block {
     const EMPTY: Block = Block([0; _]);
 
-    /// The word and the bit of an offset.
+    /// The word index and bit mask of an offset in the bitmap.
     fn place(offset: i64) -> (usize, u64) {
         let index = offset.rem_euclid(BLOCK_OFFSETS) as usize;
         (index / 64, 1 << (index % 64))
@@ -65,7 +65,7 @@ struct Value {
     ranges: Vec<[i64; 2]>,
 }
 
-/// Blocks that a transaction replaces.
+/// The bitmaps of resent offsets that one transaction replaces.
 pub(crate) struct Update(BTreeMap<BlockId, Block>);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -177,7 +177,7 @@ impl Ledger {
         Update(blocks)
     }
 
-    /// The records that store a change.
+    /// The ledger topic's records for an update.
     pub fn records(&self, update: &Update) -> Vec<Record> {
         let record = |(id, block): (&BlockId, &Block)| {
             let mut ranges: Vec<[i64; 2]> = Vec::new();
@@ -193,7 +193,7 @@ impl Ledger {
         update.0.iter().map(record).collect()
     }
 
-    /// Applies a change that is committed.
+    /// Applies a committed update to the in-memory ledger.
     pub fn apply(&mut self, update: Update) {
         self.blocks.extend(update.0);
     }

@@ -39,7 +39,7 @@ struct Dialect {
 }
 
 const DIALECTS: &[Dialect] = &[
-    // `DeadLetterPublishingRecoverer`.
+    // The headers that Spring Kafka's `DeadLetterPublishingRecoverer` writes.
     Dialect {
         writer: Writer::Spring,
         origin: "kafka_dlt-original-",
@@ -184,7 +184,7 @@ impl<'a> Letter<'a> {
         self.dialect.map(|dialect| dialect.writer)
     }
 
-    /// Whether it has the key and the value of the record that failed.
+    /// Whether the dead letter has the key and value of the record that failed.
     pub fn has_copy(&self) -> bool {
         self.dialect.is_none() || self.record.key.is_some() || self.record.value.is_some()
     }

@@ -22,7 +22,7 @@ pub struct Options {
     pub until_ms: Option<i64>,
     /// All must match. They see the record's key and value, and the letter's headers, partition, offset and timestamp.
     pub filters: Vec<Filter>,
-    /// Only letters before these offsets, by partition: [`crate::Report::end_offsets`] of a preview.
+    /// Selects only dead letters before these offsets, by partition: [`crate::Report::end_offsets`] of a preview.
     pub end_offsets: Option<BTreeMap<i32, i64>>,
     /// The run ends after selecting this many letters.
     pub max_letters: Option<u64>,
@@ -40,7 +40,7 @@ pub struct Options {
     pub edits: Vec<Edit>,
     /// Records keep their original timestamp instead of getting the current time.
     pub keeps_timestamps: bool,
-    /// The most records in a second.
+    /// The maximum number of records sent per second.
     pub rate: Option<NonZeroU32>,
     /// With a registry, filters and edits see keys and values that name a schema as JSON.
     pub registry: Option<RegistryClient>,

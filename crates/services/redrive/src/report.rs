@@ -22,16 +22,16 @@ pub struct Progress {
     pub sent: u64,
 }
 
-/// The result of a preview or an execution.
+/// The result of a redrive or its preview.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Report {
-    /// Letters that an earlier run has sent.
+    /// The number of dead letters that an earlier redrive has sent.
     pub already_sent: u64,
-    /// Letters that the filters leave out.
+    /// The number of dead letters that the filters exclude.
     pub filtered_out: u64,
-    /// Letters that an execution sends.
+    /// The number of dead letters selected for sending.
     pub selected: u64,
-    /// Letters that this run has sent.
+    /// The number of dead letters that this redrive has sent.
     pub sent: u64,
     /// The selected and the skipped letters, the largest row first.
     pub causes: Vec<Cause>,
@@ -96,7 +96,7 @@ pub struct Skipped {
 pub struct Target {
     pub topic: String,
     pub records: u64,
-    /// `None` if the topic's settings may not be read.
+    /// Whether the topic is compacted; `None` if its settings may not be read.
     pub is_compacted: Option<bool>,
 }
 
@@ -106,7 +106,7 @@ pub struct EditExample {
     pub after: String,
 }
 
-/// Why the work on a letter ends.
+/// Why a dead letter is not resent.
 #[derive(Debug)]
 pub(crate) enum NotSent {
     FilteredOut,

@@ -53,7 +53,7 @@ struct Run<'a> {
     report: Report,
 }
 
-/// Where the record of a letter comes from.
+/// How the original record of a dead letter was obtained.
 #[derive(Clone, Copy, PartialEq)]
 enum Origin {
     Exact,
@@ -173,7 +173,7 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// The record to send for a letter.
+    /// Builds the record to resend for a dead letter.
     async fn prepare(&mut self, letter: &Letter<'_>) -> std::result::Result<Record, NotSent> {
         let options = self.options;
         if !options.selects(letter) {
