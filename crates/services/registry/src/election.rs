@@ -99,7 +99,7 @@ impl Election {
         }
     }
 
-    /// This instance's metadata beside these members.
+    /// This instance's group metadata, which depends on the group's other members.
     fn identity(&self, members: &[DescribedGroupMember]) -> Identity {
         // During a rebalance the coordinator reports no metadata; such a member may be eligible.
         let is_rival = |member: &DescribedGroupMember| {

@@ -77,7 +77,7 @@ impl Instance {
         if let Some(store) = current(&self.store) {
             return Ok(store);
         }
-        // In a task, so that a large topic is read once even if the request that began it times out.
+        // The store opens in its own task, so that a large topic is read only once even if the request that began it times out.
         let (context, slot, opening) =
             (self.context.clone(), Arc::clone(&self.store), Arc::clone(&self.opening).lock_owned().await);
         let open = tokio::spawn(async move {

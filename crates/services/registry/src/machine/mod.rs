@@ -68,9 +68,9 @@ struct Assignment {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Leader {
     This,
-    /// The instance at this URL.
+    /// The leader is the instance at this URL.
     Other(String),
-    /// There is none, for this reason.
+    /// There is no leader, for this reason.
     Unknown(String),
 }
 

@@ -153,7 +153,8 @@ impl Call {
         self.require_change(change, &subject).await.map(|()| subject)
     }
 
-    /// For a new version or an alias. In another context, a producer would escape the mode and the compatibility level of its subject.
+    /// Authorizes the schema context of a new version or alias. In another context, a producer would bypass its subject's mode and
+    /// compatibility level.
     pub(super) async fn require_context(&self, state: &Registry, subject: &Subject) -> Result<(), Failure> {
         let purpose = if state.contexts().all(|context| context != subject.context()) {
             format!("create the context '{}'", subject.context())

@@ -100,7 +100,7 @@ impl Call {
         self.query.iter().filter(move |pair| pair.0 == name).map(|pair| pair.1.as_str())
     }
 
-    /// Python writes `True` and `False`.
+    /// Reads a boolean query parameter, ignoring case because Python clients send `True` and `False`.
     pub(super) fn flag(&self, name: &str) -> bool {
         self.query(name).is_some_and(|value| value.eq_ignore_ascii_case("true"))
     }
@@ -147,14 +147,13 @@ impl Call {
     }
 }
 
-/// Reading, writing and responding.
 impl Call {
     /// The state with every write that was acknowledged before this request, by any instance.
     pub(super) async fn latest(&self) -> Result<Arc<Registry>, Failure> {
         Ok(self.instance.store().await?.refreshed().await)
     }
 
-    /// For what does not change once it exists, such as an id: asks no broker unless `query` finds nothing.
+    /// Looks up immutable data, such as a schema id. A broker is contacted only if `query` finds nothing locally.
     pub(super) async fn find<T>(
         &self,
         query: impl Fn(&Registry) -> Result<T, Error>,

@@ -37,7 +37,7 @@ fn hint(call: &Call, state: &Registry) -> Subject {
     state.resolve_alias(call.context.subject(call.query("subject").unwrap_or_default()))
 }
 
-/// The version that stands for the path's id: that of the `subject` parameter, or else a live one.
+/// A subject version that has the path's schema id: that of the `subject` parameter, or else one that is not deleted.
 async fn find_id(call: &Call) -> Result<(Arc<Registry>, Entry), Failure> {
     let id = id(call)?;
     let (state, entries) = call
