@@ -14,7 +14,7 @@ use headwater_serdes::{
 use crate::settings::{Options, Selection};
 use crate::{avro, json_schema, protobuf};
 
-/// A map with this many entries is emptied.
+/// A cache is cleared when it reaches this many entries.
 const MAX_CACHED: usize = 4096;
 
 /// Converts the keys, or the values, of one task.
@@ -25,14 +25,14 @@ pub struct RegistryConverter {
     client: RegistryClient,
     /// Cached serialization targets, by Connect schema identity and then by topic.
     targets: SchemaCache<HashMap<String, Arc<Target>>>,
-    /// By topic and text, for equal schemas with different identities and for values without a schema.
+    /// Serialization targets by topic and schema text, for equal schemas with different identities and for schemaless values.
     targets_by_text: HashMap<(String, String), Arc<Target>>,
-    /// By the address of the parsed schema, because an id differs in meaning between contexts.
+    /// Cached readers, by the address of the parsed schema, because a schema id differs in meaning between contexts.
     readers: HashMap<usize, Readers>,
 }
 
 struct Readers {
-    /// Keeps the address from being reused.
+    /// Keeps the schema's address, which is the cache key, from being reused.
     _schema: Weak<ResolvedSchema>,
     /// Only Protobuf has more than one record name.
     by_name: Vec<(Option<String>, Reader)>,

@@ -80,7 +80,7 @@ impl<'a> Mapper<'a> {
         })
     }
 
-    /// `json` has the type's properties.
+    /// Maps an Avro type to a Connect schema. `json` has the type's properties.
     fn shape(
         &mut self,
         shape: AvroShape<'_>,
@@ -193,7 +193,7 @@ fn decimal(json: &Value) -> SchemaBuilder {
     }
 }
 
-/// None if the JSON does not fit; as in Confluent's converter, the schema then has no default.
+/// Converts an Avro default value. If it does not fit, the schema has no default, as in Confluent's converter.
 fn default_value(json: &Value, schema: &Schema) -> Option<Value> {
     let float = || {
         json.as_i64().map(|number| number as f64).or(if let Value::Float64(number) = json {

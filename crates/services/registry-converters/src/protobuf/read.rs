@@ -16,7 +16,7 @@ use crate::wire::{malformed, out_of_range, undecodable};
 /// Bounds the digits that a decimal can expand to.
 const MAX_SCALE: u32 = 20_000;
 
-/// Reads the records of one message.
+/// Reads the records of one Protobuf message type.
 pub(crate) struct Reader(Node);
 
 impl Reader {
