@@ -23,7 +23,8 @@ pub(crate) enum ErrorKind {
     FormatMismatch = 40601,
     InstanceExists = 40902,
     IllegalState = 40903,
-    /// Not in Confluent's API, which applies `auto.offset.reset` without a report.
+    /// The consumer's position is no longer valid in the log. Confluent's API has no such error and silently applies
+    /// `auto.offset.reset`.
     Discontinuity = 40950,
     TooLarge = 413,
     UnsupportedMediaType = 415,

@@ -131,7 +131,7 @@ impl Instance {
     }
 }
 
-/// `None` once the instance is closed.
+/// A shared consumer instance; `None` once it is closed.
 type Slot = Arc<Mutex<Option<Instance>>>;
 pub(crate) type LockedInstance = OwnedMappedMutexGuard<Option<Instance>, Instance>;
 

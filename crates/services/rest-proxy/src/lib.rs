@@ -59,7 +59,7 @@ pub static REST_PROXY: Service = Service {
 };
 
 fn start(context: Context) -> Router {
-    // Everything else produces or consumes.
+    // Only v3 admin requests are audited; all others produce or consume.
     context.exempt_from_audit(|method, path| {
         !path.starts_with("/v3/") || method == Method::POST && path.contains("/records")
     });

@@ -21,7 +21,7 @@ use crate::instances::Subscription;
 /// Together with the wait for an assignment, it is less than the host's default limit for a request.
 const MAX_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A negative value means the default.
+/// The query parameters of a fetch. A negative value means the default.
 #[derive(Deserialize)]
 pub(super) struct Parameters {
     timeout: Option<i64>,
@@ -102,7 +102,7 @@ pub(super) async fn fetch(
                     record.offset, error.message
                 )));
             }
-            // A later request reports it.
+            // The records so far are returned, and a later request reports the error.
             Err(_) => break,
         }
     }

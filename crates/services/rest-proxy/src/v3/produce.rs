@@ -181,7 +181,7 @@ async fn produce<'a>(
 struct Converter<'a> {
     call: &'a Call,
     topic: &'a str,
-    /// The flag is true for keys.
+    /// Cached serializers. The boolean is true for key serializers.
     serializers: HashMap<(bool, Data<()>), Result<Serializer>>,
 }
 
