@@ -14,7 +14,7 @@ pub struct Decoded {
     pub json: String,
     /// The id or the GUID that the record names.
     pub id: SchemaId,
-    /// The schema that it was written with.
+    /// The schema with which the key or value was written.
     pub schema: Arc<ResolvedSchema>,
 }
 
@@ -80,7 +80,7 @@ impl Decoded {
 /// Where a record names its schema. Deserializers accept both.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum IdPlacement {
-    /// The id, in front of the key or value.
+    /// The schema id precedes the key or value.
     #[default]
     Prefix,
     /// The GUID, in the header `__key_schema_id` or `__value_schema_id`. This needs a registry of version 8.

@@ -22,7 +22,7 @@
 //!
 //! **It does not know** brokers, or the rules of the three schema languages (`headwater-schema`).
 
-// Other people build on this crate.
+// This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

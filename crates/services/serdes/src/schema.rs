@@ -12,7 +12,7 @@ pub struct SchemaText {
     pub format: SchemaType,
     /// The schema's source text.
     pub text: String,
-    /// The registered schemas that it uses.
+    /// The registered schemas that this schema references.
     pub references: Vec<Reference>,
 }
 
@@ -88,7 +88,7 @@ impl ResolvedSchema {
         &self.parsed
     }
 
-    /// Validates its records and converts them. For Protobuf these are records of the first message.
+    /// The codec that validates and converts this schema's records. For Protobuf, it uses the first message type.
     pub fn codec(&self) -> Result<&RecordCodec> {
         self.codec.as_ref().map_err(Clone::clone)
     }

@@ -39,13 +39,13 @@ struct Shared {
     settings: CacheSettings,
     /// The context in which the records of a subject mean an id. Subjects of one context share the parsed schema.
     contexts: Cache<(String, SchemaId), Arc<str>>,
-    /// By context and id. A schema that cannot be parsed stays so, and is cached like any other.
+    /// Cached schemas, by context and id. A parse failure is permanent, so it is cached too.
     schemas: Cache<(Arc<str>, SchemaId), Result<Arc<ResolvedSchema>>>,
     /// Cached lookups of missing schemas, by subject and id.
     missing: Cache<(String, SchemaId), (Instant, Error)>,
 }
 
-/// How records name a registered schema.
+/// The identifiers by which records refer to a registered schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Registration {
     /// The schema's id in this registry.
@@ -57,7 +57,7 @@ pub struct Registration {
 /// Selects a version of a subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Version {
-    /// The newest that is not deleted.
+    /// The newest version that is not deleted.
     Latest,
     /// Versions count from 1.
     Number(i32),

@@ -31,10 +31,10 @@ const MAX_OWN_PREFIXES: usize = 16;
 /// Which schema a serializer writes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum SchemaSelection {
-    /// That of the Rust type, which is registered if it is new (`auto.register.schemas=true`).
+    /// The Rust type's schema, which is registered if it is new (`auto.register.schemas=true`).
     #[default]
     Register,
-    /// That of the Rust type, which must be a version of the subject (`auto.register.schemas=false`).
+    /// The Rust type's schema, which must be a version of the subject (`auto.register.schemas=false`).
     Lookup,
     /// The subject's latest version (`use.latest.version=true`). Values are converted to it, or checked against it.
     Latest,
@@ -70,7 +70,7 @@ mod sealed {
         pub schema: ResolvedSchema,
         /// The schema's codec; for Protobuf, that of the Rust type's message.
         pub codec: RecordCodec,
-        /// The names of its direct imports.
+        /// The names of the schema's direct imports.
         pub imports: Vec<String>,
         /// All files that it imports, each before those that use it.
         pub files: Vec<ImportedFile>,

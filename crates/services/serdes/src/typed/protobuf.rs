@@ -21,8 +21,8 @@ pub type ProtobufSerde<T> = Serde<Protobuf<T>>;
 pub struct Protobuf<T>(PhantomData<fn(T) -> T>);
 
 impl<T: Message + Default> ProtobufSerde<T> {
-    /// With the file of the type's descriptor, as `prost-reflect-build` generates it. The files that it imports are
-    /// registered too, each under its path.
+    /// Creates a Protobuf serde from the type's file descriptor, as `prost-reflect-build` generates it. Imported files are registered
+    /// too, each under its path.
     pub fn new(client: &RegistryClient) -> Result<Self>
     where
         T: ReflectMessage,
@@ -36,7 +36,7 @@ impl<T: Message + Default> ProtobufSerde<T> {
         Ok(Self::with(client, Protobuf(PhantomData), OwnSchema { schema, codec, imports, files }))
     }
 
-    /// With the text of a `.proto` file that imports only well-known files, and the name of the type's message in it.
+    /// Creates a Protobuf serde from a `.proto` text that imports only well-known files, and the name of the type's message in it.
     pub fn with_schema(client: &RegistryClient, schema: &str, message: &str) -> Result<Self> {
         let own = OwnSchema::new(SchemaText::new(SchemaType::Protobuf, schema))?;
         Ok(Self::with(
