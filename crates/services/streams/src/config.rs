@@ -68,9 +68,9 @@ pub(crate) enum Connection {
 pub(crate) struct Config {
     pub(crate) exactly_once: bool,
     pub(crate) threads: usize,
-    /// `None` if the instance has its own threads.
+    /// The instance's place in a shared thread pool; `None` if it has its own threads.
     pub(crate) placement: Option<Placement>,
-    /// `None` keeps all stores in memory.
+    /// The state directory; `None` keeps all stores in memory.
     pub(crate) state_dir: Option<PathBuf>,
     pub(crate) commit_interval: Duration,
     pub(crate) cache_bytes: usize,

@@ -19,7 +19,7 @@ pub(crate) fn store_id(spec: &StoreSpec) -> StoreId {
     StoreId { name: spec.name.clone(), partition: GLOBAL }
 }
 
-/// Runs until it fails or is dropped.
+/// Keeps the global stores up to date until an error occurs or the future is dropped.
 pub(crate) async fn run(instance: &Instance) -> Result<()> {
     if instance.topology.global_stores().is_empty() {
         return Ok(());

@@ -35,7 +35,7 @@
 //!
 //! What it does not know: how operators work, how tasks are assigned, and anything of the broker or the other services.
 
-// Other people build on this crate.
+// This crate is a public library, so its API must be documented.
 #![warn(missing_docs)]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

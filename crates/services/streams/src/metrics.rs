@@ -20,7 +20,7 @@ pub struct Metrics {
     pub restored_records: u64,
     /// Store reads that the record cache served.
     pub cache_hits: u64,
-    /// Store reads that it did not serve.
+    /// Store reads that missed the record cache.
     pub cache_misses: u64,
     /// Successful commits.
     pub commits: u64,
@@ -36,7 +36,7 @@ pub struct Metrics {
 pub struct TaskStatus {
     /// The task's id.
     pub id: TaskId,
-    /// The index of its stream thread, from 0.
+    /// The index of the task's stream thread, from 0.
     pub thread: usize,
     /// The task's current state.
     pub state: TaskState,

@@ -17,7 +17,8 @@ pub(crate) struct CommitInfo {
     /// Offsets that were copied to another cluster belong to topics with other ids.
     pub(crate) cluster: i32,
     pub(crate) topic_id: Uuid,
-    /// Only the task's first input has the count, so the sum over a group's offsets is that of the application.
+    /// The number of records that could not be processed. Only the task's first input has it, so the sum over a group's offsets is the
+    /// application's total.
     pub(crate) unusable_records: u64,
     pub(crate) changelogs: Vec<(i32, Uuid)>,
 }
@@ -50,7 +51,7 @@ impl CommitInfo {
         out
     }
 
-    /// `None` for an offset that a tool, Kafka Streams or an earlier release has committed.
+    /// Decodes a committed offset's metadata; `None` if a tool, Kafka Streams or an earlier release committed it.
     pub(crate) fn of(committed: &CommittedOffset) -> Option<CommitInfo> {
         CommitInfo::decode(&OffsetMetadata::decode(&committed.metadata)?.extension)
     }

@@ -8,7 +8,7 @@ use headwater_topology::{InternalTopic, Subtopology, Topology};
 /// The settings of the internal topics that the coordinator creates.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TopicDefaults {
-    /// 0 is the broker's default.
+    /// The replication factor of internal topics; 0 means the broker's default.
     pub(crate) replication_factor: i16,
     /// Settings for internal topics, which take precedence over those of the topology.
     pub(crate) configs: BTreeMap<String, String>,

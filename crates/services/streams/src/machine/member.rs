@@ -70,7 +70,7 @@ pub(crate) struct Member {
     phase: Phase,
     /// The coordinator's last assignment.
     target: Assignment,
-    /// The thread has not taken `target` yet.
+    /// Whether the stream thread has yet to pick up the target assignment.
     target_is_new: bool,
     /// The tasks that the thread may have open.
     held: Assignment,

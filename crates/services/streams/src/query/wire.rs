@@ -35,9 +35,9 @@ pub enum Query {
     Windows {
         /// The key; `None` is all keys.
         key: Option<Vec<u8>>,
-        /// The start of the span, inclusive.
+        /// The start of the queried time range, inclusive.
         from_ms: i64,
-        /// The end of the span, inclusive.
+        /// The end of the queried time range, inclusive.
         to_ms: i64,
     },
 }
@@ -122,7 +122,7 @@ impl<'a> Reader<'a> {
         self.0.split_off(..length)
     }
 
-    /// The outer `None` is an invalid message.
+    /// Reads an optional field. The outer `None` means that the message is invalid.
     fn optional<T>(&mut self, read: impl FnOnce(&mut Self) -> Option<T>) -> Option<Option<T>> {
         if self.byte()? == 0 { Some(None) } else { read(self).map(Some) }
     }

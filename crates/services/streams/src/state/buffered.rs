@@ -36,7 +36,7 @@ pub(crate) struct BufferedStore {
     lease: Lease,
     changes: Changes,
     uncommitted_bytes: usize,
-    /// Describes the committed contents.
+    /// A filter over the store's committed contents, used to skip disk reads that cannot find anything.
     filter: Option<WindowFilter>,
     /// The position that the store has with the changes. It is stored by the next commit.
     pub(crate) checkpoint: Checkpoint,

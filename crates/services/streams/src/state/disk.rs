@@ -26,14 +26,14 @@ use super::checkpoint::Checkpoint;
 use super::{Changes, StoreId};
 use crate::error::{Error, ErrorKind};
 
-/// fjall's limit, less the store number.
+/// fjall's maximum key size, minus the four-byte store number that prefixes each key.
 pub(super) const MAX_KEY_BYTES: usize = u16::MAX as usize - 4;
 const FORMAT_VERSION: u8 = 1;
 const STORES: &[u8] = b"\0\0\0\0s";
 const GARBAGE: &[u8] = b"\0\0\0\0g";
 /// Small memtables save memory, and merging more of them at once makes up for the extra compactions.
 const MEMTABLE_BYTES: u64 = 10 << 20;
-/// fjall throttles writes from 20 on.
+/// The number of level 0 tables is kept below 20, at which fjall throttles writes.
 const LEVEL_0_TABLES: u8 = 16;
 const TABLE_BYTES: u64 = 32 << 20;
 /// fjall's first worker passes compactions on, and spins while all others are busy. With two workers that took a fifth of the CPU time.
@@ -291,7 +291,7 @@ impl Disk {
 
     /// Deletes one batch of the entries of removed stores. Returns whether there was any work.
     pub(super) fn collect_garbage(&self) -> Result<bool, StoreError> {
-        // This stops an idle instance too, so that a shared database can be opened again.
+        // A failed database stops an idle instance too, so that a shared database can be reopened.
         if self.database.has_failed.load(Ordering::Relaxed) {
             return Err(failed("a write was refused"));
         }

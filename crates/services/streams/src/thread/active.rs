@@ -35,7 +35,7 @@ const UNAVAILABLE_BACKOFF: Duration = Duration::from_secs(1);
 
 struct Input {
     partition: TopicPartition,
-    /// False if the topic has fewer partitions than the subtopology has tasks.
+    /// Whether the input partition exists. It does not if the topic has fewer partitions than the subtopology has tasks.
     exists: bool,
     is_repartition: bool,
     is_paused: bool,

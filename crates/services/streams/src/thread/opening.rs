@@ -273,7 +273,7 @@ impl Opening {
         let offsets = result.map_err(|_| Error::stopped())??;
         let first_new = self.restoring.len();
         for (id, role, stores) in self.lookup.take().into_iter().flat_map(|lookup| lookup.tasks) {
-            // Before the restore, which would clear the last copy of state whose changelog is lost.
+            // The inputs are checked before the restore, which would clear the last copy of state whose changelog is lost.
             let inputs = inputs(&self.instance, id, role)
                 .map(|partition| offsets.input(&self.instance, id, partition));
             let inputs = inputs.collect::<Result<_>>()?;

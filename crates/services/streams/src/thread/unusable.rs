@@ -48,7 +48,7 @@ pub(super) fn deleted(gap: &Discontinuity) -> UnusableRecord {
     at(&gap.partition, gap.position.offset, Cause::Deleted, format!("{gap}."))
 }
 
-/// Whether the application continues.
+/// Decides whether the application continues after a record that it cannot process.
 pub(super) fn decide(config: &Config, unusable: &UnusableRecord) -> ControlFlow<()> {
     if let Some(handler) = &config.listeners.unusable {
         return handler(unusable);
