@@ -22,7 +22,7 @@ use crate::store::{self, Table, startup};
 
 /// The version that plugins report.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// How long the last statuses may take at a shutdown.
+/// How long writing the final statuses may take at shutdown.
 const LAST_ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Worker {
@@ -130,13 +130,13 @@ impl Worker {
         })
     }
 
-    /// The latest that this worker knows; UNASSIGNED if that is nothing.
+    /// The latest status of a connector or task that this worker knows; UNASSIGNED if it knows none.
     pub(crate) fn status(&self, subject: &Subject) -> Status {
         if let Some(live) = self.local.get(subject) {
             return live.snapshot(self);
         }
         let stored = self.statuses.read(|stored| stored.statuses.get(subject).cloned()).unwrap_or_default();
-        // A worker that was killed could not write this.
+        // A killed worker could not report its tasks as UNASSIGNED.
         let is_waiting =
             matches!(subject, Subject::Task(id) if self.assignment.borrow().waiting.contains(id));
         if is_waiting { Status { state: RunState::Unassigned, ..stored } } else { stored }
