@@ -67,7 +67,7 @@ pub trait Connector: Send + Sync {
     }
 }
 
-/// A row of the worker's table of connectors.
+/// A connector plugin that the worker can run.
 #[derive(Clone, Copy)]
 pub enum Plugin {
     /// From an external system into topics.

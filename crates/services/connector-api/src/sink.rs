@@ -103,6 +103,6 @@ pub enum Durable {
 pub enum Flush {
     /// About once a second. A task that cuts large files may keep its buffers.
     Periodic,
-    /// Partitions are revoked, or the task stops.
+    /// The last flush before partitions are revoked or the task stops.
     Final,
 }
