@@ -19,7 +19,7 @@ const PRODUCE_TIME: &str = "kafka_network_requestmetrics_totaltimems";
 /// Where a node serves its metrics.
 #[derive(Clone)]
 pub struct MetricsEndpoint {
-    /// The URL of the metrics endpoint, with or without `/metrics`.
+    /// With or without `/metrics`.
     pub url: String,
     pub token: Option<String>,
 }
@@ -32,14 +32,14 @@ pub(crate) struct NodeFigures {
     totals: [f64; 2],
     /// Bytes in and out per second since the scrape before.
     pub(crate) rates: Option<[f64; 2]>,
-    /// The median and the 99th percentile, if there were produce requests lately.
+    /// The median and 99th percentile of produce latency, if there were recent produce requests.
     pub(crate) produce_ms: [Option<f64>; 2],
 }
 
 pub(crate) struct Metrics {
     context: Context,
     local_nodes: fn(&str) -> Vec<MetricsEndpoint>,
-    /// Each node's metrics, by node id; `None` before the first scrape.
+    /// By node id; `None` before the first scrape.
     nodes: Mutex<Option<BTreeMap<i32, NodeFigures>>>,
 }
 

@@ -31,7 +31,7 @@ pub(crate) struct History {
     recent: Mutex<Recent>,
 }
 
-/// Measurements that are kept only for the latest samples.
+/// What only the last samples say.
 #[derive(Default)]
 struct Recent {
     /// Records per second by topic.
@@ -97,7 +97,7 @@ impl History {
         Ok(())
     }
 
-    /// A measured group with what the samples add.
+    /// Summarizes a group from its current lag and its sampled history.
     pub(crate) fn summarize(&self, group: &GroupState) -> (GroupSummary, Vec<GroupPartition>) {
         let (now, sparkline) = (now_ms(), self.sparkline((Scope::Group, &group.id), "lag"));
         let recent = lock(&self.recent);

@@ -133,7 +133,7 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// Whether a `read_committed` consumer gets it.
+    /// Whether a `read_committed` consumer receives this record.
     pub(crate) fn is_committed(&self) -> bool {
         !self.is_marker && matches!(self.transaction, None | Some(TransactionOutcome::Committed))
     }

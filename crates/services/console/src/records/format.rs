@@ -160,7 +160,7 @@ impl Decoder {
                     .map_err(|error| error.to_string())
             }
             _ if header.is_some() => self.by_schema(self.subject(part, stored), header, data),
-            // Ids begin at 1, and an integer can begin like an id.
+            // Schema ids begin at 1, and a serialized integer can look like a schema id prefix.
             _ if data[0] > 1 || !Frame::read(None, data).is_ok_and(|it| it.id != SchemaId::Id(0)) => {
                 return detected();
             }

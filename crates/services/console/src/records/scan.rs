@@ -88,7 +88,7 @@ pub(crate) struct Scan<'a> {
     selection: Selection,
     decoder: &'a mut Decoder,
     readers: Vec<Reader>,
-    /// The readers that have an entry, by its rank.
+    /// The merge heap: the partition readers that have a next record, ordered by that record's rank.
     heads: BinaryHeap<(i64, usize)>,
     keys: HashSet<u64>,
     hasher: RandomState,
@@ -210,7 +210,7 @@ impl<'a> Scan<'a> {
         Ok(())
     }
 
-    /// Puts a reader back among the heads, with its next chunk if it needs one.
+    /// Returns a partition reader to the merge heap, after loading its next chunk if needed.
     fn advance(&mut self, index: usize, sink: Sink<'_>) -> Result<ControlFlow<()>> {
         let reader = &mut self.readers[index];
         if !reader.chunk.entries.is_empty() {

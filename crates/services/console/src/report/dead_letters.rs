@@ -26,7 +26,7 @@ const READ_TIME: Duration = Duration::from_secs(1);
 /// How often a topic that already has waiting letters is read again because more have arrived.
 const RECOUNT_INTERVAL: Duration = Duration::from_secs(30);
 
-/// The sums of offsets on which a count depends.
+/// The sums of offsets that show whether a cached dead-letter count is outdated.
 #[derive(Clone, Copy, PartialEq)]
 struct Position {
     start: i64,

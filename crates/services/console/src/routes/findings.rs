@@ -13,7 +13,7 @@ use crate::api::{ApiError, ErrorKind, Finding, FindingsQuery};
 use crate::console::{Call, now_ms};
 use crate::error::Result;
 
-/// The least with which growing lag is found.
+/// The shortest observation time that detects growing lag.
 const WATCH: Duration = Duration::from_secs(10);
 const NEEDED: (AclOperation, Resource<'_>) = (AclOperation::Describe, Resource::Cluster);
 

@@ -215,7 +215,7 @@ pub(super) async fn set_offsets(
         }
         offsets.insert(key, new.map(|new| new.0));
     }
-    // A broker cannot tell this from a consumer's commit.
+    // The console audits the offset reset, because a broker cannot distinguish it from a consumer's commit.
     let targets =
         offsets.iter().map(|(key, new)| format!("{}-{}={}", key.topic, key.partition.0, new.unwrap_or(-1)));
     let detail = Vec::from_iter(targets).join(", ");

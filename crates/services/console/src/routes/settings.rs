@@ -14,7 +14,7 @@ use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::only;
 
-/// The names of config sources, indexed by their codes in DescribeConfigs.
+/// By their codes in DescribeConfigs.
 const SOURCES: [&str; 9] = [
     "UNKNOWN",
     "DYNAMIC_TOPIC_CONFIG",
@@ -53,7 +53,7 @@ pub(super) async fn change_broker(
     change(&call, broker(&call, id).await?, changes).await
 }
 
-/// A client would wait for a broker that is not there.
+/// The config resource of a broker, which must be running because the admin client would otherwise wait for it.
 async fn broker(call: &Call, id: i32) -> Result<ConfigResource> {
     let is_running = call.kafka.metadata(Some(Vec::new())).await?.brokers.iter().any(|it| it.node_id == id);
     let absent = || ApiError::not_found(format!("No broker {id} is running."));

@@ -25,7 +25,7 @@ pub(super) async fn describe(call: &Call, filter: TransactionFilter) -> Result<V
         let ids: Vec<_> = listed.into_iter().take(MAX_TRANSACTIONS).map(|it| it.transactional_id).collect();
         Ok(admin.describe_transactions(&ids).await)
     };
-    // An id can expire between the two requests.
+    // A transactional id can expire between ListTransactions and DescribeTransactions.
     let described = call.kafka.run(work).await?.into_iter().filter_map(|(id, it)| Some((id, it.ok()?)));
     let transactions = described.map(|(transactional_id, it)| {
         use TransactionState::{Ongoing, PrepareAbort, PrepareCommit};
