@@ -162,7 +162,7 @@ impl DurableProducer {
 
     /// Stops sending and unlocks the file, for all clones. Stored records stay for the next start.
     pub async fn close(&self) {
-        // An error means that a clone has closed it.
+        // An error means that a clone has already closed the producer.
         let _ = self.0.direct.close().await;
         self.0.backlog.close().await;
     }

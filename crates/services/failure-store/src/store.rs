@@ -23,7 +23,7 @@ const SCHEMA: &str = "
         record INTEGER NOT NULL REFERENCES records ON DELETE CASCADE, position INTEGER NOT NULL, name TEXT NOT NULL, value BLOB,
         PRIMARY KEY (record, position)) WITHOUT ROWID;";
 const COLUMNS: &str = "id, topic, partition, timestamp, key, value, bytes, rejection";
-/// About what a row needs beside its content.
+/// The approximate storage overhead of one SQLite row.
 const ROW_OVERHEAD_BYTES: usize = 32;
 /// The limits of one read. It returns at least one record.
 const MAX_READ_BYTES: u64 = 1 << 20;
