@@ -27,7 +27,7 @@ const MAX_REUSE: Duration = Duration::from_secs(10);
 /// A service report that is older than this is marked as unknown.
 const MAX_AGE: Duration = Duration::from_secs(120);
 
-/// Returns `None` after the service has stopped.
+/// Collects a service's report. Returns `None` after the service has stopped.
 type Collect = Box<dyn Fn() -> Option<Pin<Box<dyn Future<Output = ServiceReport> + Send>>> + Send>;
 /// The last report, with the end of its collection.
 type Latest = Option<(Instant, ServiceReport)>;

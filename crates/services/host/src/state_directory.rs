@@ -35,7 +35,7 @@ pub(crate) fn create(directory: &Path) -> io::Result<()> {
 /// Deletes the services' state in their directory, and the directory if nothing else is in it.
 ///
 /// # Errors
-/// Those of the file system.
+/// A file system operation has failed.
 pub fn delete_state(directory: &Path) -> io::Result<()> {
     match fs::remove_dir_all(directory.join(STATE)) {
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {

@@ -44,7 +44,7 @@ pub(crate) fn mount(config: &Config, context: Context) -> Arc<Mount> {
     Mount::new(&HOST, (HOST.start)(context).route("/", index.clone()).route(INDEX, index), clients)
 }
 
-/// Needs no credentials, so it names no task; the log and the metrics do.
+/// The health endpoint needs no credentials, so it does not name failed tasks; the log and the metrics do.
 async fn health(State(common): State<Arc<Common>>) -> impl IntoResponse {
     match common.tasks.failed().len() {
         0 => (StatusCode::OK, Json(json!({"status": "healthy"}))),

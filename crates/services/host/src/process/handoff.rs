@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use crate::config::Options;
 use crate::listener::Listeners;
 
-/// Room for the shared port and the usual ports.
+/// The size of the control message that passes all listening sockets to the child process.
 const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(16));
 
 pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
