@@ -31,7 +31,7 @@ pub(crate) struct Hop {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Destination {
     pub partitions: i32,
-    /// The lower of the topic's and the producer's limit.
+    /// The record size limit: the lower of the topic's and the producer's.
     pub max_record_bytes: usize,
 }
 
@@ -112,7 +112,7 @@ impl Routes {
             headers.push((name, Some(text.into_bytes())));
         }
         for (name, value) in origin_headers(prefix, record, format!("{}{suffix}", self.group)) {
-            // Through retry topics the first origin is kept.
+            // A record that passes through retry topics keeps the headers that name its first origin.
             if !has_retry_topics || record.header(&name).is_none() {
                 headers.push((name, Some(value)));
             }

@@ -11,7 +11,7 @@ const MAX_MESSAGE_BYTES: &str = "max.message.bytes";
 const DEFAULT_MAX_MESSAGE_BYTES: usize = 1_048_588;
 /// A new topic allows this much more than its source, so that the largest record still fits with the headers of its failures.
 const HEADROOM_BYTES: usize = 64 << 10;
-/// Half of the producer's default `buffer.memory`.
+/// The maximum request size: half of the producer's default `buffer.memory`.
 const MAX_REQUEST_BYTES: usize = 16 << 20;
 
 /// Creates the missing topics like their sources, and notes all as destinations. Returns the producer's `max.request.size`: the user's
