@@ -32,7 +32,7 @@ pub struct LogDirectory {
     pub takes_replicas: bool,
     /// The replicas in the log directory, with their sizes.
     pub replicas: BTreeMap<TopicPartition, u64>,
-    /// A replica is being copied into it from another directory.
+    /// Whether a replica is being copied into this log directory from another.
     pub has_future_replica: bool,
 }
 
@@ -121,7 +121,7 @@ pub(crate) async fn log_directories(admin: &Admin, brokers: &[i32]) -> Result<De
 pub struct TopicSettings {
     /// The effective values of the topic's settings.
     pub values: BTreeMap<String, String>,
-    /// The names of those that are set on the topic itself.
+    /// The names of the settings that are set on the topic itself.
     pub overridden: BTreeSet<String>,
 }
 

@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use headwater_client::messages::list_transactions_request::ListTransactionsRequest;
 use headwater_client::{Admin, Runtime, Target};
 
-/// Apache Kafka reports it as an unknown filter.
+/// The transaction state filter that asks a broker to pause commits. Apache Kafka reports it as an unknown filter.
 const STATE_FILTER: &str = "HeadwaterPauseCommits";
 /// Brokers end a pause by themselves after this time.
 const PAUSE_MS: u64 = 2_000;

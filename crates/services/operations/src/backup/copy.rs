@@ -40,7 +40,7 @@ impl Job {
 }
 
 impl Run<'_> {
-    /// Copies the records that are committed in the cut.
+    /// Copies the records that are committed at the backup's consistency point.
     pub(super) async fn copy(&mut self, cut: &Cut, observer: &mut dyn Observer) -> Result<()> {
         let mut jobs = Vec::new();
         let mut tails = Vec::new();

@@ -19,7 +19,7 @@ const MANIFEST: &str = "manifest.json";
 const PROGRESS: &str = "progress.json";
 /// The lock file, which also identifies a backup directory before the first manifest exists.
 const LOCK: &str = "backup.lock";
-/// A backup has every record, whatever the ACLs say.
+/// Only the owner may read a backup, because it has every record regardless of ACLs.
 const PRIVATE: u32 = 0o700;
 
 #[derive(Serialize, Deserialize)]

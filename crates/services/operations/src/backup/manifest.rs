@@ -72,7 +72,7 @@ pub(crate) struct Topic {
     /// The time of the last backup run that found the topic.
     #[serde(default)]
     pub last_seen_ms: i64,
-    /// The time of the first run that did not find it, or that began its next version.
+    /// The time of the first backup run that did not find the topic, or that began its next version.
     pub missing_since_ms: Option<i64>,
     pub partitions: Vec<Partition>,
 }

@@ -36,7 +36,7 @@ const REUSED_OFFSETS: &str = "Records keep their offsets, and later offsets will
      the cluster, before their consumers start, to the end offsets in the topic setting headwater.copy.origin. \
      `claim_offset` stores the last handled offset, so it needs the end offset minus 1.";
 
-/// `show` gets the plan before anything is changed.
+/// Restores a backup. `show` receives the plan before anything is changed.
 pub async fn restore(
     runtime: &Runtime,
     client: &Properties,

@@ -35,7 +35,7 @@ use self::layout::Layout;
 use crate::error::{Error, Result};
 use crate::inventory::Inventory;
 
-/// A broker or directory that is within this part of its share is even.
+/// A broker or log directory counts as balanced if its load is within this fraction of its target.
 const TOLERANCE: f64 = 0.05;
 /// Differences in bytes are measured against at least this much, so that a nearly empty cluster is balanced by counts alone.
 const MIN_BYTE_SCALE: f64 = 4.0 * 1024.0 * 1024.0;

@@ -10,7 +10,7 @@ const LONG_TRANSACTION_MS: i64 = 300_000;
 /// Clients commit every five seconds by default, so a shorter look cannot tell their pace.
 pub(super) const MIN_LAG_INTERVAL_MS: i64 = 10_000;
 const MIN_LAG_GROWTH: u64 = 100;
-/// Half of the default of `max.message.bytes`.
+/// The threshold for large records: half of the default `max.message.bytes`.
 const LARGE_RECORD_BYTES: u64 = 512 * 1024;
 const TINY_BATCH_BYTES: u64 = 1_024;
 /// Batches a second, below which their size does not matter.

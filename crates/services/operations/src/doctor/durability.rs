@@ -33,7 +33,7 @@ pub(super) fn unknown(facts: &Facts) -> Vec<Finding> {
     findings.collect()
 }
 
-/// While a node is down, [`nodes_down`] counts them.
+/// Reports leaderless partitions. While a node is down, [`nodes_down`] counts them instead.
 pub(super) fn leaderless_partitions(facts: &Facts) -> Vec<Finding> {
     let view = &facts.inventory.view;
     let names: Vec<_> =

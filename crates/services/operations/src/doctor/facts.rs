@@ -14,7 +14,7 @@ pub struct Facts {
     /// The bootstrap servers for the commands that findings suggest.
     pub(super) bootstrap_servers: String,
     pub(super) now_ms: i64,
-    /// The time between the two looks at offsets.
+    /// The time between the two measurements of offsets.
     pub(super) interval_ms: i64,
     pub(super) inventory: Inventory,
     pub(super) unknown: Vec<Unknown>,
@@ -71,7 +71,7 @@ pub(super) struct Group {
     pub topics: Vec<String>,
     /// The group's lag at the second measurement.
     pub lag: u64,
-    /// Between the two looks, in the partitions for which it has offsets.
+    /// The records produced between the two measurements, in the partitions for which the group has offsets.
     pub produced: u64,
     pub consumed: u64,
 }

@@ -28,7 +28,7 @@ pub struct Finding {
     pub evidence: String,
     /// The recommended fix.
     pub advice: String,
-    /// A shell command that does it, if the cluster can be changed to fix it.
+    /// A shell command that applies the advice, if a change to the cluster can fix the problem.
     pub command: Option<String>,
 }
 
