@@ -20,7 +20,7 @@ pub(crate) struct Failure {
     /// The HTTP status times 100, plus a detail.
     pub code: u32,
     pub message: String,
-    /// The error of the language, if it is one, for its position.
+    /// The underlying SQL error, if any, which has the position in the statement.
     pub cause: Option<Box<headwater_sql::Error>>,
 }
 

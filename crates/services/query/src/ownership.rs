@@ -7,7 +7,7 @@ use headwater_sql::{Change, Command};
 /// What authorization needs to know of a stream or table.
 #[derive(Clone, Default)]
 pub(crate) struct Ownership {
-    /// The user who created it. A replacement keeps the owner.
+    /// The user who created the stream or table. A replacement keeps the owner.
     pub user: String,
     /// The topics that its name was authorized to hide; `None` for any topic.
     pub may_hide: Option<Vec<String>>,

@@ -115,7 +115,7 @@ async fn write_limits(
     })
 }
 
-/// The library's settings that follow from the query.
+/// The streams library's settings for this query.
 fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimits) -> Properties {
     let mut settings = Properties::new();
     let mut set = |name: &str, value: &dyn ToString| _ = settings.insert(name.to_owned(), value.to_string());

@@ -85,7 +85,7 @@ impl Connection {
 
 pub(super) struct Lines {
     body: Body,
-    /// Received, and not yet searched for the end of a line.
+    /// Received bytes that have not been searched for a line end yet.
     piece: Bytes,
     line: Vec<u8>,
 }

@@ -65,7 +65,7 @@ struct Stop(Outcome, String);
 impl From<io::Error> for Stop {
     fn from(error: io::Error) -> Stop {
         match error.kind() {
-            // A reader such as `head` has what it wants.
+            // A broken pipe is not a failure: a reader such as `head` has read all it needs.
             io::ErrorKind::BrokenPipe => Stop(Outcome::Succeeded, String::new()),
             _ => Stop(Outcome::Failed, format!("Cannot write the output: {error}")),
         }

@@ -95,7 +95,7 @@ impl Execution<'_> {
                 command: serde_json::value::to_raw_value(&prepared.command)
                     .map_err(|error| Failure::statement(error.to_string()))?,
             };
-            // Every server has to be able to read it back.
+            // Every server must be able to deserialize the stored command.
             serde_json::from_str::<headwater_sql::Command>(entry.command.get()).map_err(|error| {
                 Failure::statement(format!("The statement's plan cannot be stored: {error}"))
             })?;

@@ -143,7 +143,7 @@ fn warning(message: impl Into<String>) -> Value {
 
 impl Execution<'_> {
     async fn plan(&self, state: &State, statement: &Statement) -> Result<Planned> {
-        // The planner's errors name columns and types.
+        // Authorization comes before planning, because the planner's errors reveal columns and types.
         for source in statement.relations().iter().filter_map(|name| state.catalog.source(&name.text)) {
             self.call.require(AclOperation::Describe, &source.topic).await?;
             self.require_unambiguous(state, source).await?;

@@ -140,7 +140,7 @@ impl Query {
             () = call.server.context.until_stopping() => return Err(Failure::unavailable("The server is stopping.")),
             () = ticket.cancel.cancelled() => match output.is_live() {
                 true => "Query Terminated",
-                // A part of the result must not pass for the whole.
+                // A terminated query fails, so that a partial result is not mistaken for a complete one.
                 false => return Err(Failure::statement("The query was terminated.")),
             },
         };
