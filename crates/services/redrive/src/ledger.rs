@@ -167,7 +167,7 @@ impl Ledger {
             as u64
     }
 
-    /// The change that adds these partitions and offsets.
+    /// The ledger update that marks these partitions and offsets as resent.
     pub fn update(&self, letters: impl Iterator<Item = (i32, i64)>) -> Update {
         let mut blocks = BTreeMap::new();
         for (partition, offset) in letters {

@@ -98,7 +98,7 @@ pub(crate) enum Identity {
     Other,
     /// The record at the source offset may not be the dead letter's original, for this reason.
     Doubtful(&'static str),
-    /// The letter has only the offset, and nothing contradicts it.
+    /// The dead letter identifies its original record only by offset, and nothing contradicts the match.
     Unverified,
 }
 
@@ -241,7 +241,7 @@ impl<'a> Letter<'a> {
         self.dialect?.number(self.record, "timestamp")
     }
 
-    /// The record as it was before it failed, as far as the letter has it.
+    /// The original record, as far as the dead letter preserves it.
     pub fn copy(&self) -> ConsumerRecord {
         let mut copy = self.record.clone();
         copy.timestamp = self.original_timestamp().unwrap_or(copy.timestamp);

@@ -9,7 +9,7 @@ use headwater_serdes::RegistryClient;
 use crate::Edit;
 use crate::letter::Letter;
 
-/// The default selects every letter that was not sent yet, and sends it unchanged.
+/// The options of a redrive. The default selects every dead letter that was not sent yet, and sends it unchanged.
 #[derive(Default)]
 pub struct Options {
     /// Selects only dead letters whose cause or message contains this text, ignoring case.
@@ -24,11 +24,11 @@ pub struct Options {
     pub filters: Vec<Filter>,
     /// Selects only dead letters before these offsets, by partition: [`crate::Report::end_offsets`] of a preview.
     pub end_offsets: Option<BTreeMap<i32, i64>>,
-    /// The run ends after selecting this many letters.
+    /// The redrive ends after selecting this many dead letters.
     pub max_letters: Option<u64>,
-    /// The topic for letters that name no source.
+    /// The target topic for dead letters that name no source topic.
     pub to: Option<String>,
-    /// All letters go to `to`, also those that name a source.
+    /// Whether all dead letters go to the topic `to`, even those that name a source topic.
     pub ignores_source: bool,
     /// How many earlier redrives of a record are tolerated. With 0, a record that has failed again is skipped.
     pub earlier_redrives: u32,

@@ -49,7 +49,7 @@ pub struct Report {
     pub end_offsets: BTreeMap<i32, i64>,
 }
 
-/// The letters with one cause from one source topic.
+/// The dead letters with one cause from one source topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Cause {
     /// The cause of the failure; empty if the dead letters name none.
@@ -80,12 +80,12 @@ pub enum SkipReason {
     MaybeSent,
 }
 
-/// The letters that are skipped for one reason.
+/// The dead letters that are skipped for one reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Skipped {
     pub reason: SkipReason,
     pub letters: u64,
-    /// The first of them, and what is wrong with it.
+    /// The position and error message of the first skipped dead letter.
     pub partition: i32,
     pub offset: i64,
     pub message: String,

@@ -10,7 +10,7 @@ use headwater_client::{Error, ErrorCode, ErrorKind, Result, Uuid};
 use crate::about;
 use crate::report::{NotSent, SkipReason};
 
-/// The cache starts again when letters have named this many topics.
+/// The topic cache is cleared when it has this many entries.
 const MAX_CACHED: usize = 10_000;
 /// The bits of `authorized_operations`.
 const READ: i32 = 1 << 3;
@@ -101,7 +101,7 @@ impl Topics {
             self.cache.insert(name.to_owned(), described);
         }
         let topic = self.cache[name].clone().map_err(|reason| skip(name, reason))?;
-        // `i32::MIN` means that the broker did not report them.
+        // `i32::MIN` means that the broker did not report the authorized operations.
         if topic.authorized_operations != i32::MIN && topic.authorized_operations & operation == 0 {
             let message = format!("Not authorized to {verb} the topic {name}.");
             return Err(NotSent::Skipped(SkipReason::NotAuthorized, message));
