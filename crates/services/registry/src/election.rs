@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 use crate::machine::{self, Identity, Leader, PROTOCOL, PROTOCOL_TYPE};
 
-/// Tells our members from those of other implementations.
+/// The client id, which distinguishes our group members from those of other registry implementations.
 pub(crate) const CLIENT_ID: &str = "headwater-registry";
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const IN_PROGRESS: &str = "an election is in progress";

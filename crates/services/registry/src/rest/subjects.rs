@@ -97,7 +97,7 @@ pub(super) async fn register(call: Call) -> Reply {
     match call.instance.compute(move || decide(&snapshot)).await? {
         Ok(decision) if decision.records.is_empty() => {
             let entry = call.readable_version(&state, &subject, Ok(decision.response)).await;
-            // Another error would confirm a guess of the schema.
+            // The same denial is returned, because a different error would let the caller confirm a guessed schema.
             respond(entry.map_err(|_| denial)?).await
         }
         _ => Err(denial),
