@@ -42,7 +42,7 @@ struct Readers {
 struct Target {
     prefix: Vec<u8>,
     codec: RecordCodec,
-    /// The record's own Avro schema, if it is another.
+    /// The record's own Avro schema, if it differs from the registered one.
     own: Option<RecordCodec>,
 }
 
