@@ -72,7 +72,7 @@ mod sealed {
         pub codec: RecordCodec,
         /// The names of the schema's direct imports.
         pub imports: Vec<String>,
-        /// All files that it imports, each before those that use it.
+        /// All files that the schema imports, in dependency order.
         pub files: Vec<ImportedFile>,
     }
 
