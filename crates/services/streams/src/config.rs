@@ -47,7 +47,7 @@ pub enum BadRecords {
 /// Is told of each record that [`BadRecords::Skip`] skips.
 pub(crate) type SkipListener = Arc<dyn Fn(&BadRecord) + Send + Sync>;
 
-/// Returns whether the application continues.
+/// A handler for a record that cannot be processed. It returns whether the application continues.
 pub(crate) type UnusableHandler = Arc<dyn Fn(&UnusableRecord) -> ControlFlow<()> + Send + Sync>;
 
 /// The user's functions for records that cannot be used.

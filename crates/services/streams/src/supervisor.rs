@@ -18,7 +18,7 @@ use crate::{global, heartbeat, housekeeping, thread};
 
 /// How long the start waits for the broker to create a missing sink topic.
 const AUTO_CREATE_TIMEOUT_MS: u32 = 10_000;
-/// The brokers' default, which is also the least that they allow by default.
+/// The brokers' default session timeout, which is also their default minimum.
 const DEFAULT_SESSION_TIMEOUT_MS: u64 = 45_000;
 
 /// An instance that has passed its checks and does not run yet.

@@ -248,7 +248,7 @@ impl Member {
         request.warmup_tasks = Some(task_ids(&owned, Role::Warmup));
         request.endpoint_information_epoch = self.endpoint_epoch;
         request.task_offsets = self.offsets.report(now_ms, self.phase == Phase::Joining, task_offsets);
-        // The response sets it, unless the thread asks for another heartbeat meanwhile.
+        // The response schedules the next heartbeat, unless the stream thread requests one meanwhile.
         self.due_ms = u64::MAX;
         self.heartbeat_sent_ms = now_ms;
         request

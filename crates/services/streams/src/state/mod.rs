@@ -63,7 +63,7 @@ struct Slot {
     store: Arc<CommittedStore>,
     /// `None` while no thread holds the store.
     status: Option<StoreStatus>,
-    /// When the cleanup first saw that no thread holds it.
+    /// When the cleanup first saw that no thread holds the store.
     unused_since_ms: Option<u64>,
 }
 

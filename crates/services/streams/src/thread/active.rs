@@ -27,7 +27,7 @@ use crate::state::{BufferedStore, StoreStatus};
 /// A task's turn ends after this time, or with this much output.
 pub(super) const TURN_TIME: Duration = Duration::from_millis(10);
 const TURN_OUTPUT_BYTES: usize = 1 << 20;
-/// The most records between two checks of these limits.
+/// The maximum number of records between two checks of a task's time and output limits.
 const MAX_STEP_RECORDS: usize = 256;
 /// An input that has buffered this much is not polled, however few records it holds.
 const BUFFERED_BYTES: usize = 1 << 20;
@@ -62,7 +62,7 @@ pub(super) struct ActiveTask {
     /// A task with state processes nothing before its first commit, so that it never has state without offsets.
     awaits_first_commit: bool,
     has_run: bool,
-    /// Found outside the topology, and not handled yet.
+    /// Unusable records that were found outside the topology and are not handled yet.
     unusable: Vec<UnusableRecord>,
     /// Processing is suspended until then, because a format could not get its schema.
     retry_at: Tick,
