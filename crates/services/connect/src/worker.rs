@@ -22,18 +22,18 @@ use crate::store::{self, Table, startup};
 
 /// The version that plugins report.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// How long the last statuses may take at a shutdown.
+/// How long writing the final statuses may take at shutdown.
 const LAST_ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 
 pub(crate) struct Worker {
     pub config: Arc<WorkerConfig>,
-    /// `HOST:PORT` of its REST API.
+    /// The worker id: `HOST:PORT` of its REST API.
     pub id: String,
     /// Of its REST API; empty if it has none.
     pub url: String,
     pub base: BaseConfig,
     pub admin: SharedAdmin,
-    /// For the producers and consumers of tasks, so that their load does not delay the worker's heartbeats.
+    /// A separate thread for the tasks' producers and consumers, so that their load does not delay the worker's heartbeats.
     pub task_thread: ClientThread,
     pub configs: ConfigStore,
     pub statuses: Table<Statuses>,
@@ -130,13 +130,13 @@ impl Worker {
         })
     }
 
-    /// The latest that this worker knows; UNASSIGNED if that is nothing.
+    /// The latest status of a connector or task that this worker knows; UNASSIGNED if it knows none.
     pub(crate) fn status(&self, subject: &Subject) -> Status {
         if let Some(live) = self.local.get(subject) {
             return live.snapshot(self);
         }
         let stored = self.statuses.read(|stored| stored.statuses.get(subject).cloned()).unwrap_or_default();
-        // A worker that was killed could not write this.
+        // A killed worker could not report its tasks as UNASSIGNED.
         let is_waiting =
             matches!(subject, Subject::Task(id) if self.assignment.borrow().waiting.contains(id));
         if is_waiting { Status { state: RunState::Unassigned, ..stored } } else { stored }

@@ -22,7 +22,8 @@ pub trait Connector: Send + Sync {
     /// The connector's own settings. The worker adds the common ones, and checks types and ranges before `validate`.
     fn config_def(&self) -> ConfigDef;
 
-    /// Whether it uses a setting that `config_def` does not have, such as one that it passes to a client. The worker warns of all others.
+    /// Whether the connector uses a setting that `config_def` lacks, such as one that it passes to a client. The worker warns of all
+    /// others.
     fn passes_on(&self, _setting: &str) -> bool {
         false
     }
@@ -66,7 +67,7 @@ pub trait Connector: Send + Sync {
     }
 }
 
-/// A row of the worker's table of connectors.
+/// A connector plugin that the worker can run.
 #[derive(Clone, Copy)]
 pub enum Plugin {
     /// From an external system into topics.
@@ -76,7 +77,7 @@ pub enum Plugin {
 }
 
 impl Plugin {
-    /// The part that both kinds have.
+    /// The interface that source and sink connectors share.
     #[must_use]
     pub fn connector(self) -> &'static dyn Connector {
         match self {

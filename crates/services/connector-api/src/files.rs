@@ -13,7 +13,7 @@ const SETTING: &str = "headwater.connect.allowed.paths";
 pub enum FileAccess {
     /// Every file of the process, as in Kafka Connect. For a worker that runs from Kafka's own worker file.
     Unrestricted,
-    /// Only files below some directories.
+    /// Connectors may access only files below the allowed directories.
     Restricted {
         /// A relative path is resolved against the first of these.
         allowed: Vec<PathBuf>,

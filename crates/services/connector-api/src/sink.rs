@@ -72,7 +72,7 @@ pub struct TopicInfo {
     pub name: String,
     /// Its id, which is new if it is recreated.
     pub id: String,
-    /// The number of its partitions.
+    /// The topic's partition count.
     pub partitions: i32,
 }
 
@@ -87,12 +87,12 @@ pub struct SinkRecord {
     pub offset: i64,
 }
 
-/// What would survive a crash of the worker and of the external system. Only that is committed.
+/// The records that would survive a crash of the worker and of the external system. Only their offsets are committed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Durable {
-    /// Every record that was put so far.
+    /// Every record that was put so far is durable.
     All,
-    /// Nothing more than was reported before.
+    /// No more records are durable than were reported before.
     Unchanged,
     /// In these partitions, the records before these offsets.
     Before(BTreeMap<Partition, i64>),
@@ -103,6 +103,6 @@ pub enum Durable {
 pub enum Flush {
     /// About once a second. A task that cuts large files may keep its buffers.
     Periodic,
-    /// Partitions are revoked, or the task stops.
+    /// The last flush before partitions are revoked or the task stops.
     Final,
 }

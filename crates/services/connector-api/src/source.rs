@@ -28,12 +28,12 @@ pub trait SourceConnector: Connector {
         false
     }
 
-    /// For a comparison of the tables with their topics. None if the connector does not support that.
+    /// Access to the source's tables, to compare them with their topics. `None` if the connector does not support that.
     fn tables(&self) -> Option<&dyn SourceTables> {
         None
     }
 
-    /// Whether its batches use [`Boundary::Continue`]. `transaction.boundary=connector` needs it.
+    /// Whether the source's batches use [`Boundary::Continue`], as `transaction.boundary=connector` requires.
     fn defines_transactions(&self, _properties: &Properties) -> bool {
         false
     }
@@ -151,7 +151,7 @@ pub struct SourceBatch {
     pub confirm: bool,
 }
 
-/// What follows a batch, for a worker with exactly-once support and `transaction.boundary=connector`.
+/// Whether the transaction ends after a batch, for a worker with exactly-once support and `transaction.boundary=connector`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Boundary {
     /// The transaction is complete.

@@ -40,7 +40,7 @@ pub trait SinkFixture {
     /// Valid settings of a connector that writes the records.
     fn properties(&self) -> Properties;
 
-    /// The record of an item.
+    /// Builds the test record with this id.
     fn record(&self, id: u64) -> Record;
 
     /// A record that can never be written, if there is such a thing.

@@ -43,7 +43,7 @@ pub trait SourceTables: Sync {
 pub struct CapturedTable {
     /// Its qualified name.
     pub name: String,
-    /// Why it cannot be compared.
+    /// Why the table cannot be compared with its topic.
     pub obstacle: Option<&'static str>,
     /// A read event whose columns are null or zero.
     pub blank: Record,
@@ -66,7 +66,7 @@ pub trait SinkTables: Send {
 /// What a record means for a table.
 #[derive(Clone, Debug)]
 pub enum Effect {
-    /// Nothing, as for a heartbeat.
+    /// The record changes no row, as with a heartbeat.
     None,
     /// It sets these columns, and leaves the others unchanged.
     Write(TableRow),

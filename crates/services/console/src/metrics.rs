@@ -32,7 +32,7 @@ pub(crate) struct NodeFigures {
     totals: [f64; 2],
     /// Bytes in and out per second since the scrape before.
     pub(crate) rates: Option<[f64; 2]>,
-    /// The median and the 99th percentile, if there were produce requests lately.
+    /// The median and 99th percentile of produce latency, if there were recent produce requests.
     pub(crate) produce_ms: [Option<f64>; 2],
 }
 

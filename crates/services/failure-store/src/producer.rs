@@ -14,7 +14,7 @@ use crate::{Error, SendError};
 
 const DEFAULT_MAX_BYTES: u64 = 1 << 30;
 const DEFAULT_SEND_TIMEOUT: Duration = Duration::from_secs(5);
-/// Leaves room for the default `linger.ms`.
+/// The minimum send timeout, which leaves room for the default `linger.ms`.
 const MIN_SEND_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// The settings of a [`DurableProducer`].
@@ -69,12 +69,12 @@ impl Builder {
     }
 }
 
-/// Where an accepted record is.
+/// Whether an accepted record was sent to Kafka or stored locally.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// In its topic.
+    /// The record was written to its topic.
     Sent(RecordMetadata),
-    /// In the store, from which it is sent later.
+    /// The record is in the failure store, from which it is sent later.
     Stored,
 }
 
@@ -162,7 +162,7 @@ impl DurableProducer {
 
     /// Stops sending and unlocks the file, for all clones. Stored records stay for the next start.
     pub async fn close(&self) {
-        // An error means that a clone has closed it.
+        // An error means that a clone has already closed the producer.
         let _ = self.0.direct.close().await;
         self.0.backlog.close().await;
     }

@@ -10,7 +10,7 @@ use rusqlite::{Connection, OptionalExtension as _, Params, params};
 
 use crate::Error;
 
-/// `HWFS`, in the file's header.
+/// The SQLite application id in the file's header: `HWFS` in ASCII.
 const APPLICATION_ID: i32 = 0x4857_4653;
 const VERSION: i32 = 1;
 /// `rejection` is null while a record waits. `AUTOINCREMENT` keeps the id of a rejected record from being used again.
@@ -23,7 +23,7 @@ const SCHEMA: &str = "
         record INTEGER NOT NULL REFERENCES records ON DELETE CASCADE, position INTEGER NOT NULL, name TEXT NOT NULL, value BLOB,
         PRIMARY KEY (record, position)) WITHOUT ROWID;";
 const COLUMNS: &str = "id, topic, partition, timestamp, key, value, bytes, rejection";
-/// About what a row needs beside its content.
+/// The approximate storage overhead of one SQLite row.
 const ROW_OVERHEAD_BYTES: usize = 32;
 /// The limits of one read. It returns at least one record.
 const MAX_READ_BYTES: u64 = 1 << 20;
@@ -40,14 +40,14 @@ pub(crate) struct Stored {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RejectedRecord {
-    /// The record.
+    /// The record that the cluster rejected.
     pub record: Record,
-    /// The cluster's reason.
+    /// Why the cluster rejected the record.
     pub reason: String,
     pub(crate) id: i64,
 }
 
-/// What the file holds.
+/// Totals of the records in the store's file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Totals {
     /// The waiting records of each topic that has any.
@@ -63,7 +63,7 @@ pub(crate) fn size(record: &Record) -> u64 {
     let len = |bytes: &Option<Vec<u8>>| bytes.as_ref().map_or(0, Vec::len);
     let headers: usize =
         record.headers.iter().map(|(name, value)| ROW_OVERHEAD_BYTES + name.len() + len(value)).sum();
-    // The topic is in the index too.
+    // The topic name counts twice, because the index stores it too.
     (ROW_OVERHEAD_BYTES + 2 * record.topic.len() + len(&record.key) + len(&record.value) + headers) as u64
 }
 

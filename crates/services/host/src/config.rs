@@ -66,7 +66,7 @@ pub fn is_setting(table: &[&Service], key: &str) -> bool {
     key.starts_with(PREFIX) || section.is_some_and(|(name, _)| table.iter().any(|row| row.name == name))
 }
 
-/// What the host is started with. It has secrets, and so no `Debug`.
+/// The host's startup options. They contain secrets, so the type has no `Debug`.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Options {
     /// The services to run; all if empty. A service that is named alone responds at the root.
@@ -84,7 +84,7 @@ impl Options {
         Self { client: properties([("bootstrap.servers", bootstrap_servers)]), ..Self::default() }
     }
 
-    /// The same with one more setting.
+    /// Returns these options with one more setting.
     #[must_use]
     pub fn set(mut self, key: &str, value: &str) -> Self {
         self.settings.insert(key.to_owned(), value.to_owned());
@@ -100,7 +100,7 @@ pub struct Config {
     pub(crate) services: Vec<(&'static Service, Settings)>,
     /// The service that was named alone.
     pub(crate) alone: Option<&'static Service>,
-    /// The configured address, or the default.
+    /// The listener's configured address, or the default.
     pub(crate) listener: HostPort,
     pub(crate) advertised: Option<HostPort>,
 }

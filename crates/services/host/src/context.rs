@@ -41,7 +41,7 @@ pub(crate) struct Common {
     /// Cancelled when the shutdown begins.
     pub(crate) stopping: CancellationToken,
     pub(crate) peers: Peers,
-    /// `None` if callers need not authenticate.
+    /// The authenticator; `None` if callers need not authenticate.
     pub(crate) authenticator: Option<Authenticator>,
     pub(crate) sessions: Sessions,
     pub(crate) relying_party: Option<RelyingParty>,
@@ -109,7 +109,7 @@ impl Context {
         &self.common.client_properties
     }
 
-    /// `http` or `https`.
+    /// The URL scheme of the host's listeners: `http` or `https`.
     #[must_use]
     pub fn scheme(&self) -> &'static str {
         self.common.scheme

@@ -35,13 +35,13 @@ pub(crate) fn create(directory: &Path) -> io::Result<()> {
 /// Deletes the services' state in their directory, and the directory if nothing else is in it.
 ///
 /// # Errors
-/// Those of the file system.
+/// A file system operation has failed.
 pub fn delete_state(directory: &Path) -> io::Result<()> {
     match fs::remove_dir_all(directory.join(STATE)) {
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
             Ok(())
         }
-        // This fails, as it should, if the user has files there.
+        // Removing the parent directory fails, as intended, if the user has files in it.
         outcome => outcome.map(|()| drop(fs::remove_dir(directory))),
     }
 }

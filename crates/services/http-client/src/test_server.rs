@@ -15,11 +15,11 @@ use tokio::task::{JoinHandle, JoinSet};
 /// A request that the server has received.
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// Such as `POST`.
+    /// The HTTP method, such as `POST`.
     pub method: String,
     /// The path and query as they were sent.
     pub target: String,
-    /// The headers.
+    /// The request headers.
     pub headers: HeaderMap,
     /// The body as text.
     pub body: String,
@@ -62,7 +62,7 @@ impl Reply {
     }
 }
 
-/// Serves until it is dropped. The handler and the test share a state.
+/// An HTTP server for tests, which runs until it is dropped. The handler and the test share a state.
 pub struct TestServer<S> {
     url: String,
     state: Arc<Mutex<S>>,
@@ -90,7 +90,7 @@ impl<S: Send + 'static> TestServer<S> {
         Self { url, state, acceptor }
     }
 
-    /// Such as `http://127.0.0.1:4711`.
+    /// The server's URL, such as `http://127.0.0.1:4711`.
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url

@@ -47,7 +47,7 @@ pub(crate) fn registry_access(
     }
 }
 
-/// The host of one statement or query.
+/// The environment that the SQL engine uses for one statement or query.
 pub(crate) struct QueryHost {
     server: Arc<Server>,
     pub diagnostics: Mutex<Diagnostics>,
@@ -227,7 +227,7 @@ impl Host for QueryHost {
     }
 }
 
-/// With the caller's credentials. The planner runs in `block_in_place`, where the runtime can be waited for.
+/// Topic lookups with the caller's credentials. The planner runs in `block_in_place`, so it may block on the runtime.
 impl Topics for Call {
     fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, String> {
         match Handle::current().block_on(async { self.caller.clients().admin()?.describe_topic(topic).await })

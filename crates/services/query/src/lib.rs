@@ -40,7 +40,7 @@ mod unusable;
 use headwater_host::Service;
 use headwater_host::platform::sql as api;
 
-/// The service's row.
+/// The definition of the SQL service.
 pub static SQL: Service = Service {
     usual_port: Some(8088),
     url_variable: Some("KSQL_URL"),
@@ -59,7 +59,7 @@ pub static SQL: Service = Service {
         "/healthcheck",
     ],
     ..Service::new("sql", "/sql", |context| {
-        // Statements are recorded one by one.
+        // Each statement is audited separately, so the HTTP requests are not.
         context.exempt_from_audit(|_, _| true);
         rest::router(server::Server::start(context))
     })

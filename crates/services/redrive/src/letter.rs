@@ -39,7 +39,7 @@ struct Dialect {
 }
 
 const DIALECTS: &[Dialect] = &[
-    // `DeadLetterPublishingRecoverer`.
+    // The headers that Spring Kafka's `DeadLetterPublishingRecoverer` writes.
     Dialect {
         writer: Writer::Spring,
         origin: "kafka_dlt-original-",
@@ -51,7 +51,7 @@ const DIALECTS: &[Dialect] = &[
         messages: &["kafka_dlt-exception-message", "kafka_dlt-key-exception-message"],
         added: &["kafka_dlt-", "kafka_deliveryAttempt", "springDeserializerException"],
     },
-    // `@RetryableTopic`.
+    // The headers that Spring Kafka's `@RetryableTopic` writes.
     Dialect {
         writer: Writer::Spring,
         origin: "kafka_original-",
@@ -96,9 +96,9 @@ const DIALECTS: &[Dialect] = &[
 pub(crate) enum Identity {
     Same,
     Other,
-    /// It may be another one, for this reason.
+    /// The record at the source offset may not be the dead letter's original, for this reason.
     Doubtful(&'static str),
-    /// The letter has only the offset, and nothing contradicts it.
+    /// The dead letter identifies its original record only by offset, and nothing contradicts the match.
     Unverified,
 }
 
@@ -111,7 +111,7 @@ pub(crate) struct Letter<'a> {
     pub topic: Option<&'a str>,
     pub partition: Option<i32>,
     pub offset: Option<i64>,
-    /// What letters are grouped by: usually the type of the error.
+    /// The cause by which dead letters are grouped: usually the type of the error.
     pub cause: String,
     pub message: String,
 }
@@ -184,7 +184,7 @@ impl<'a> Letter<'a> {
         self.dialect.map(|dialect| dialect.writer)
     }
 
-    /// Whether it has the key and the value of the record that failed.
+    /// Whether the dead letter has the key and value of the record that failed.
     pub fn has_copy(&self) -> bool {
         self.dialect.is_none() || self.record.key.is_some() || self.record.value.is_some()
     }
@@ -210,7 +210,7 @@ impl<'a> Letter<'a> {
             (Writer::Spring, _) => {
                 self.original_timestamp().map_or(Identity::Unverified, |it| same_if(it == source.timestamp))
             }
-            // These letters have the timestamp of their record.
+            // Dead letters of Connect and Streams keep the original record's timestamp.
             (Writer::Connect | Writer::Streams, _)
                 if has_same_content || source.timestamp == self.record.timestamp =>
             {
@@ -241,7 +241,7 @@ impl<'a> Letter<'a> {
         self.dialect?.number(self.record, "timestamp")
     }
 
-    /// The record as it was before it failed, as far as the letter has it.
+    /// The original record, as far as the dead letter preserves it.
     pub fn copy(&self) -> ConsumerRecord {
         let mut copy = self.record.clone();
         copy.timestamp = self.original_timestamp().unwrap_or(copy.timestamp);

@@ -9,26 +9,26 @@ use headwater_serdes::RegistryClient;
 use crate::Edit;
 use crate::letter::Letter;
 
-/// The default selects every letter that was not sent yet, and sends it unchanged.
+/// The options of a redrive. The default selects every dead letter that was not sent yet, and sends it unchanged.
 #[derive(Default)]
 pub struct Options {
-    /// Only letters whose cause or message contains this text, in any case.
+    /// Selects only dead letters whose cause or message contains this text, ignoring case.
     pub cause: Option<String>,
-    /// Only letters from this source topic.
+    /// Selects only dead letters from this source topic.
     pub source: Option<String>,
-    /// Only letters with this timestamp or a later one.
+    /// Selects only dead letters with this timestamp or a later one.
     pub since_ms: Option<i64>,
-    /// Only letters with an earlier timestamp.
+    /// Selects only dead letters before this timestamp.
     pub until_ms: Option<i64>,
     /// All must match. They see the record's key and value, and the letter's headers, partition, offset and timestamp.
     pub filters: Vec<Filter>,
-    /// Only letters before these offsets, by partition: [`crate::Report::end_offsets`] of a preview.
+    /// Selects only dead letters before these offsets, by partition: [`crate::Report::end_offsets`] of a preview.
     pub end_offsets: Option<BTreeMap<i32, i64>>,
-    /// The run ends after selecting this many letters.
+    /// The redrive ends after selecting this many dead letters.
     pub max_letters: Option<u64>,
-    /// The topic for letters that name no source.
+    /// The target topic for dead letters that name no source topic.
     pub to: Option<String>,
-    /// All letters go to `to`, also those that name a source.
+    /// Whether all dead letters go to the topic `to`, even those that name a source topic.
     pub ignores_source: bool,
     /// How many earlier redrives of a record are tolerated. With 0, a record that has failed again is skipped.
     pub earlier_redrives: u32,
@@ -36,11 +36,11 @@ pub struct Options {
     pub trusts_offsets: bool,
     /// Letters are also sent if it is unknown whether they were sent before their topic was restored.
     pub allows_duplicates: bool,
-    /// Applied in order.
+    /// The edits that are applied, in order, to each record before it is resent.
     pub edits: Vec<Edit>,
     /// Records keep their original timestamp instead of getting the current time.
     pub keeps_timestamps: bool,
-    /// The most records in a second.
+    /// The maximum number of records sent per second.
     pub rate: Option<NonZeroU32>,
     /// With a registry, filters and edits see keys and values that name a schema as JSON.
     pub registry: Option<RegistryClient>,

@@ -12,7 +12,7 @@ const MAX_CAUSES: usize = 200;
 const OTHER_CAUSES: &str = "(other causes)";
 const MAX_TEXT_BYTES: usize = 300;
 
-/// How far a run is.
+/// The progress of a redrive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     /// The offsets that were read, of `total_offsets`.
@@ -22,16 +22,16 @@ pub struct Progress {
     pub sent: u64,
 }
 
-/// The result of a preview or an execution.
+/// The result of a redrive or its preview.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Report {
-    /// Letters that an earlier run has sent.
+    /// The number of dead letters that an earlier redrive has sent.
     pub already_sent: u64,
-    /// Letters that the filters leave out.
+    /// The number of dead letters that the filters exclude.
     pub filtered_out: u64,
-    /// Letters that an execution sends.
+    /// The number of dead letters selected for sending.
     pub selected: u64,
-    /// Letters that this run has sent.
+    /// The number of dead letters that this redrive has sent.
     pub sent: u64,
     /// The selected and the skipped letters, the largest row first.
     pub causes: Vec<Cause>,
@@ -49,13 +49,13 @@ pub struct Report {
     pub end_offsets: BTreeMap<i32, i64>,
 }
 
-/// The letters with one cause from one source topic.
+/// The dead letters with one cause from one source topic.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Cause {
-    /// Empty if the letters name none.
+    /// The cause of the failure; empty if the dead letters name none.
     pub cause: String,
     pub source: Option<String>,
-    /// That of the first letter.
+    /// The error message of the first dead letter with this cause.
     pub message: String,
     pub letters: u64,
     pub oldest_ms: i64,
@@ -80,12 +80,12 @@ pub enum SkipReason {
     MaybeSent,
 }
 
-/// The letters that are skipped for one reason.
+/// The dead letters that are skipped for one reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Skipped {
     pub reason: SkipReason,
     pub letters: u64,
-    /// The first of them, and what is wrong with it.
+    /// The position and error message of the first skipped dead letter.
     pub partition: i32,
     pub offset: i64,
     pub message: String,
@@ -96,7 +96,7 @@ pub struct Skipped {
 pub struct Target {
     pub topic: String,
     pub records: u64,
-    /// `None` if the topic's settings may not be read.
+    /// Whether the topic is compacted; `None` if its settings may not be read.
     pub is_compacted: Option<bool>,
 }
 
@@ -106,7 +106,7 @@ pub struct EditExample {
     pub after: String,
 }
 
-/// Why the work on a letter ends.
+/// Why a dead letter is not resent.
 #[derive(Debug)]
 pub(crate) enum NotSent {
     FilteredOut,
@@ -127,7 +127,7 @@ pub(crate) fn shortened(text: &str) -> String {
 }
 
 impl Report {
-    /// What a user should know about the selected letters, as sentences.
+    /// Warnings about the selected dead letters, as sentences.
     pub fn warnings(&self) -> Vec<String> {
         let counts = [
             (
@@ -146,7 +146,7 @@ impl Report {
             .collect()
     }
 
-    /// One JSON object.
+    /// The report as one JSON object.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("all keys are strings or numbers")
     }

@@ -40,7 +40,7 @@ const SETTINGS: &[Definition] = &[
     int("max.consumer.instances", is("256")).at_least(0.0).doc("The most consumer instances on one server."),
 ];
 
-/// The service's row.
+/// The definition of the REST proxy service.
 pub static REST_PROXY: Service = Service {
     usual_port: Some(8082),
     is_usual_port_optional: true,
@@ -59,7 +59,7 @@ pub static REST_PROXY: Service = Service {
 };
 
 fn start(context: Context) -> Router {
-    // Everything else produces or consumes.
+    // Only v3 admin requests are audited; all others produce or consume.
     context.exempt_from_audit(|method, path| {
         !path.starts_with("/v3/") || method == Method::POST && path.contains("/records")
     });

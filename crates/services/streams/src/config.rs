@@ -47,7 +47,7 @@ pub enum BadRecords {
 /// Is told of each record that [`BadRecords::Skip`] skips.
 pub(crate) type SkipListener = Arc<dyn Fn(&BadRecord) + Send + Sync>;
 
-/// Returns whether the application continues.
+/// A handler for a record that cannot be processed. It returns whether the application continues.
 pub(crate) type UnusableHandler = Arc<dyn Fn(&UnusableRecord) -> ControlFlow<()> + Send + Sync>;
 
 /// The user's functions for records that cannot be used.
@@ -60,7 +60,7 @@ pub(crate) struct Listeners {
 /// How the clients reach the cluster.
 #[derive(Clone)]
 pub(crate) enum Connection {
-    /// By the properties, optionally with a login given as a value.
+    /// Connects as the properties specify, optionally with credentials given separately.
     Properties(Option<Credentials>),
     Base(Box<BaseConfig>),
 }
@@ -68,9 +68,9 @@ pub(crate) enum Connection {
 pub(crate) struct Config {
     pub(crate) exactly_once: bool,
     pub(crate) threads: usize,
-    /// `None` if the instance has its own threads.
+    /// The instance's place in a shared thread pool; `None` if it has its own threads.
     pub(crate) placement: Option<Placement>,
-    /// `None` keeps all stores in memory.
+    /// The state directory; `None` keeps all stores in memory.
     pub(crate) state_dir: Option<PathBuf>,
     pub(crate) commit_interval: Duration,
     pub(crate) cache_bytes: usize,

@@ -97,7 +97,7 @@ impl History {
         Ok(())
     }
 
-    /// A measured group with what the samples add.
+    /// Summarizes a group from its current lag and its sampled history.
     pub(crate) fn summarize(&self, group: &GroupState) -> (GroupSummary, Vec<GroupPartition>) {
         let (now, sparkline) = (now_ms(), self.sparkline((Scope::Group, &group.id), "lag"));
         let recent = lock(&self.recent);

@@ -125,7 +125,7 @@ pub(crate) struct Entry {
     pub(crate) timestamp: i64,
     pub(crate) is_marker: bool,
     pub(crate) transaction: Option<TransactionOutcome>,
-    /// Where its key, value and headers begin, counted from the first byte that the chunk ever had.
+    /// Where the record's key, value and headers begin, counted from the first byte ever stored in the chunk.
     start: usize,
     key: Option<u32>,
     value: Option<u32>,
@@ -133,7 +133,7 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// Whether a `read_committed` consumer gets it.
+    /// Whether a `read_committed` consumer receives this record.
     pub(crate) fn is_committed(&self) -> bool {
         !self.is_marker && matches!(self.transaction, None | Some(TransactionOutcome::Committed))
     }

@@ -50,7 +50,7 @@ struct LineHeader {
     value_checksum: Option<String>,
 }
 
-/// The bytes that a member of a line stands for.
+/// Decodes a JSON field of a downloaded line back to the record's bytes.
 fn bytes_of(json: &RawValue) -> Option<Vec<u8>> {
     let text =
         serde_json::from_str::<Option<String>>(json.get()).unwrap_or_else(|_| Some(json.get().to_owned()));

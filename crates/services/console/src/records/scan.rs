@@ -31,7 +31,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_millis(250);
 /// The most keys that a scan for the latest values remembers, at 8 bytes each.
 const MAX_KEYS: usize = 3_000_000;
 
-/// Which records become rows.
+/// The criteria for the records that a scan returns.
 #[derive(Clone)]
 pub(crate) struct Selection {
     pub(crate) filter: Arc<Filter>,
@@ -78,7 +78,7 @@ struct Reader {
     /// Where the caller's cursor was. A scan for the latest values starts earlier, to learn the keys that have newer records.
     cursor: i64,
     chunk: Chunk,
-    /// `None` while it is in `loading`, and after a failure.
+    /// The partition's loader; `None` while it runs in `loading`, and after a failure.
     loader: Option<Loader>,
     loading: JoinSet<(Loader, Result<Chunk>)>,
 }
@@ -88,7 +88,7 @@ pub(crate) struct Scan<'a> {
     selection: Selection,
     decoder: &'a mut Decoder,
     readers: Vec<Reader>,
-    /// The readers that have an entry, by its rank.
+    /// The merge heap: the partition readers that have a next record, ordered by that record's rank.
     heads: BinaryHeap<(i64, usize)>,
     keys: HashSet<u64>,
     hasher: RandomState,
@@ -137,7 +137,7 @@ impl<'a> Scan<'a> {
         }
     }
 
-    /// Blocks, so it has to run on a blocking thread of the runtime.
+    /// Runs the scan. This blocks, so it needs a blocking thread of the runtime.
     pub(crate) fn run(&mut self, limits: Limits, sink: Sink<'_>) -> Result<EndReason> {
         if self.load_first_chunks(sink)?.is_break() {
             return Ok(EndReason::Limit);
@@ -210,7 +210,7 @@ impl<'a> Scan<'a> {
         Ok(())
     }
 
-    /// Puts a reader back among the heads, with its next chunk if it needs one.
+    /// Returns a partition reader to the merge heap, after loading its next chunk if needed.
     fn advance(&mut self, index: usize, sink: Sink<'_>) -> Result<ControlFlow<()>> {
         let reader = &mut self.readers[index];
         if !reader.chunk.entries.is_empty() {

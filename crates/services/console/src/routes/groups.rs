@@ -20,7 +20,7 @@ use crate::history::Scope;
 use crate::kafka::{all, partition, partitions_of};
 use crate::lag::{self, GroupState};
 
-/// Furthest behind first.
+/// Summaries of the groups, the most lagging first.
 pub(super) async fn summaries(call: &Call, mut groups: Vec<GroupState>) -> Result<Vec<TopicGroup>> {
     call.console.next_records.measure(&call.kafka, &mut groups).await?;
     let summarize = |group| call.console.history.summarize(group);
@@ -215,7 +215,7 @@ pub(super) async fn set_offsets(
         }
         offsets.insert(key, new.map(|new| new.0));
     }
-    // A broker cannot tell this from a consumer's commit.
+    // The console audits the offset reset, because a broker cannot distinguish it from a consumer's commit.
     let targets =
         offsets.iter().map(|(key, new)| format!("{}-{}={}", key.topic, key.partition.0, new.unwrap_or(-1)));
     let detail = Vec::from_iter(targets).join(", ");
@@ -229,7 +229,7 @@ pub(super) async fn set_offsets(
     }))
 }
 
-/// `None` deletes an offset, which undoes the first reset of a partition.
+/// Writes a group's offsets. `None` deletes the committed offset, which undoes a reset of a partition that had none.
 async fn write_offsets(
     call: &Call,
     group: &GroupState,

@@ -297,7 +297,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
     }))
 }
 
-/// `None` unless the first series has grown over a long enough time.
+/// The daily growth of the chart's first series; `None` unless it has grown over a long enough time.
 fn growth_per_day(chart: &Chart) -> Option<f64> {
     let mut points = chart
         .times

@@ -8,10 +8,10 @@ use crate::http::guards::is_loopback;
 
 const PREFIX: &str = "headwater.services.oidc.";
 
-/// It has a secret, and so no `Debug`.
+/// The OIDC client registration. It contains a secret, so it has no `Debug`.
 pub(crate) struct Registration {
     pub(super) issuer: String,
-    /// Without a slash at the end. Redirects are built from it, never from a request's `Host`.
+    /// The console's URL, without a trailing slash. Redirects are built from it, never from a request's `Host`.
     pub(super) console_url: String,
     pub(super) console_host: String,
     pub(super) client_id: String,

@@ -23,7 +23,7 @@ use crate::listener::Listeners;
 const MIN_BACKOFF: Duration = Duration::from_millis(100);
 /// The longest pause. After a child that ran for this long, the back-off begins anew.
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
-/// What the child gets beyond its own shutdown timeout before it is killed.
+/// The time that the child process gets beyond its own shutdown timeout before it is killed.
 const EXIT_GRACE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
@@ -149,7 +149,7 @@ impl Worker {
             tracing::debug!(%error, "cannot pass the options to the services' process");
         }
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
-        // If this fails, so does `wait` below.
+        // An error of `waitid` can be ignored, because the later `wait` then fails too.
         let _ = retry_on_intr(|| waitid(WaitId::Pid(Pid::from_child(&child)), options));
         self.shared.state().child = None;
         self.shared.changed.notify_all();

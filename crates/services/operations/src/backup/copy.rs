@@ -16,7 +16,7 @@ use crate::Observer;
 use crate::error::{Error, Result};
 use crate::partition_log::{Fetched, FetchedBatch, PartitionLog, truncated};
 
-/// It bounds the memory and the open files.
+/// The number of partitions that are copied concurrently, which bounds memory and open files.
 const PARTITIONS_AT_ONCE: usize = 16;
 const SAVE_INTERVAL_MS: u64 = 5_000;
 
@@ -40,7 +40,7 @@ impl Job {
 }
 
 impl Run<'_> {
-    /// Copies the records that are committed in the cut.
+    /// Copies the records that are committed at the backup's consistency point.
     pub(super) async fn copy(&mut self, cut: &Cut, observer: &mut dyn Observer) -> Result<()> {
         let mut jobs = Vec::new();
         let mut tails = Vec::new();

@@ -19,9 +19,9 @@ use crate::error::{Error, Result};
 
 const MANIFEST: &str = "manifest.json";
 const PROGRESS: &str = "progress.json";
-/// It also marks the directory as a backup's before the first manifest exists.
+/// The lock file, which also identifies a backup directory before the first manifest exists.
 const LOCK: &str = "backup.lock";
-/// A backup has every record, whatever the ACLs say.
+/// Only the owner may read a backup, because it has every record regardless of ACLs.
 const PRIVATE: u32 = 0o700;
 const SYNCS_AT_ONCE: usize = 8;
 const READ_BYTES: usize = 256 * 1024;
@@ -29,14 +29,14 @@ const READ_BYTES: usize = 256 * 1024;
 #[derive(Serialize, Deserialize)]
 struct Envelope {
     format: u32,
-    /// Of the text of `backup`.
+    /// The SHA-256 of the JSON text in `backup`.
     sha256: String,
     backup: Box<RawValue>,
 }
 
 pub(super) struct BackupDirectory {
     root: PathBuf,
-    /// Held by a run that writes.
+    /// The directory lock, held while a backup is written.
     _lock: Option<File>,
     /// They must succeed before a manifest names their files.
     syncs: RefCell<VecDeque<JoinHandle<Result<()>>>>,
@@ -80,7 +80,7 @@ impl BackupDirectory {
         })
     }
 
-    /// What the next run continues from.
+    /// The manifest from which the next backup run continues.
     pub(super) fn latest(&self) -> Result<Option<Manifest>> {
         self.read(PROGRESS)?.map_or_else(|| self.read(MANIFEST), |progress| Ok(Some(progress)))
     }

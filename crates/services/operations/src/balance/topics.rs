@@ -27,14 +27,14 @@ pub(super) fn spread(layout: &mut Layout<'_>) -> bool {
 
 struct TopicSpread<'a> {
     topic: &'a str,
-    /// Of the topic, on each broker that takes part.
+    /// The topic's size on each broker that takes part in balancing.
     bytes: BTreeMap<i32, u64>,
     /// Pairs of brokers between which no replica of the topic can move.
     blocked: BTreeSet<(i32, i32)>,
 }
 
 impl TopicSpread<'_> {
-    /// From the broker with the most replicas of the topic to the one with the fewest. The total load decides between equals.
+    /// Picks a move from the broker with the most replicas of the topic to the one with the fewest. The total load breaks ties.
     fn next_move(&mut self, layout: &Layout<'_>) -> Option<(i32, i32, Replica)> {
         let mut order: Vec<_> =
             self.bytes.keys().map(|id| (layout.topic_count(self.topic, *id), *id)).collect();

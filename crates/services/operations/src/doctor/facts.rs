@@ -11,23 +11,23 @@ use crate::inventory::{Inventory, TopicSettings};
 
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
-    /// For the commands in findings.
+    /// The bootstrap servers for the commands that findings suggest.
     pub(super) bootstrap_servers: String,
     pub(super) now_ms: i64,
-    /// The time between the two looks at offsets.
+    /// The time between the two measurements of offsets.
     pub(super) interval_ms: i64,
     pub(super) inventory: Inventory,
     pub(super) unknown: Vec<Unknown>,
     pub(super) settings: BTreeMap<String, TopicSettings>,
-    /// Of the partitions that have a leader.
+    /// The logs of the partitions that have a leader.
     pub(super) logs: BTreeMap<TopicPartition, Log>,
-    /// By topic.
+    /// The record sample of each topic.
     pub(super) samples: BTreeMap<String, Sample>,
     pub(super) groups: Vec<Group>,
     pub(super) share_groups: Vec<ShareGroup>,
     pub(super) transactions: Vec<OpenTransaction>,
     pub(super) certificates: Vec<Certificate>,
-    /// `None` without an authorizer.
+    /// The cluster's ACL information; `None` without an authorizer.
     pub(super) access: Option<Access>,
 }
 
@@ -43,11 +43,11 @@ pub(super) struct Access {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Log {
     pub bytes: u64,
-    /// Between its start and end offsets.
+    /// The number of offsets between the log's start and end.
     pub records: u64,
-    /// Those written between the two looks.
+    /// The number of records written between the two measurements.
     pub new_records: u64,
-    /// The average of the last day.
+    /// The write rate, averaged over the last day.
     pub records_per_day: f64,
 }
 
@@ -69,9 +69,9 @@ pub(super) struct Group {
     pub idle_members: usize,
     /// The topics that are assigned to its members.
     pub topics: Vec<String>,
-    /// At the second look.
+    /// The group's lag at the second measurement.
     pub lag: u64,
-    /// Between the two looks, in the partitions for which it has offsets.
+    /// The records produced between the two measurements, in the partitions for which the group has offsets.
     pub produced: u64,
     pub consumed: u64,
 }
@@ -79,12 +79,12 @@ pub(super) struct Group {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ShareGroup {
     pub id: String,
-    /// `None` if the group could not be described.
+    /// The number of members; `None` if the group could not be described.
     pub members: Option<usize>,
     pub dead_letter_topic: Option<String>,
-    /// Its records can wait for a delivery time, and count as lag meanwhile.
+    /// Whether the share group's records can wait for a delivery time. They count as lag meanwhile.
     pub has_delivery_times: bool,
-    /// At the first and at the second look.
+    /// Each share-partition's start offset and lag at the first and second measurement.
     pub progress: BTreeMap<TopicPartition, [ShareProgress; 2]>,
 }
 
@@ -99,9 +99,9 @@ pub(super) struct OpenTransaction {
     pub partition: TopicPartition,
     pub first_offset: i64,
     pub producer_id: i64,
-    /// When it began if its coordinator knows it, otherwise the timestamp of its last record.
+    /// The transaction's start time if its coordinator knows it, otherwise the timestamp of its last record.
     pub since_ms: i64,
-    /// `None` if no coordinator knows it, so that no timeout will end it.
+    /// `None` if no coordinator knows the transaction, in which case no timeout will end it.
     pub transactional_id: Option<String>,
 }
 

@@ -41,7 +41,7 @@ use crate::exact::PartitionLog;
 /// How often topics, settings and groups are read.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 const IDLE_INTERVAL: Duration = Duration::from_millis(200);
-/// It bounds the memory: each has one Fetch response and its copy.
+/// The number of partitions mirrored concurrently. It bounds memory: each holds one Fetch response and its copy.
 const PARTITIONS_AT_ONCE: usize = 16;
 const COPY_AGAIN: &str = "To copy the topic again, delete it in the target.";
 
@@ -50,7 +50,7 @@ pub struct MirrorOptions<'a> {
     pub has_group: &'a dyn Fn(&str) -> bool,
     /// The user has named topics, so only the ACLs of those topics and their groups are copied, and no quotas.
     pub is_partial: bool,
-    /// Of new copies; `None` is the target's default.
+    /// The replication factor of new mirror topics; `None` is the target cluster's default.
     pub replication_factor: Option<i16>,
 }
 
@@ -60,7 +60,7 @@ pub struct MirrorOptions<'a> {
 pub struct MirrorStatus {
     pub topics: usize,
     pub partitions: usize,
-    /// The offsets that the source has.
+    /// The number of offsets in the source partitions.
     pub total: i64,
     /// The offsets that the target has not committed yet.
     pub lag: i64,
@@ -72,7 +72,7 @@ pub struct MirrorStatus {
     pub failures: BTreeSet<String>,
     /// Errors that are retried.
     pub outages: BTreeSet<String>,
-    /// What differs or is left out.
+    /// Notes on what differs between the clusters or is not mirrored.
     pub notes: BTreeSet<String>,
     /// Every partition has caught up or is stopped.
     #[serde(skip)]
@@ -103,7 +103,7 @@ pub struct Mirror<'a> {
     schemas: Option<SchemaMerge>,
     /// Since the last refresh of the topics.
     notes: BTreeSet<String>,
-    /// Since the offsets were last listed.
+    /// The retriable errors since the offsets were last listed.
     outages: BTreeSet<String>,
 }
 

@@ -15,7 +15,7 @@ use crate::properties::{self, OFFSET_RESET, Properties, STREAMS};
 use crate::server::Server;
 use crate::unusable::{Policy, dead_letter_topic};
 
-/// Within the host's limit for a shutdown.
+/// The time to close a query, which must fit within the host's shutdown timeout.
 const CLOSE_TIMEOUT_MS: u64 = 8_000;
 /// `max.message.bytes` of internal topics, whose records can have a joined row and the source record for a dead letter.
 const INTERNAL_TOPIC_BYTES: usize = 8 << 20;
@@ -114,7 +114,7 @@ async fn write_limits(
     })
 }
 
-/// The library's settings that follow from the query.
+/// The streams library's settings for this query.
 fn settings(query: &PersistentQuery, properties: &Properties, limits: WriteLimits) -> Properties {
     let mut settings = Properties::new();
     let mut set = |name: &str, value: &dyn ToString| _ = settings.insert(name.to_owned(), value.to_string());
@@ -169,7 +169,7 @@ pub(super) async fn start(
         .set("processing.guarantee", guarantee(server, query))
         .set("application.server", context.advertised_address())
         .state_dir(context.state_directory().await.map_err(QueryError::temporary)?)
-        // Only the topic for which its creator was authorized.
+        // Dead letters go only to the topic for which the query's creator was authorized.
         .bad_records(
             dead_letter_topic(&query.properties)
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),

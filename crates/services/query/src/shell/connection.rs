@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::{Outcome, Shell, Stop};
 use crate::api::Names;
 
-/// Until the headers of a response.
+/// How long to wait for the headers of a response.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const MAX_DOCUMENT_BYTES: usize = 64 << 20;
 
@@ -85,7 +85,7 @@ impl Connection {
 
 pub(super) struct Lines {
     body: Body,
-    /// Received, and not yet searched for the end of a line.
+    /// Received bytes that have not been searched for a line end yet.
     piece: Bytes,
     line: Vec<u8>,
 }

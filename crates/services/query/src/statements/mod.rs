@@ -27,13 +27,13 @@ use crate::transient::{Query, Survey};
 /// The most variables of one session.
 const MAX_VARIABLES: usize = 1_000;
 
-/// What SET and DEFINE change, until the end of the request.
+/// The properties and variables that SET and DEFINE change, until the end of the request.
 #[derive(Default)]
 pub(crate) struct Session {
     pub properties: Properties,
-    /// By their names in lower case.
+    /// The session's variables, by lower-case name.
     pub variables: BTreeMap<String, String>,
-    /// For the response of the next statement that has one.
+    /// Warnings to attach to the next statement that has a response.
     warnings: Vec<String>,
 }
 
@@ -65,7 +65,7 @@ impl Session {
     }
 }
 
-/// The statements that a resource takes.
+/// The kinds of statements that a REST endpoint accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Accepted {
     Queries,
@@ -80,7 +80,7 @@ pub(crate) enum Executed {
     Query(Box<Query>),
 }
 
-/// A statement with all that it runs in.
+/// A statement with its execution context.
 struct Execution<'a> {
     call: &'a Call,
     text: &'a str,
@@ -143,7 +143,7 @@ fn warning(message: impl Into<String>) -> Value {
 
 impl Execution<'_> {
     async fn plan(&self, state: &State, statement: &Statement) -> Result<Planned> {
-        // The planner's errors name columns and types.
+        // Authorization comes before planning, because the planner's errors reveal columns and types.
         for source in statement.relations().iter().filter_map(|name| state.catalog.source(&name.text)) {
             self.call.require(AclOperation::Describe, &source.topic).await?;
             self.require_unambiguous(state, source).await?;

@@ -35,7 +35,7 @@ fn acl_names(subject: &Subject) -> impl Iterator<Item = &str> {
     topic_of(subject).into_iter().chain(subject.topic().is_none().then(|| subject.unqualified()))
 }
 
-/// Reading.
+/// Authorization of reads.
 impl Call {
     pub(super) async fn require_read(&self, subject: &Subject) -> Result<(), Failure> {
         if topic_of(subject).is_none() {
@@ -129,7 +129,7 @@ impl Call {
     }
 }
 
-/// Changing.
+/// Authorization of changes.
 impl Call {
     pub(super) async fn require_change(&self, change: Change, scope: &Subject) -> Result<(), Failure> {
         if scope.is_context() {
@@ -153,7 +153,8 @@ impl Call {
         self.require_change(change, &subject).await.map(|()| subject)
     }
 
-    /// For a new version or an alias. In another context, a producer would escape the mode and the compatibility level of its subject.
+    /// Authorizes the schema context of a new version or alias. In another context, a producer would bypass its subject's mode and
+    /// compatibility level.
     pub(super) async fn require_context(&self, state: &Registry, subject: &Subject) -> Result<(), Failure> {
         let purpose = if state.contexts().all(|context| context != subject.context()) {
             format!("create the context '{}'", subject.context())

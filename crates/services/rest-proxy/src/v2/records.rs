@@ -21,12 +21,12 @@ use crate::instances::Subscription;
 /// Together with the wait for an assignment, it is less than the host's default limit for a request.
 const MAX_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A negative value means the default.
+/// The query parameters of a fetch. A negative value means the default.
 #[derive(Deserialize)]
 pub(super) struct Parameters {
     timeout: Option<i64>,
     max_bytes: Option<i64>,
-    /// Not in Confluent's API, whose clients may refuse unknown members.
+    /// Whether to return record headers. Confluent's API has none, and its clients may reject unknown fields.
     #[serde(default)]
     headers: bool,
 }
@@ -102,7 +102,7 @@ pub(super) async fn fetch(
                     record.offset, error.message
                 )));
             }
-            // A later request reports it.
+            // The records so far are returned, and a later request reports the error.
             Err(_) => break,
         }
     }

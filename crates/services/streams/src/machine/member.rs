@@ -52,11 +52,11 @@ enum Phase {
     Ended(Option<Error>),
 }
 
-/// What the driver does next.
+/// The next action that the group member's state machine requests.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Step {
     Heartbeat(Box<StreamsGroupHeartbeatRequest>),
-    /// Its response is ignored.
+    /// Sends the heartbeat that leaves the group. Its response is ignored.
     Leave(Box<StreamsGroupHeartbeatRequest>),
     Describe,
     WaitUntil(u64),
@@ -70,7 +70,7 @@ pub(crate) struct Member {
     phase: Phase,
     /// The coordinator's last assignment.
     target: Assignment,
-    /// The thread has not taken `target` yet.
+    /// Whether the stream thread has yet to pick up the target assignment.
     target_is_new: bool,
     /// The tasks that the thread may have open.
     held: Assignment,
@@ -248,7 +248,7 @@ impl Member {
         request.warmup_tasks = Some(task_ids(&owned, Role::Warmup));
         request.endpoint_information_epoch = self.endpoint_epoch;
         request.task_offsets = self.offsets.report(now_ms, self.phase == Phase::Joining, task_offsets);
-        // The response sets it, unless the thread asks for another heartbeat meanwhile.
+        // The response schedules the next heartbeat, unless the stream thread requests one meanwhile.
         self.due_ms = u64::MAX;
         self.heartbeat_sent_ms = now_ms;
         request

@@ -19,7 +19,7 @@ const ERROR_KINDS: [ErrorKind; 3] = [ErrorKind::Unavailable, ErrorKind::Config, 
 pub enum Query {
     /// The entry of a key in a key-value store, or the latest one in a versioned store.
     Get {
-        /// The key.
+        /// The serialized key to look up.
         key: Vec<u8>,
     },
     /// Entries of a key-value store.
@@ -35,9 +35,9 @@ pub enum Query {
     Windows {
         /// The key; `None` is all keys.
         key: Option<Vec<u8>>,
-        /// The start of the span, inclusive.
+        /// The start of the queried time range, inclusive.
         from_ms: i64,
-        /// The end of the span, inclusive.
+        /// The end of the queried time range, inclusive.
         to_ms: i64,
     },
 }
@@ -73,7 +73,7 @@ pub(super) struct Request {
     pub(super) query: Query,
 }
 
-/// Who sends a request.
+/// The application id and shared secret of a request's sender.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Caller<'a> {
     pub(super) secret: &'a [u8],
@@ -122,7 +122,7 @@ impl<'a> Reader<'a> {
         self.0.split_off(..length)
     }
 
-    /// The outer `None` is an invalid message.
+    /// Reads an optional field. The outer `None` means that the message is invalid.
     fn optional<T>(&mut self, read: impl FnOnce(&mut Self) -> Option<T>) -> Option<Option<T>> {
         if self.byte()? == 0 { Some(None) } else { read(self).map(Some) }
     }

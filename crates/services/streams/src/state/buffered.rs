@@ -15,7 +15,7 @@ const ENTRY_OVERHEAD_BYTES: usize = 72;
 
 /// A key and its value; `None` is a deletion. A commit moves a `Slice` into the database without a copy.
 type Writes = BTreeMap<Box<[u8]>, Option<Slice>>;
-/// The end is exclusive.
+/// A range of store keys, whose end is exclusive.
 type KeyRange = (Box<[u8]>, Box<[u8]>);
 
 /// Uncommitted changes. The writes are newer than the deleted ranges.
@@ -36,7 +36,7 @@ pub(crate) struct BufferedStore {
     lease: Lease,
     changes: Changes,
     uncommitted_bytes: usize,
-    /// Describes the committed contents.
+    /// A filter over the store's committed contents, used to skip disk reads that cannot find anything.
     filter: Option<WindowFilter>,
     /// The position that the store has with the changes. It is stored by the next commit.
     pub(crate) checkpoint: Checkpoint,

@@ -42,7 +42,7 @@ pub(crate) struct StoreId {
     pub(crate) partition: i32,
 }
 
-/// What the holder of a store does with it.
+/// The state of the task that owns a state store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StoreStatus {
     Restoring,
@@ -63,7 +63,7 @@ struct Slot {
     store: Arc<CommittedStore>,
     /// `None` while no thread holds the store.
     status: Option<StoreStatus>,
-    /// When the cleanup first saw that no thread holds it.
+    /// When the cleanup first saw that no thread holds the store.
     unused_since_ms: Option<u64>,
 }
 

@@ -26,7 +26,7 @@ pub(super) struct TaskInput {
     pub(super) partition: TopicPartition,
     pub(super) exists: bool,
     pub(super) committed: Option<CommittedOffset>,
-    /// For the next commit. Its topic id is the one to which `committed` belongs.
+    /// The metadata for the next offset commit. Its topic id is the one to which `committed` belongs.
     pub(super) info: CommitInfo,
     pub(super) partition_count: i32,
 }
@@ -42,7 +42,7 @@ struct RestoringTask {
     id: TaskId,
     role: Role,
     stores: Vec<RestoringStore>,
-    /// Empty for a standby.
+    /// The task's input partitions; empty for a standby.
     inputs: Vec<TaskInput>,
 }
 
@@ -273,7 +273,7 @@ impl Opening {
         let offsets = result.map_err(|_| Error::stopped())??;
         let first_new = self.restoring.len();
         for (id, role, stores) in self.lookup.take().into_iter().flat_map(|lookup| lookup.tasks) {
-            // Before the restore, which would clear the last copy of state whose changelog is lost.
+            // The inputs are checked before the restore, which would clear the last copy of state whose changelog is lost.
             let inputs = inputs(&self.instance, id, role)
                 .map(|partition| offsets.input(&self.instance, id, partition));
             let inputs = inputs.collect::<Result<_>>()?;
