@@ -25,7 +25,7 @@ const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Checks that the services continue without a node.
 pub struct ServicesCheck {
     pub sources: Sources,
-    /// Whether an objection is a reason to refuse, or only a warning.
+    /// Whether an impact on the services fails the check, instead of causing only a warning.
     pub is_required: bool,
 }
 

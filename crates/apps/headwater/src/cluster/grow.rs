@@ -63,7 +63,7 @@ pub async fn run(session: &Session) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The brokers that are down, if there would be enough with them.
+/// The brokers that are down, if starting them would give the cluster at least three live brokers.
 fn missing(view: &View) -> Option<Vec<i32>> {
     let down = view.those(|it| !it.is_up && it.broker.is_some());
     (view.brokers().len() + down.len() >= REPLICAS).then_some(down)

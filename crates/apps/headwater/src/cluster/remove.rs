@@ -40,7 +40,7 @@ pub async fn run(session: &Session, node: i32) -> Result<(), Failure> {
     drain(session, node).await?;
     session.say(match crate::nodes::member(&view.cluster_id, node) {
         Some(own) if crate::nodes::end(&own).is_ok() => {
-            // Without the marker, a later `start` would register the node again.
+            // Without the file that marks the node as removed, a later `start` would register the node again.
             for directory in &own.data {
                 let marker = std::path::Path::new(directory).join(REMOVED_FILE);
                 std::fs::write(&marker, "").map_err(|error| Failure::about(marker.display(), error))?;

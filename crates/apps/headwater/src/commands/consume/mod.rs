@@ -99,7 +99,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         let ends = watch.run(ends(&admin, arguments, isolation(arguments, &mut given))).await?;
         let mut starts = watch.run(starts(&admin, arguments, selection.since_ms, &ends)).await?;
         if !starts.is_empty() {
-            // The record at a start offset may have been deleted.
+            // An offset reset may be needed, because the record at a start offset may have been deleted.
             given.entry("auto.offset.reset".to_owned()).or_insert_with(|| "earliest".to_owned());
         }
         let consumer = Consumer::from_properties(&runtime, &given)?;
