@@ -15,7 +15,7 @@ const LINGER: Duration = Duration::from_millis(5);
 /// The records of one poll.
 pub struct Batch {
     pub records: Vec<Record>,
-    /// What was received for them.
+    /// The number of bytes received from the database for the batch's records.
     pub bytes: usize,
     started: Instant,
 }
@@ -59,7 +59,7 @@ pub struct Timer {
 }
 
 impl Timer {
-    /// It is due at once.
+    /// Creates a periodic timer that first fires immediately.
     pub fn new(period: Duration) -> Self {
         Self { period, next: Instant::now() }
     }

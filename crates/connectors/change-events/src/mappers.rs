@@ -13,7 +13,7 @@ use crate::values::to_hex;
 
 const MAX_MASK_LENGTH: usize = 1 << 20;
 
-/// What the rules match, and what `column.propagate.source.type` writes.
+/// The column metadata that mapping rules match and that `column.propagate.source.type` writes.
 pub struct ColumnDescription<'a> {
     pub name: &'a str,
     pub type_name: &'a str,
@@ -32,7 +32,7 @@ pub enum Mapper {
 
 #[derive(Clone, Debug)]
 pub struct SaltedHash {
-    /// None for MD5.
+    /// The hash algorithm; `None` means MD5.
     algorithm: Option<&'static digest::Algorithm>,
     salt: String,
     /// The first version hashes Java's serialization of the string.
@@ -130,7 +130,7 @@ impl Mapper {
             (Self::Mask(mask), _) => mask.clone(),
             (Self::Hash(hash), Value::String(text)) => hash.of(&text).into(),
             (Self::Truncate(limit), Value::String(text)) => {
-                // Java counts UTF-16 units.
+                // The length limit counts UTF-16 code units, as in Java.
                 let mut units = 0;
                 let is_past_limit = |c: char| {
                     units += c.len_utf16();

@@ -26,7 +26,7 @@ pub enum TimeMode {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// Days for a date.
+    /// Milliseconds for a time or timestamp, and days for a date.
     Milliseconds,
     Microseconds,
     Nanoseconds,
@@ -134,9 +134,9 @@ impl Unit {
 /// A point in time in UTC.
 #[derive(Clone, Copy, Debug)]
 pub struct Instant {
-    /// Since 1970-01-01.
+    /// Days since 1970-01-01.
     pub days: i64,
-    /// Since midnight.
+    /// Microseconds since midnight.
     pub us: i64,
 }
 
@@ -145,7 +145,7 @@ impl Instant {
         Self { days: ms.div_euclid(DAY_US / 1000), us: ms.rem_euclid(DAY_US / 1000) * 1000 }
     }
 
-    /// With `digits` decimals, or with as many as the value needs if that is 0.
+    /// Formats the instant as ISO 8601 with `digits` decimals, or with as many as needed if `digits` is 0.
     pub fn iso(self, digits: usize) -> String {
         with_iso_time(iso_date(self.days) + "T", self.us, digits)
     }

@@ -12,9 +12,9 @@ use crate::values::{from_hex, uuid_text};
 pub struct UnavailableValue {
     pub bytes: Vec<u8>,
     pub text: Arc<str>,
-    /// For an `hstore` as JSON: an object with the text as its only name and value.
+    /// The placeholder for an `hstore` as JSON: an object with the placeholder text as its only name and value.
     pub json_object: Arc<str>,
-    /// For an array of UUIDs, as Java's `UUID.nameUUIDFromBytes`.
+    /// The placeholder for an array of UUIDs, computed like Java's `UUID.nameUUIDFromBytes`.
     pub uuid: Arc<str>,
 }
 
@@ -34,7 +34,7 @@ impl UnavailableValue {
         }
     }
 
-    /// For an array of integers.
+    /// The unavailable-value placeholder for an array of integers.
     pub fn numbers(&self) -> impl Iterator<Item = i8> {
         self.bytes.iter().map(|byte| byte.cast_signed())
     }

@@ -56,7 +56,7 @@ impl DecimalMode {
         }
     }
 
-    /// For a column whose values all have this scale.
+    /// The schema of a decimal column with a fixed scale.
     pub fn schema(self, precision: i32, scale: i32) -> SchemaBuilder {
         match self {
             Self::Precise => {

@@ -4,7 +4,7 @@ use headwater_connect_data::Config;
 
 const MAX_LISTED: usize = 5;
 
-/// The first few names.
+/// Lists the first few names for a warning, and counts the rest.
 pub fn list(names: &[String]) -> String {
     match names.split_at_checked(MAX_LISTED) {
         Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
