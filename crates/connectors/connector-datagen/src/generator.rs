@@ -10,7 +10,7 @@ const NUMBER_BYTES: i64 = 10;
 
 /// No range and no list of choices is empty.
 pub(crate) enum Generator {
-    /// One of these encoded values.
+    /// Generates one of a list of encoded values.
     Options(Vec<Vec<u8>>),
     /// True with this probability.
     Boolean(f64),
@@ -27,7 +27,7 @@ pub(crate) enum Generator {
         is_fixed: bool,
     },
     Record(Vec<Generator>),
-    /// Also a map, whose items are records of a key and a value.
+    /// Generates an array, or a map as an array of key-value records.
     Array(Box<Generator>, Range<i64>),
     Union(Vec<Generator>),
 }
@@ -49,7 +49,7 @@ impl Counter {
 }
 
 impl Generator {
-    /// It is never zero, so that it also limits the work.
+    /// The maximum size of a generated value. It is never zero, so a size limit also bounds the generation work.
     pub fn max_bytes(&self) -> i64 {
         NUMBER_BYTES.saturating_add(match self {
             Self::Boolean(_) | Self::Integer(_) | Self::Float(_) | Self::Double(_) | Self::Counter(_) => 0,

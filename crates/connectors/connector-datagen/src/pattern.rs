@@ -63,7 +63,7 @@ impl Pattern {
         }
     }
 
-    /// It is never zero, so that it also limits the work.
+    /// The maximum size of a generated string. It is never zero, so a size limit also bounds the generation work.
     pub fn max_bytes(&self) -> i64 {
         let bytes = match self {
             Self::Literal(text) => text.len() as i64,

@@ -17,7 +17,7 @@ impl Random {
         range.start.wrapping_add_unsigned(self.next_u64() % range.end.abs_diff(range.start))
     }
 
-    /// At least 0 and less than 1.
+    /// A random number that is at least 0 and less than 1.
     pub fn fraction(&mut self) -> f64 {
         (self.next_u64() >> (u64::BITS - f64::MANTISSA_DIGITS)) as f64
             / (1_u64 << f64::MANTISSA_DIGITS) as f64

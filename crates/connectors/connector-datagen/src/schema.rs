@@ -244,7 +244,7 @@ fn encode(schema: &Json, value: &Json) -> Option<Vec<u8>> {
                 )?);
             }
         }
-        // In blocks of one item.
+        // Each item is encoded as its own Avro block.
         ("array", Json::Array(values)) => {
             for value in values {
                 write_long(&mut out, 1);
