@@ -25,7 +25,7 @@ pub(crate) struct Lines<R> {
 }
 
 impl<R: BufRead> Lines<R> {
-    /// `input` is at `position`.
+    /// Creates a line reader. `input` must already be at the byte offset `position`.
     pub fn new(input: R, position: u64, units: Units, is_complete: bool) -> Self {
         Self { input, units, is_complete, position, is_unterminated: false, line: Vec::new() }
     }

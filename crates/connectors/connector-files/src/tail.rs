@@ -43,7 +43,7 @@ pub(crate) fn record(topic: &Arc<str>, line: &[u8]) -> Record {
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct Cursor {
     position: u64,
-    /// Of the bytes before the position. An offset that Java or a user has stored has none.
+    /// The checksum of the bytes before the read position. An offset that the Java connector or a user has stored has none.
     checksum: Option<u32>,
     inode: Option<i64>,
 }
@@ -115,7 +115,7 @@ impl Tail {
         let gap = match rotated {
             // logrotate creates the new file before it signals the writer, which appends to the old one until then.
             Some(rotated) if file.metadata()?.len() == 0 => return self.read_lines(rotated, false),
-            // It may have received more lines before its rotation.
+            // The rotated file may have received more lines before its rotation.
             Some(rotated) => match self.read_lines(rotated, true)? {
                 records if records.is_empty() => {
                     "If it was rotated more than once, the files in between were not read"

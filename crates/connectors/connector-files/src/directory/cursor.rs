@@ -38,9 +38,9 @@ pub(super) struct Cursor {
     pub next: Place,
     /// The last row, if it had no line break and so may still grow.
     pub open_row: Option<Place>,
-    /// Of the ends of what was read. An offset that a user has set may have none.
+    /// The checksum of the first and last bytes read from the file. An offset that a user has set may have none.
     checksum: Option<u32>,
-    /// Of all that was read.
+    /// The checksum of all bytes read from the file.
     digest: Option<u32>,
     stamp: Stamp,
 }

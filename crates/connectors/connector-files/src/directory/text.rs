@@ -17,7 +17,7 @@ pub(super) struct TextFile<'a> {
     pub upload: Upload,
     lines: Lines<BufReader<Take<&'a File>>>,
     line: String,
-    /// That of the last line returned.
+    /// The number of the last line returned.
     pub line_number: u64,
     pub is_windows_1252: bool,
 }
