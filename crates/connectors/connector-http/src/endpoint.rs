@@ -249,7 +249,7 @@ impl Endpoint {
         response.is_retriable() || is_listed && !response.status.is_success()
     }
 
-    /// One attempt, which replaces an expired OAuth token.
+    /// Makes one attempt at a request, and renews the OAuth token if it has expired.
     pub(crate) async fn send_authenticated(&mut self, head: &Head, body: &[u8]) -> Result<Response> {
         let response = self.send_once(head, body).await?;
         match &mut self.authentication {

@@ -39,7 +39,7 @@ impl Connector for HttpSink {
         )
     }
 
-    /// It sends nothing to the API itself, where any request could have an effect.
+    /// The connectivity check sends nothing to the API itself, where any request could have a side effect.
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let Ok((mut api, _)) = configure(properties, context) else { return Vec::new() };
         api.endpoint.check().await.err().into_iter().collect()
@@ -159,7 +159,7 @@ impl HttpApi {
     fn classify(&self, head: &Head, response: &Response) -> Result<()> {
         let is_bad_record = match response.status.as_u16() {
             200..300 => return Ok(()),
-            // A replay deletes again.
+            // A redelivered record repeats its DELETE, so a missing resource counts as success.
             404 | 410 if head.method == Method::DELETE => return Ok(()),
             401 | 407 | 429 => false,
             status if self.settings.bad_statuses.contains(status) => true,

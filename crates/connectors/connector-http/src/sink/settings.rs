@@ -88,7 +88,7 @@ pub(super) struct Settings {
     url: UrlTemplate,
     headers: HeaderTemplates,
     is_json: bool,
-    /// What precedes, separates and follows the records of a body.
+    /// The prefix, record separator and suffix of a request body.
     framing: [String; 3],
     /// Whether the URL or the headers depend on the record.
     pub has_variables: bool,

@@ -75,7 +75,7 @@ impl SourceConnector for HttpSource {
         Ok(Box::new(Task { settings, endpoint, entities, context }))
     }
 
-    /// It holds if the API returns the same records in the same order for an offset.
+    /// Exactly-once delivery requires that the API return the same records in the same order for an offset.
     fn supports_exactly_once(&self, properties: &Properties) -> bool {
         let config = SourceConfig::declaration().parse(properties);
         config.is_ok_and(|config| Settings::new(&config).is_ok_and(|settings| settings.has_offset))

@@ -8,10 +8,10 @@ use serde_json::value::RawValue;
 use super::seen::{MAX_HASHES, Seen};
 use super::settings::{Mode, Settings};
 
-/// Where an entity continues.
+/// The position from which polling of an API entity resumes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Position {
-    /// For `${offset}` in the next request.
+    /// The value of `${offset}` in the next request.
     pub offset: String,
     /// The records of that request's response that are written already. The last page has no cursor, so it is requested again.
     seen: Seen,
@@ -40,7 +40,7 @@ impl Position {
 }
 
 pub(super) struct Page {
-    /// Keys and values.
+    /// The key and value of each record of the page.
     pub records: Vec<(Option<String>, Value)>,
     pub next: Position,
     pub warnings: Vec<String>,

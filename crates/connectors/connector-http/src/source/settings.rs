@@ -92,7 +92,7 @@ pub(super) struct Settings {
     /// Whether the body is JSON, and not a form.
     has_json_body: bool,
     topic: String,
-    /// One empty name if there are none.
+    /// The names of the API entities to poll; a single empty name if none is configured.
     pub entities: Vec<String>,
     /// Without `${offset}` every response is the current state, and all its records are written.
     pub has_offset: bool,
