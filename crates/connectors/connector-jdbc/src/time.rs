@@ -19,12 +19,12 @@ fn civil(nanos: Nanos) -> Option<DateTime> {
     EPOCH.checked_add(SignedDuration::new(seconds, nanos.rem_euclid(SECOND) as i32)).ok()
 }
 
-/// `2024-02-29`; `None` beyond the year 9999.
+/// Formats a date as `2024-02-29`; `None` beyond the year 9999.
 pub(crate) fn date_text(nanos: Nanos) -> Option<String> {
     civil(nanos).map(|day| with_era(day, ""))
 }
 
-/// `2024-02-29 13:00:00.123456`, without a fraction of zero; `None` beyond the year 9999.
+/// Formats a timestamp as `2024-02-29 13:00:00.123456`, omitting a zero fraction; `None` beyond the year 9999.
 pub(crate) fn timestamp_text(nanos: Nanos) -> Option<String> {
     civil(nanos).map(|day| with_era(day, &format!(" {}", time_text(nanos.rem_euclid(DAY)))))
 }
@@ -80,7 +80,7 @@ pub(crate) fn parse_time(text: &str) -> Option<Nanos> {
     Some(sign * nanos)
 }
 
-/// What a clock in the zone shows at an instant.
+/// Converts a UTC instant to local time in `zone`.
 pub(crate) fn to_local(instant: Nanos, zone: &TimeZone) -> Nanos {
     let second =
         (instant / SECOND).clamp(Timestamp::MIN.as_second().into(), Timestamp::MAX.as_second().into());

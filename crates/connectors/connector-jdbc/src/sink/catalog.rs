@@ -8,7 +8,7 @@ use headwater_database::{Connection, Dialect, Result, Row, TableName};
 #[derive(Debug, PartialEq)]
 pub(super) struct Definition {
     pub columns: BTreeMap<String, ColumnDefinition>,
-    /// Only for MySQL.
+    /// The columns of each unique index. They are read only for MySQL.
     pub unique_indexes: Vec<Vec<String>>,
     pub triggers: Triggers,
 }
@@ -21,14 +21,14 @@ pub(super) struct ColumnDefinition {
     pub compares_bytes: bool,
     /// `GENERATED ALWAYS AS IDENTITY`, which an update cannot set.
     pub is_insert_only: bool,
-    /// Only compared, to notice a change.
+    /// Further column attributes, used only to detect a changed definition.
     details: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Triggers {
     None,
-    /// They run as each row is written.
+    /// The table's triggers run as each row is written.
     Immediate,
     /// PostgreSQL runs AFTER triggers once the statement has written all its rows.
     AfterStatement,
@@ -153,7 +153,7 @@ impl Queries {
                      WHERE constraint_schema = {schema} AND table_name = {name} OR unique_constraint_schema = {schema} AND referenced_table_name = {name})
                  FROM information_schema.tables WHERE table_schema = {schema} AND table_name = {name}"
             ),
-            // Its statements need no round trip, so reordering would save little.
+            // SQLite statements need no round trip, so reordering writes would save little.
             Dialect::Sqlite => "SELECT 0".to_owned(),
         }
     }

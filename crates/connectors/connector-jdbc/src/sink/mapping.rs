@@ -14,7 +14,7 @@ use super::values::Encoder;
 
 const KAFKA_COLUMNS: [&str; 3] = ["__connect_topic", "__connect_partition", "__connect_offset"];
 
-/// Where in a record a column's value is.
+/// The part of a record that supplies a column's value.
 #[derive(Clone, Copy)]
 enum Origin {
     Topic,
@@ -121,10 +121,10 @@ fn key_fields(record: &Record, row: Option<&Struct>, settings: &Settings) -> Res
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Layout {
     pub table: TableName,
-    /// The primary key first.
+    /// The column names, with the primary key's first.
     pub columns: Vec<String>,
     pub key_count: usize,
-    /// So many of the last columns cannot be updated.
+    /// The number of trailing columns that can be inserted but not updated.
     pub insert_only_count: usize,
     pub triggers: Triggers,
     /// Each row is updated, and inserted if it is missing. The database's own upsert would refuse an existing row if a NOT NULL column
@@ -144,7 +144,7 @@ impl Layout {
         }
     }
 
-    /// Of one item for each column, those of the key and those that an update sets.
+    /// Splits per-column items into those of the key columns and those of the columns that an UPDATE sets.
     pub(super) fn key_and_updated<'a, T>(&self, items: &'a [T]) -> (&'a [T], &'a [T]) {
         items[..items.len() - self.insert_only_count].split_at(self.key_count)
     }
@@ -174,7 +174,7 @@ pub(super) struct Change {
     pub index: usize,
     pub operation: Operation,
     pub layout: Arc<Layout>,
-    /// One for each column of the layout.
+    /// The value of each column to write.
     pub cells: Vec<Cell>,
     /// Whether its key is the table's primary key, in a form that no other exact key of the same row has.
     pub has_exact_key: bool,

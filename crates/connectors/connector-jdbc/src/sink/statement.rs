@@ -40,7 +40,7 @@ pub(super) fn upsert(layout: &Layout, rows: usize, dialect: Dialect) -> String {
     insert(layout, rows, dialect) + &clause
 }
 
-/// For one row. The key's parameters come last.
+/// The UPDATE statement for one row. The key's parameters come last.
 pub(super) fn update(layout: &Layout, dialect: Dialect) -> String {
     let columns = quoted(&layout.columns, dialect);
     let (key, others) = layout.key_and_updated(&columns);
@@ -69,7 +69,7 @@ pub(super) fn delete(layout: &Layout, rows: usize, dialect: Dialect) -> String {
     sql
 }
 
-/// Not TRUNCATE, which would end MySQL's transaction.
+/// The statement that empties a table. It uses DELETE, because TRUNCATE would end MySQL's transaction.
 pub(super) fn truncate(layout: &Layout, dialect: Dialect) -> String {
     format!("DELETE FROM {}", dialect.quote_table(&layout.table))
 }

@@ -143,7 +143,7 @@ impl Tables {
     }
 }
 
-/// Its name, type and default.
+/// The DDL of a column: its name, type and default.
 fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
     let dialect = settings.dialect();
     let column_type = sql_type(&field.schema, field.is_key, dialect);

@@ -35,7 +35,7 @@ struct Target {
     definition: Definition,
     /// The last batch for which the definition was read.
     batch: u64,
-    /// The newest first.
+    /// The mappings from record fields to columns, newest first.
     mappings: Vec<Mapping>,
 }
 
@@ -125,7 +125,7 @@ impl Task {
             _ => plan(changes, &independent).len(),
         };
         if statements <= FEW_STATEMENTS || self.statement_time * (statements as u32) < self.catalog_time {
-            // One slow query must not decide for ever.
+            // The measured catalog query time decays, so that one slow query has no permanent effect.
             self.catalog_time -= self.catalog_time / 64;
             return Ok(independent);
         }

@@ -25,11 +25,11 @@ pub(super) enum Meaning {
     /// ISO 8601 text with an offset.
     ZonedTimestamp,
     ZonedTime,
-    /// Microseconds.
+    /// A duration in microseconds.
     Duration,
-    /// ISO 8601 text.
+    /// An interval as ISO 8601 text.
     Interval,
-    /// So many bits, with the lowest byte first.
+    /// A bit string of the given length, with the lowest byte first.
     Bits(usize),
     Json,
     Uuid,

@@ -90,7 +90,7 @@ impl Encoder<'_> {
         })
     }
 
-    /// From a map or a JSON object. Any other text is taken for PostgreSQL's own notation.
+    /// Converts a map or a JSON object to `hstore`. Any other text is assumed to be in PostgreSQL's notation.
     fn hstore(self, value: &Value, schema: &Schema) -> Result<Cell, Refusal> {
         let json = match value {
             Value::String(text) => serde_json::from_str(text).unwrap_or_default(),
@@ -149,7 +149,7 @@ impl Encoder<'_> {
             (Meaning::Duration, _, Some(micros)) => return Ok(Cell::Integer(micros)),
             (Meaning::ZonedTimestamp, Value::String(text), _) => match time::parse_timestamp(text) {
                 Some(instant) if column != ColumnType::Text => time::timestamp_text(in_zone(instant)),
-                // Such as `infinity`; the database decides.
+                // Other text, such as `infinity`, is passed on for the database to validate.
                 _ => Some(text.to_string()),
             },
             (Meaning::ZonedTime, Value::String(text), _) if column == ColumnType::Time => {

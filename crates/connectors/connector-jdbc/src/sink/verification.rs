@@ -133,7 +133,7 @@ impl Targets {
         })
     }
 
-    /// As in the task, but without DDL. A field whose column has been dropped is left out.
+    /// Converts a record to a row change as the sink task does, but runs no DDL. A field whose column has been dropped is left out.
     async fn change(&mut self, index: usize, source: &SinkRecord) -> Result<Option<Change>> {
         let Self { settings, connection, context, targets, .. } = self;
         let record = &source.record;

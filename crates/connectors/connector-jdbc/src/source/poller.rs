@@ -99,7 +99,7 @@ impl Poller {
                 return Ok(false);
             };
             let has_read = self.read(connection, &sql, &order, settings, batches).await?;
-            // The suffix may be a LIMIT.
+            // `query.suffix` may contain a LIMIT, so more rows may remain.
             Ok(has_read && settings.mode != Mode::Bulk && !settings.query_suffix.is_empty())
         };
         let polled: Result<bool> = polled.await;

@@ -120,7 +120,7 @@ fn date_or_timestamp(cell: &Cell, column: &Column, settings: &Settings) -> Optio
         Cell::Text(text) => match time::parse_timestamp(text) {
             Some(local) if is_local => time::to_instant(local, &settings.time_zone),
             Some(nanos) => nanos,
-            // MySQL's zero dates.
+            // MySQL's zero dates become null in a nullable column, and the epoch otherwise.
             None if settings.database.dialect() == Dialect::MySql && column.is_nullable => {
                 return Some(Value::Null);
             }

@@ -158,7 +158,7 @@ impl ColumnChoice {
 }
 
 pub(super) struct Settings {
-    /// For the filters of tables.
+    /// The parsed configuration, from which the table filters are read.
     pub config: Config,
     pub database: Database,
     pub time_zone: TimeZone,

@@ -13,7 +13,7 @@ use super::settings::Settings;
 /// The setting of a task with its tables: quoted names, separated by commas, as Confluent's connector writes them.
 const TABLES: &str = "tables";
 
-/// What is polled.
+/// The table or custom query that the source polls.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Subject {
     Table(TableName),
@@ -29,7 +29,7 @@ impl Subject {
         }
     }
 
-    /// What follows FROM.
+    /// The SQL of the polling query's FROM clause.
     pub(super) fn relation(&self, dialect: Dialect) -> String {
         match self {
             Self::Table(name) => dialect.quote_table(name),
