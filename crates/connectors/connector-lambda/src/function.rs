@@ -29,7 +29,7 @@ pub(crate) struct Function {
 }
 
 impl Function {
-    /// Sends no request.
+    /// Creates the client for the Lambda function without sending a request.
     pub fn new(config: &LambdaConfig, context: &Context) -> Result<Self> {
         let mut path = "/2015-03-31/functions/".to_owned();
         push_encoded(&mut path, &config.function);

@@ -38,7 +38,7 @@ impl Connector for LambdaSink {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker reports what the definitions refuse.
+        // The worker itself reports settings that fail `ConfigDef` validation.
         let Ok(config) = LambdaConfig::declaration().parse(properties) else { return Vec::new() };
         config.aws.validate(context).err().into_iter().chain(config.reporter.cluster_warning()).collect()
     }

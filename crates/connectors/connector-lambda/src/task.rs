@@ -74,7 +74,7 @@ impl Destination for Invoker {
         let SinkRecord { partition, offset, .. } = record;
         match self.on_error {
             OnError::Fail => return put.report(index, error.message()),
-            // The setting is about the function's failures, and this record has not reached it.
+            // `behavior.on.error` covers only failures of the Lambda function, not a record that cannot be serialized.
             _ if event_json(record).is_err() => return put.report(index, error.message()),
             OnError::Log => self.context.warn(format!(
                 "The record at offset {offset} of {}-{} was skipped. {error}",
