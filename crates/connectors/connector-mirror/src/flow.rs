@@ -202,7 +202,7 @@ impl Flow {
     ) -> Result<Option<T>> {
         match outcome {
             Ok(value) => Ok(Some(value)),
-            // It was deleted in the meantime, or it is not created yet.
+            // The topic or group was deleted in the meantime, or is not created yet.
             Err(error)
                 if error.is(ErrorCode::UnknownTopicOrPartition) || error.is(ErrorCode::GroupIdNotFound) =>
             {
@@ -307,7 +307,7 @@ pub(crate) struct Timer {
 }
 
 impl Timer {
-    /// Without an interval it is never due.
+    /// Creates a timer. Without an interval, the timer is never due.
     pub(crate) fn new(interval: Option<Duration>) -> Self {
         Self { interval, next: interval.map(|_| Instant::now()) }
     }

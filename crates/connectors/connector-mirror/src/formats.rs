@@ -81,7 +81,7 @@ impl Checkpoint {
     }
 }
 
-/// The key and the value.
+/// Encodes the key and the value of a heartbeat record.
 pub(crate) fn heartbeat(source_alias: &str, target_alias: &str, timestamp_ms: i64) -> (Vec<u8>, Vec<u8>) {
     (
         [string(source_alias), string(target_alias)].concat(),
@@ -106,7 +106,7 @@ impl Reader<'_> {
         self.0.split_off(..N)?.try_into().ok()
     }
 
-    /// Refuses values whose sum could overflow.
+    /// Reads an offset. Rejects negative offsets, and those so large that adding two could overflow.
     fn offset(&mut self) -> Option<i64> {
         self.array().map(i64::from_be_bytes).filter(|offset| (0..i64::MAX / 2).contains(offset))
     }

@@ -35,7 +35,7 @@ impl Naming {
         !self.is_identity || topic.ends_with(HEARTBEATS_TOPIC)
     }
 
-    /// The name in the target.
+    /// The name of a source topic's copy in the target cluster.
     pub(crate) fn remote(&self, topic: &str) -> String {
         match self.has_aliases(topic) {
             true => format!("{}{}{topic}", self.source_alias, self.separator),

@@ -9,9 +9,9 @@ const MAX_RUNS: usize = 1024;
 /// Records with consecutive offsets in both clusters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Run {
-    /// Of the first record.
+    /// The source offset of the run's first record.
     pub upstream: i64,
-    /// Of the first record.
+    /// The target offset of the run's first record.
     pub downstream: i64,
     pub length: i64,
 }
@@ -47,16 +47,16 @@ pub(crate) struct Gap {
 /// Where a source offset is in the target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Location {
-    /// Its record has this offset.
+    /// The source record's copy has this target offset.
     At(i64),
-    /// It follows all known runs, which end at this offset.
+    /// The source offset is after all known mirrored ranges, which end at this target offset.
     End(i64),
     Between(Gap),
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct OffsetMap {
-    /// In ascending order of both offsets.
+    /// The mirrored offset ranges, in ascending order of both source and target offset.
     runs: Vec<Run>,
     /// The target has given the offsets of mirrored records to later ones.
     pub was_truncated: bool,

@@ -23,7 +23,7 @@ pub(crate) struct Digest {
     pub timestamp: i64,
     pub is_tombstone: bool,
     pub key: u64,
-    /// Of key, value, headers and timestamp.
+    /// A hash of the record's key, value, headers and timestamp.
     pub content: u64,
 }
 

@@ -17,7 +17,7 @@ const MAX_CACHED: usize = 100_000;
 #[derive(Clone, Copy)]
 pub(crate) struct Translation {
     pub offset: i64,
-    /// The consumer repeats nothing either.
+    /// Whether a consumer that starts at the translated offset also reads no record twice.
     pub is_exact: bool,
 }
 

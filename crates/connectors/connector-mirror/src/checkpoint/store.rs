@@ -18,9 +18,9 @@ pub(crate) struct Table<S> {
     state: Arc<Mutex<S>>,
 }
 
-/// By source partition.
+/// The offset syncs, by source partition.
 pub(crate) type Syncs = Table<BTreeMap<TopicPartition, OffsetMap>>;
-/// By group and target partition.
+/// The checkpoints, by group and target partition.
 pub(crate) type CheckpointMap = BTreeMap<(String, TopicPartition), Checkpoint>;
 pub(crate) type Checkpoints = Table<CheckpointMap>;
 

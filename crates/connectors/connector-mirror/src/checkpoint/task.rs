@@ -23,7 +23,7 @@ pub(super) struct CheckpointTask {
     flow: Flow,
     admins: Admins,
     syncs: Syncs,
-    /// Only in a migration, because it needs permission to read the records of both clusters.
+    /// Translates offsets by comparing records. Used only in a migration, because it needs permission to read both clusters.
     locator: Option<Locator>,
     groups: Vec<GroupListing>,
     /// The last checkpoints.
@@ -92,7 +92,7 @@ impl CheckpointTask {
             let upstream = committed.offset;
             // Syncs can be newer than the round's end offsets. Those of a deleted topic are older, and beyond its end too.
             let downstream = match &mut self.locator {
-                // The previous checkpoint may belong to the copy of a rehearsal.
+                // The previous checkpoint is not used, because it may refer to the target topic of an earlier trial migration.
                 Some(locator) if !has_members(group) => {
                     let translation =
                         locator.translate(flow, &source, self.syncs.locate(&source, upstream), end).await?;

@@ -26,7 +26,7 @@ use crate::{MirrorCheckpoint, MirrorSource};
 /// How long the command waits for each cluster at its start.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// What the user has asked for.
+/// The clusters and settings that the user has passed to `headwater mirror`.
 pub struct Request {
     /// The client properties of the source.
     pub source: Properties,
@@ -46,7 +46,7 @@ impl Request {
             ("source.cluster.alias", "source"),
             ("replication.policy.class", IDENTITY_POLICY),
             ("source.consumer.isolation.level", "read_committed"),
-            // So that the source is only read.
+            // Offset syncs are stored in the target cluster, so that the source cluster is only read.
             ("offset-syncs.topic.location", "target"),
             ("heartbeats.replication.enabled", "false"),
             ("replication.factor", "-1"),
@@ -136,13 +136,13 @@ fn fail_on_warning(flow: &Flow) -> Result<()> {
 /// How far a consumer group is on its way to the target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GroupState {
-    /// It has members in the source.
+    /// The group has members in the source cluster.
     Active,
-    /// It has no members, and its last offsets are not in the target yet.
+    /// The group has no members, and its last offsets are not in the target cluster yet.
     Waiting,
-    /// Its consumers can start in the target.
+    /// The group's consumers can start in the target cluster.
     Ready,
-    /// It has members in the target, and none in the source.
+    /// The group has members in the target cluster, and none in the source.
     Switched,
 }
 
@@ -151,15 +151,15 @@ pub enum GroupState {
 pub struct Progress {
     /// The topics that the settings select.
     pub topics: usize,
-    /// Their partitions.
+    /// The number of partitions of the selected topics.
     pub partitions: usize,
     /// The offsets that the source has. Markers and compacted records count too.
     pub total: i64,
-    /// Those of them that are not mirrored yet.
+    /// The number of source offsets that are not mirrored yet.
     pub lag: i64,
     /// Whether the target has all that the source had at the previous look.
     pub is_caught_up: bool,
-    /// The groups with offsets in those topics.
+    /// The state of each group that has offsets in the selected topics.
     pub groups: BTreeMap<String, GroupState>,
 }
 
@@ -177,13 +177,13 @@ impl Progress {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Status {
-    /// The counts and the groups.
+    /// The topic and offset counts, and the state of each group.
     pub progress: Progress,
     /// Partitions that the mirror has stopped copying.
     pub failures: BTreeSet<String>,
     /// Missing or extra records, and groups that would skip records.
     pub differences: BTreeSet<String>,
-    /// What does not prevent consumers from switching.
+    /// Findings that do not prevent consumers from switching clusters.
     pub notes: BTreeSet<String>,
     /// Share groups, and groups that the settings exclude.
     pub omitted_groups: BTreeSet<String>,
@@ -218,9 +218,9 @@ impl Status {
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Outcome {
-    /// What is equal, or was changed.
+    /// Messages about data or settings that match in both clusters, or were changed.
     pub results: Vec<String>,
-    /// What still differs.
+    /// Messages about the remaining differences between the clusters.
     pub failures: Vec<String>,
 }
 

@@ -45,7 +45,7 @@ pub struct Monitor {
 #[derive(Clone, Copy)]
 pub(super) struct Mirrored {
     pub source: Extent,
-    /// `None` until it is created, and if the mirror has stopped copying it.
+    /// The target partition's offset range. `None` until the partition is created, and if the mirror has stopped copying it.
     pub target: Option<Extent>,
     /// The next source offset to copy.
     pub next_offset: i64,

@@ -40,9 +40,9 @@ struct Difference {
 
 #[derive(Default)]
 pub(super) struct Comparison {
-    /// By source topic.
+    /// The retention settings, by source topic.
     pub retention: BTreeMap<String, Retention>,
-    /// With the target's topics that have them.
+    /// Each difference in topic settings, with the target topics that have it.
     differences: BTreeMap<Difference, Vec<String>>,
 }
 

@@ -9,9 +9,9 @@ use headwater_connector_api::Fields;
 pub(crate) struct Position {
     /// The next offset to copy; 0 if nothing was read.
     pub next_offset: i64,
-    /// Zero if it is unknown.
+    /// The source topic's id; zero if unknown.
     pub topic_id: Uuid,
-    /// Zero if it is unknown.
+    /// The target topic's id; zero if unknown.
     pub target_topic_id: Uuid,
     /// The end offset and leader epoch of the last copied record. Markers between it and `next_offset` can have later epochs.
     pub last_record: Option<(i64, i32)>,
@@ -77,7 +77,7 @@ impl Position {
         }
     }
 
-    /// Where the consumer continues.
+    /// The log position from which the source consumer resumes.
     pub(super) fn log_position(&self) -> LogPosition {
         let (offset, leader_epoch) = self.last_record.unwrap_or((self.next_offset, -1));
         LogPosition { topic_id: self.topic_id, offset, leader_epoch }

@@ -268,7 +268,7 @@ impl SourceTask for MirrorTask {
     async fn poll(&mut self) -> Result<SourceBatch> {
         let mut batch = SourceBatch::default();
         if self.topics.is_empty() {
-            // Its topics were deleted; the connector notices that at its next refresh.
+            // The task's topics were deleted; the connector notices that at its next refresh.
             sleep(POLL_TIMEOUT).await;
             return Ok(batch);
         }
