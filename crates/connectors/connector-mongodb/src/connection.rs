@@ -42,7 +42,7 @@ impl Namespace {
         Self { database: database.into(), collection: collection.into() }
     }
 
-    /// Only the collection's name can contain a dot.
+    /// Parses `database.collection`. Only the collection's name can contain a dot.
     pub fn parse(text: &str) -> Option<Self> {
         text.split_once('.').map(|(database, collection)| Self::new(database, collection))
     }
@@ -54,7 +54,7 @@ impl fmt::Display for Namespace {
     }
 }
 
-/// How to reach a deployment.
+/// The connection settings of a MongoDB deployment.
 #[derive(Clone)]
 pub struct Deployment {
     /// The setting that has the connection string.
@@ -226,7 +226,7 @@ pub fn classify(error: &Error) -> ConnectError {
         .with_source(error.clone())
 }
 
-/// For BSON that cannot be read or written.
+/// The data error for BSON that cannot be read or written.
 pub fn invalid_bson(error: bson::error::Error) -> ConnectError {
     ConnectError::data(format!("Invalid BSON: {error}")).with_source(error)
 }

@@ -77,7 +77,7 @@ impl SinkFixture for Items {
         Record::new("items", SchemaAndValue::NULL, SchemaAndValue::string(format!("{{_id: {id}}}")))
     }
 
-    /// Only the server finds it bad.
+    /// A record that the sink accepts but the MongoDB server rejects.
     fn bad_record(&self) -> Option<Record> {
         Some(Record::new("items", SchemaAndValue::NULL, SchemaAndValue::string("{_id: [1]}")))
     }

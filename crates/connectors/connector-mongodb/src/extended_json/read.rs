@@ -148,7 +148,7 @@ impl<'a> Parser<'a> {
         word
     }
 
-    /// None if no quote follows.
+    /// Reads a quoted string; `None` if the input does not continue with a quote.
     fn string(&mut self) -> Result<Option<String>> {
         let Some(quote) = ['"', '\''].into_iter().find(|quote| self.eat(*quote)) else { return Ok(None) };
         let mut text = String::new();
@@ -190,7 +190,7 @@ impl<'a> Parser<'a> {
         Some(())
     }
 
-    /// After the opening slash.
+    /// Reads a regular expression literal whose opening slash has been consumed.
     fn pattern(&mut self) -> Result<Bson> {
         let mut is_escaped = false;
         let end = self.rest.bytes().position(|byte| {

@@ -34,7 +34,7 @@ pub struct Style {
 }
 
 impl Style {
-    /// With a space after each comma.
+    /// A JSON style with a space after each comma.
     pub const fn spaced(mode: Mode) -> Self {
         Self { mode, comma: ", " }
     }

@@ -33,7 +33,7 @@ impl Documents {
         Ok(Self { key, value: document(&record.value).map_err(|error| error.context("The value"))? })
     }
 
-    /// None if that part is null.
+    /// The record's key or value as a document; `None` if it is null.
     pub fn get(&mut self, part: Part) -> Result<Option<&mut Document>> {
         match part {
             Part::Key => self.key.as_mut().map(Option::as_mut).map_err(|error| error.clone()),

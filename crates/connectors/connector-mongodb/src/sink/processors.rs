@@ -151,7 +151,7 @@ fn remove_nulls(document: &mut Document) {
     });
 }
 
-/// What is not a time stays, and the server refuses it.
+/// Converts a value to a BSON date. A value that is not a time is left unchanged, and the server rejects it.
 fn convert_time(value: &mut Bson) {
     let date = match &*value {
         Bson::Int32(ms) => Some(DateTime::from_millis((*ms).into())),

@@ -21,7 +21,7 @@ pub const POLL_BYTES: usize = 512 * 1024;
 
 pub struct Cursor {
     batches: RawBatchCursor,
-    /// What is left of the last batch.
+    /// The unread documents of the cursor's last batch.
     pub documents: VecDeque<RawDocumentBuf>,
     /// A change stream's position after the last batch.
     pub post_batch_token: Option<RawDocumentBuf>,

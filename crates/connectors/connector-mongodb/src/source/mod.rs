@@ -38,7 +38,7 @@ choices! {
     }
 }
 
-/// What a connector's settings ask for.
+/// The parsed configuration of a MongoDB source connector.
 struct Source {
     deployment: Deployment,
     stream: StreamSpec,

@@ -17,7 +17,7 @@ use crate::connection::{Namespace, classify, invalid_bson};
 
 const INTERNAL_DATABASES: [&str; 3] = ["admin", "config", "local"];
 
-/// Debezium's order.
+/// The sort key that snapshots collections in the same order as Debezium.
 fn order(namespace: &Namespace) -> (&str, &str) {
     (&namespace.collection, &namespace.database)
 }

@@ -9,12 +9,12 @@ use super::position::Resume;
 use crate::connection::{Connection, Namespace, classify, code, invalid_bson};
 
 pub const SPLIT_STAGE: &str = "$changeStreamSplitLargeEvent";
-/// MongoDB 7.0.
+/// The wire version of MongoDB 7.0, from which large change events can be split.
 const FIRST_WIRE_VERSION_THAT_SPLITS: i32 = 21;
 /// `CappedPositionLost`, `ChangeStreamFatalError` and `ChangeStreamHistoryLost`.
 const POSITION_LOST: [i32; 3] = [136, 280, 286];
 
-/// What is watched.
+/// The scope of a change stream: a deployment, a database or a collection.
 #[derive(Clone, Debug)]
 pub enum Scope {
     Deployment,
@@ -32,7 +32,7 @@ pub enum Split {
 
 pub struct StreamSpec {
     pub scope: Scope,
-    /// Of the stage `$changeStream`.
+    /// The options of the `$changeStream` pipeline stage.
     pub options: Document,
     pub stages: Vec<Document>,
     pub collation: Option<Document>,

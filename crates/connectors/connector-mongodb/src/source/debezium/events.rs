@@ -98,7 +98,7 @@ impl<'a> Event<'a> {
     }
 }
 
-/// What the events of one collection share.
+/// The topic, schemas and field rules shared by the change events of one collection.
 struct Collection {
     database: Value,
     name: Value,
@@ -156,9 +156,9 @@ pub struct Events {
     selection: Selection,
     envelopes: Envelopes,
     context: Context,
-    /// By database and name. None for a collection that is not captured.
+    /// The collections by database and name; `None` for a collection that is not captured.
     collections: HashMap<String, Option<Arc<Collection>>>,
-    /// The buffer of that key.
+    /// A reusable buffer for the lookup key of `collections`.
     namespace: String,
     expects_post_images: bool,
 }

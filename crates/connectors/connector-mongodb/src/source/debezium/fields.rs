@@ -55,7 +55,7 @@ impl FieldRule {
         self.apply_below(document, 0)
     }
 
-    /// For `updatedFields`, whose names are paths such as `items.0.price`.
+    /// Applies the field rule to `updatedFields`, whose names are paths such as `items.0.price`.
     pub fn apply_to_update(&self, fields: &mut Document) -> Result<()> {
         let (mut kept, mut renamed) = (Document::new(), Document::new());
         for (name, mut value) in std::mem::take(fields) {

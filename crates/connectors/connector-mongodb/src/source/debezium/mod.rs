@@ -24,7 +24,7 @@ use fields::FieldRules;
 const CONNECTION_STRING: &str = "mongodb.connection.string";
 
 const HOSTS: &str = "mongodb.hosts";
-/// What `CommonSettings` reads for the connectors of SQL databases.
+/// The settings that `CommonSettings` reads for the connectors of SQL databases.
 const TABLE_SETTINGS: &[&str] = &[
     "snapshot.select.statement.overrides",
     "table.include.list",
@@ -84,7 +84,7 @@ pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Source
     })
 }
 
-/// What the connection string sets has priority.
+/// Builds the connection settings. Options in the connection string take precedence.
 fn deployment(config: &SourceConfig, context: &Context) -> Result<Deployment, Problem> {
     let mut deployment = Deployment::parse(&config.uri, &config.stores, config.uses_tls, context)?;
     let uri = &mut deployment.uri;

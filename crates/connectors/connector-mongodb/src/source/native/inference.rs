@@ -15,7 +15,7 @@ const ROOT: &str = "default";
 /// A type without names, so that the items of an array can be combined.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Shape {
-    /// Of null, and of the items of an empty array.
+    /// The inferred type of null, and of the items of an empty array.
     Unknown,
     Primitive(SchemaType),
     Decimal {

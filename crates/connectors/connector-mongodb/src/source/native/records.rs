@@ -16,10 +16,10 @@ use crate::source::Format;
 use crate::source::position::{Position, Resume, SnapshotPosition, invalid_offset};
 use crate::source::stream::SPLIT_STAGE;
 
-/// What Java's `toJson()` writes: for tokens and dead letters.
+/// The JSON style of Java's `toJson()`, used for resume tokens and dead letters.
 const PLAIN: Style = Style::spaced(Mode::Relaxed);
 
-/// What a value is.
+/// The content of a record's value: the change event or only its document.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Content {
     Event,
@@ -27,7 +27,7 @@ enum Content {
     DocumentOrTombstone,
 }
 
-/// What happens to a document that does not fit its schema.
+/// The handling of a document that does not fit its schema.
 enum Tolerance {
     None,
     Skip,

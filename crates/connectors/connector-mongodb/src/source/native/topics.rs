@@ -14,7 +14,7 @@ pub struct Topics {
     prefix: String,
     suffix: String,
     separator: String,
-    /// By database, by namespace, or for `*`.
+    /// The configured topic names, keyed by database, namespace or `*`.
     names: BTreeMap<String, String>,
     templates: Vec<(Regex, String)>,
 }
