@@ -21,9 +21,9 @@ pub struct Entry {
 }
 
 pub struct Catalog {
-    /// In the order of their ids.
+    /// The tables, sorted by database and name.
     pub tables: Vec<Entry>,
-    /// With their character sets and collations.
+    /// The character set and collation of each database.
     databases: BTreeMap<TableId, (String, String)>,
 }
 

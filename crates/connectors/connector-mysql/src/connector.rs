@@ -20,7 +20,7 @@ pub enum BinlogConnector {
 }
 
 impl BinlogConnector {
-    /// The name in events.
+    /// The connector type's name in change events.
     pub(crate) fn short_name(self) -> &'static str {
         ["mysql", "mariadb"][self as usize]
     }

@@ -10,7 +10,7 @@ use headwater_connector_api::Context;
 use crate::settings::Settings;
 use crate::table::Table;
 
-/// What varies in the block `source`.
+/// The fields of a change event's `source` block that vary between events.
 #[derive(Clone, Debug, Default)]
 pub struct Source {
     pub time_us: i64,
@@ -18,7 +18,7 @@ pub struct Source {
     pub server_id: u32,
     pub gtid: Value,
     pub file: Arc<str>,
-    /// The start of the event.
+    /// The position in the binlog file at which the event starts.
     pub offset: u64,
     pub row: i32,
     pub thread: Option<i64>,

@@ -46,7 +46,7 @@ pub enum GtidSet {
     MariaDb(BTreeMap<u32, (u32, u64)>),
 }
 
-/// For each source, inclusive ranges in order, with gaps between them.
+/// For each originating server, the sorted, non-adjacent, inclusive ranges of GTID transaction numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Intervals(BTreeMap<String, Vec<(u64, u64)>>);
 
@@ -93,7 +93,7 @@ impl GtidSet {
 }
 
 impl Intervals {
-    /// `UUID:1-5:7:TAG:1-3`.
+    /// Adds the GTIDs of an item such as `UUID:1-5:7:TAG:1-3`.
     fn add_text(&mut self, item: &str) -> Option<()> {
         let is_plain = item.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_:-".contains(&byte));
         let (uuid, parts) = item.split_once(':').filter(|(uuid, _)| is_plain && uuid.len() == 36)?;
@@ -128,7 +128,7 @@ impl Intervals {
         })
     }
 
-    /// For the driver's request.
+    /// The GTID set in the form that the driver's binlog request takes.
     pub fn sids(&self) -> Result<Vec<Sid<'static>>> {
         let sid = |item: String| {
             item.parse().map_err(|_| ConnectError::fatal(format!("{item} is not a set of GTIDs.")))

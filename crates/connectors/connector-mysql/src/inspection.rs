@@ -85,7 +85,7 @@ pub async fn log_problems(
     Ok(problems)
 }
 
-/// Where no list names the tables, the server's filter selects them.
+/// Reports tables that the server's binlog filter excludes. Without an include list, that filter selects the captured tables.
 fn filtered_tables(names: &[String], settings: &Settings) -> Problem {
     const LISTS: [&str; 2] = ["database.include.list", "table.include.list"];
     let message = format!(

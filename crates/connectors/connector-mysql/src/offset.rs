@@ -35,12 +35,12 @@ impl Position {
     }
 }
 
-/// What has been sent of the transaction that starts at the position.
+/// How much has been sent of the transaction that starts at the stored binlog position.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     /// Whole events, counted from BEGIN.
     pub events: i64,
-    /// Rows of the next event.
+    /// The number of rows of the next binlog event that have already been sent.
     pub rows: i64,
     /// The records of each table, with `provide.transaction.metadata`.
     pub counts: BTreeMap<String, i64>,

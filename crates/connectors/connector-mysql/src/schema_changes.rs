@@ -82,7 +82,7 @@ impl SchemaChanges {
         })
     }
 
-    /// It goes to the first partition, so that all changes are in order.
+    /// Builds a schema change record. It goes to the first partition, so that all changes are in order.
     pub fn record(&self, events: &Events, source: &Source, ddl: &str, change: &TableChange) -> Record {
         let TableChange { id, kind, definition } = change;
         let name = format!("\"{}\".\"{}\"", id.database.replace('"', "\"\""), id.name.replace('"', "\"\""));

@@ -26,7 +26,7 @@ pub fn to_text(settings: &Settings) -> String {
     serde_json::json!(lists).to_string()
 }
 
-/// For a task that continues the stream from `offset`.
+/// Warns of newly selected tables when a task resumes streaming from `offset`.
 pub async fn warn_of_added_tables(offset: &Fields, session: &Session) -> Result<()> {
     let Session { settings, server, context, .. } = session;
     let stored = offset.text(FIELD).filter(|stored| *stored != to_text(settings));

@@ -145,14 +145,14 @@ fn position(file: String, offset: &str, gtids: Option<&String>) -> Result<Positi
     Ok(Position { file, offset: offset.parse().map_err(|_| invalid(offset))?, gtids })
 }
 
-/// What does not change while a task runs. It does not depend on the connector's class.
+/// The database server's properties, which do not change while a task runs and do not depend on the connector's class.
 pub struct Server {
     pub is_mariadb: bool,
     pub has_gtids: bool,
     version: (u32, u32),
     folds_names: bool,
     variables: HashMap<String, String>,
-    /// By the id of a collation.
+    /// The character set names, by collation id.
     pub charsets: HashMap<u16, String>,
 }
 
@@ -186,7 +186,7 @@ impl Server {
         })
     }
 
-    /// Empty if the server does not have it.
+    /// The value of a server variable; empty if the server does not have it.
     pub fn variable(&self, name: &str) -> &str {
         self.variables.get(name).map_or("", String::as_str)
     }

@@ -174,7 +174,7 @@ struct Reader {
     batch: Batch,
     sender: mpsc::Sender<Chunk>,
     held: Option<HeldRow>,
-    /// Of the current table.
+    /// The row count of the table that the snapshot is reading.
     rows: u64,
     /// The log has been searched for DDL from the transaction's start up to here.
     searched: Position,
@@ -207,7 +207,7 @@ impl Reader {
     /// A table that was renamed into place after the transaction began shows the rows that it had before, without an error.
     async fn lock_unchanged(&mut self, connection: &mut Connection, scan: &Scan) -> Result<()> {
         let id = &scan.table.id;
-        // Its metadata lock lasts until the transaction ends.
+        // This query takes a metadata lock on the table, which lasts until the transaction ends.
         connection
             .0
             .query_drop(format!("SELECT 1 FROM {} LIMIT 0", id.quoted()))
@@ -224,7 +224,7 @@ impl Reader {
         Ok(())
     }
 
-    /// With a prepared statement, because the text protocol rounds FLOAT.
+    /// Reads a table with a prepared statement, because the text protocol rounds FLOAT.
     async fn read(&mut self, connection: &mut Connection, scan: &Arc<Scan>) -> Result<()> {
         let mut result =
             connection.0.exec_iter(scan.sql.as_str(), ()).await.map_err(|error| scan.error(error))?;

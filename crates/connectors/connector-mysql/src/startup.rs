@@ -137,7 +137,7 @@ async fn add_unique_indexes(
     Ok(())
 }
 
-/// For an offset of Debezium or of a user, which has no definitions.
+/// Recovers the table definitions from the catalog, because an offset stored by Debezium or a user has none.
 async fn recover(
     connection: &mut Connection,
     session: &Session,

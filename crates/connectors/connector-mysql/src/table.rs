@@ -33,7 +33,7 @@ struct Field {
     column: usize,
     kind: Kind,
     mapper: Option<Mapper>,
-    /// For NULL and a zero date. It is not null if a date is required.
+    /// The value emitted for NULL and for a zero date. It is not null for a required date field.
     absent: Value,
 }
 

@@ -26,11 +26,11 @@ enum Storage {
     },
     Year,
     Date,
-    /// With the bytes of the fraction. None is the format before MySQL 5.6.
+    /// A TIME column, with the size of its fractional seconds in bytes. `None` is the format before MySQL 5.6.
     Time(Option<u8>),
     DateTime(Option<u8>),
     Timestamp(Option<u8>),
-    /// With the bytes of the length.
+    /// A fixed-length string column, with the size of its length prefix in bytes.
     Fixed(u8),
     Variable(u8),
     Json(u8),
@@ -158,7 +158,7 @@ impl Storage {
 /// The event that precedes the rows of a table.
 #[derive(Clone, Copy, Debug)]
 pub struct TableMap<'a> {
-    /// What the rows refer to.
+    /// The numeric id by which row events refer to the table.
     pub number: u64,
     pub database: &'a str,
     pub name: &'a str,
@@ -189,7 +189,7 @@ impl<'a> TableMap<'a> {
 #[derive(Debug)]
 pub struct Layout {
     columns: Vec<Storage>,
-    /// Only with `binlog_row_metadata=FULL`.
+    /// The column names, which the binlog has only with `binlog_row_metadata=FULL`.
     names: Vec<String>,
     pub metadata: Metadata,
 }

@@ -5,7 +5,7 @@ use super::parser::Parser;
 use super::{Alteration, Place};
 use crate::schema::{Column, Family};
 
-/// What Debezium has for CURRENT_TIMESTAMP.
+/// The default value that Debezium reports for CURRENT_TIMESTAMP.
 const EPOCH: &str = "1970-01-01 00:00:00";
 
 /// The names of more than one word, longer ones first.

@@ -51,7 +51,7 @@ pub enum Statement {
     RenameTables(Vec<(TableId, TableId)>),
     DropTables(Vec<TableId>),
     Truncate(TableId),
-    /// It changes this table in a way that is not understood.
+    /// A statement that changes this table in a way that the parser does not understand.
     Unparsed(TableId),
     /// INSERT, UPDATE and the like, from a session whose `binlog_format` is not ROW.
     ChangeRows,

@@ -14,7 +14,7 @@ use headwater_connector_api::{Fields, SourceOffsets};
 use super::{Definition, TableId};
 use crate::ddl::{Alteration, Statement, new_name};
 
-/// What a statement did to one table or database.
+/// The effect of a DDL statement on one table or database.
 #[derive(Debug)]
 pub struct TableChange {
     pub id: TableId,
@@ -149,7 +149,7 @@ impl Schemas {
         }
     }
 
-    /// Empty if it is not known.
+    /// The database's default character set; empty if unknown.
     fn database_charset(&self, id: &TableId) -> &str {
         self.get(&TableId::of_database(&id.database)).map_or("", |database| &database.charset)
     }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 pub use history::{Schemas, TableChange};
 
-/// With an empty name it identifies a database.
+/// Identifies a table, or a database if the table name is empty.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TableId {
     pub database: Arc<str>,
@@ -87,7 +87,7 @@ pub fn is_same_name(left: &str, right: &str) -> bool {
 #[serde(default)]
 pub struct Column {
     pub name: String,
-    /// As it was written, in upper case and without arguments, such as `INT UNSIGNED`.
+    /// The column type as declared, in upper case and without arguments, such as `INT UNSIGNED`.
     #[serde(rename = "type")]
     pub type_name: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -96,7 +96,7 @@ pub struct Column {
     pub scale: Option<i32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub charset: Option<String>,
-    /// Of ENUM and SET.
+    /// The allowed values of an ENUM or SET column.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub labels: Vec<String>,
     #[serde(rename = "required")]

@@ -28,7 +28,7 @@ fn connection(class: BinlogConnector) -> ConfigDef {
     ConnectionConfig::declaration(class).config_def()
 }
 
-/// The first is the default.
+/// The TLS modes of a connector class. The first is the default.
 fn tls_modes(class: BinlogConnector) -> &'static [&'static str] {
     match class {
         BinlogConnector::MySql => &["preferred", "disabled", "required", "verify_ca", "verify_identity"],

@@ -109,7 +109,7 @@ impl Incremental {
         Ok(())
     }
 
-    /// Where the waiting chunk has this row of the stream.
+    /// The index of a streamed row in the pending chunk of the incremental snapshot.
     pub fn place(&mut self, table: &Table, row: &[Cell<'_>]) -> Result<Option<usize>> {
         self.current
             .take_if(|current| current.table.id == table.id && current.table.definition != table.definition);
@@ -128,7 +128,7 @@ impl Incremental {
         }
     }
 
-    /// The range is read again.
+    /// Discards the incremental snapshot's current key range if its table has changed, so that the range is read again.
     pub fn table_changed(&mut self, id: &TableId) {
         self.current.take_if(|current| current.table.id == *id || id.is_database());
     }

@@ -10,7 +10,7 @@ use crate::schema::{Definition, Family, quoted};
 enum Form {
     /// Also ENUM, SET and BIT, which sort by their number. Text would be compared as a floating-point number.
     Number,
-    /// In hexadecimal.
+    /// A binary key value, written in hexadecimal.
     Bytes,
     /// The hexadecimal of its UTF-8.
     Text,

@@ -29,7 +29,7 @@ struct Mapping {
 
 #[derive(Default)]
 pub struct Tables {
-    /// By the number in the log.
+    /// The table mappings, by the table's numeric id in the binlog.
     mappings: HashMap<u64, Mapping>,
     tables: HashMap<TableId, Arc<Table>>,
 }

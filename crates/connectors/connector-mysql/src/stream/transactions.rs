@@ -8,11 +8,11 @@ use crate::offset::{Offset, Position, Progress};
 pub struct Transactions {
     /// The start of the open transaction, or the end of the last one.
     position: Position,
-    /// Of the open transaction, or of the one at `position` before the log has reached it.
+    /// The progress of the open transaction, or of the one at `position` before the binlog reader has reached it.
     progress: Progress,
     /// The events that were read of the open transaction.
     events: Option<i64>,
-    /// Of the open transaction or the next statement.
+    /// The GTID of the open transaction or the next statement.
     gtid: Option<Gtid>,
     /// The start of the event that has it, which MySQL writes before BEGIN.
     gtid_offset: Option<u64>,
@@ -41,7 +41,7 @@ impl Transactions {
         self.events.is_some()
     }
 
-    /// For `provide.transaction.metadata`.
+    /// The transaction id for `provide.transaction.metadata`.
     pub fn id(&self) -> String {
         let Position { file, offset, .. } = &self.position;
         self.gtid.as_ref().map_or_else(|| format!("file={file},pos={offset}"), Gtid::to_string)

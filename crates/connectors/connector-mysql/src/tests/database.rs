@@ -32,12 +32,12 @@ pub fn properties(name: &str, settings: &[(&str, &str)]) -> Properties {
         .collect()
 }
 
-/// It has the table `t` with the key `id`.
+/// A test database that has the table `t` with the key `id`.
 pub struct Database {
     name: &'static str,
     pub connection: Connection,
     pub context: Context,
-    /// What a worker would have stored.
+    /// The source offsets that a worker would have stored.
     pub offsets: SourceOffsets,
 }
 

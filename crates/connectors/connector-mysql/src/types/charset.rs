@@ -8,7 +8,7 @@ use encoding_rs::Encoding;
 pub enum Charset {
     Encoding(&'static Encoding),
     Utf32,
-    /// Only its ASCII characters can be read.
+    /// A character set of which only the ASCII characters can be decoded.
     Unsupported,
 }
 

@@ -59,7 +59,7 @@ fn date_time(text: &str) -> Option<DateTime> {
     Some(DateTime { year, month: month.try_into().ok()?, day: day.try_into().ok()?, us: time_us(time)? })
 }
 
-/// `[-]838[:59[:59[.123]]]`.
+/// Parses a time such as `[-]838[:59[:59[.123]]]` into microseconds.
 fn time_us(text: &str) -> Option<i64> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let part_s = |(part, unit): (&str, i64)| Some(i64::from(part.parse::<u16>().ok()?) * unit);

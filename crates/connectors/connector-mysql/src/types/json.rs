@@ -7,7 +7,7 @@ use headwater_change_events::values::BinaryMode;
 use super::DateTime;
 use crate::binlog::{Reader, packed};
 
-/// The server's limit is 100.
+/// The maximum nesting depth of a JSON value. MySQL's own limit is 100.
 const MAX_DEPTH: usize = 150;
 /// Values can overlap only in a damaged document, which could then expand without a limit.
 const MAX_EXPANSION: usize = 16;
@@ -111,7 +111,7 @@ fn with_length<'a>(reader: &mut Reader<'a>) -> Option<&'a [u8]> {
     None
 }
 
-/// As the server prints it.
+/// Formats a double as MySQL prints it in JSON.
 fn double(number: f64) -> String {
     let plain = format!("{number}");
     match number.abs() {
@@ -121,7 +121,7 @@ fn double(number: f64) -> String {
     }
 }
 
-/// A value of a SQL type.
+/// Formats an opaque value of MySQL's binary JSON, which holds a value of a SQL type.
 fn opaque(column_type: u8, data: &[u8]) -> Option<String> {
     let mut reader = Reader::new(data);
     let time = |us: i64| {

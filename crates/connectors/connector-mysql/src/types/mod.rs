@@ -32,13 +32,13 @@ pub enum Cell<'a> {
     Double(f64),
     Decimal(String),
     Bytes(&'a [u8]),
-    /// Of a type with a fixed length, from which the log removes the padding.
+    /// A value of a fixed-length type, whose padding the binlog omits.
     Unpadded(&'a [u8]),
-    /// In UTC for a TIMESTAMP.
+    /// A date and time, in UTC for a TIMESTAMP column.
     DateTime(DateTime),
     /// Microseconds since 1970.
     Timestamp(i64),
-    /// Microseconds.
+    /// A TIME value in microseconds.
     Time(i64),
     BinaryJson(&'a [u8]),
     JsonText(&'a [u8]),
@@ -49,7 +49,7 @@ pub struct DateTime {
     pub year: u16,
     pub month: u8,
     pub day: u8,
-    /// Since midnight.
+    /// Microseconds since midnight.
     pub us: i64,
 }
 
