@@ -18,12 +18,12 @@ pub(crate) struct Event {
     pub payload: Option<Vec<u8>>,
     pub is_binary: bool,
     pub timestamp_ms: Option<i64>,
-    /// One for each of the settings' additional columns.
+    /// The value of each configured additional column.
     pub additional: Vec<Option<String>>,
 }
 
 impl Event {
-    /// Its record, or why it can have none.
+    /// Converts the outbox event to a record, or returns the reason why it is invalid.
     pub(crate) fn to_record(&self, settings: &Settings) -> Result<Record, String> {
         let payload =
             self.payload.as_deref().filter(|it| !(settings.sends_tombstones && it.trim_ascii().is_empty()));

@@ -11,7 +11,7 @@ const MAX_ROWS: usize = 10_000;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Receipt {
-    /// In ascending order.
+    /// The sequence numbers of the outbox rows, in ascending order.
     pub sequences: Vec<i64>,
     /// Of the rows' contents. Sequence numbers are used again after a table is made anew or restored from a backup, and the new
     /// rows must not be taken for sent.
@@ -42,7 +42,7 @@ impl Receipt {
         Fields::new().with("outbox", "sent")
     }
 
-    /// Such as `{"rows":"1..500,503..503","digest":"…"}`.
+    /// Encodes the receipt as a source offset, such as `{"rows":"1..500,503..503","digest":"…"}`.
     pub(crate) fn to_offset(&self) -> Fields {
         let runs = self.sequences.chunk_by(|left, right| left.checked_add(1) == Some(*right));
         let ranges: Vec<String> = runs.map(|run| format!("{}..{}", run[0], run[run.len() - 1])).collect();

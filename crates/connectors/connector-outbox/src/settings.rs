@@ -95,14 +95,14 @@ settings! {
     }
 }
 
-/// Where an additional column goes.
+/// Whether an additional outbox column sets a record header or the partition.
 pub(crate) enum Placement {
     Header(std::sync::Arc<str>),
     Partition,
 }
 
 pub(crate) struct Settings {
-    /// For the names of columns.
+    /// The parsed configuration, from which the column names are read.
     pub config: Config,
     pub database: Database,
     pub table: TableName,

@@ -72,9 +72,9 @@ pub fn create_table(name: &TableName, dialect: Dialect) -> String {
 /// Which of the unsent rows are read.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Selection {
-    /// Those that have not failed.
+    /// Outbox rows that have not failed.
     Fresh,
-    /// Those that have failed, and whose back-off is over.
+    /// Outbox rows that have failed, and whose back-off is over.
     Due,
 }
 
@@ -190,7 +190,7 @@ impl Outbox {
         Ok(events)
     }
 
-    /// Those of these rows that are still unsent, in order.
+    /// The outbox rows among `sequences` that are still unsent, in order.
     pub(crate) async fn unsent_among(
         &self,
         connection: &mut Connection,
@@ -269,7 +269,7 @@ impl Outbox {
         )
     }
 
-    /// By the database's clock, which all relays share.
+    /// The SQL expression for `ms` from now. It uses the database's clock, which all relays share.
     fn time_after(&self, ms: i64) -> String {
         match self.dialect {
             Dialect::Postgres => format!("now() + interval '{ms} milliseconds'"),
