@@ -47,7 +47,7 @@ pub struct TableEntry {
     pub has_row_addresses: bool,
     pub is_logged: bool,
     pub is_partitioned: bool,
-    /// What follows REPLICA IDENTITY.
+    /// The table's replica identity, as the SQL that follows REPLICA IDENTITY.
     pub replica_identity: String,
     /// Without one, PostgreSQL refuses to update or delete rows of a published table.
     pub has_identity: bool,
@@ -57,7 +57,7 @@ pub struct TableEntry {
     pub generated: String,
     /// Whether the primary key or the identity's index has one of them.
     pub has_generated_key: bool,
-    /// For a partition: its parent first, and the root last.
+    /// The ancestors of a table partition, from its parent to the root.
     pub ancestors: Vec<TableId>,
 }
 
@@ -87,7 +87,7 @@ pub struct ColumnDefinition {
 }
 
 impl ColumnDefinition {
-    /// As the JDBC driver names it.
+    /// The column's type name, as the JDBC driver reports it.
     pub fn type_name(&self) -> &str {
         let is_serial = self.default.as_ref().is_some_and(|default| default.contains("nextval("));
         match self.pg_type.declared_name.as_str() {

@@ -16,7 +16,7 @@ use crate::settings::Settings;
 use crate::table::Table;
 use crate::wire::Lsn;
 
-/// What varies in the block `source`.
+/// The fields of a change event's `source` block that vary between events.
 #[derive(Clone, Debug, Default)]
 pub struct Source {
     pub time_us: i64,

@@ -169,7 +169,7 @@ impl Incremental {
         Some(table.unchanged_columns(new?).filter_map(value).collect())
     }
 
-    /// The range is read again.
+    /// Discards the incremental snapshot's current chunk if its table has changed, so that the key range is read again.
     pub fn table_changed(&mut self, oid: u32) {
         if self.current.take_if(|current| current.table.id.oid == oid).is_some() {
             self.chunk = None;

@@ -28,13 +28,13 @@ pub struct SnapshotCursor {
     pub tables: String,
     /// The index of the first table that is incomplete.
     pub table: usize,
-    /// Its `relfilenode`, and the `ctid` of its last row that was sent.
+    /// The table's `relfilenode`, and the `ctid` of its last row that was sent.
     pub row: Option<(u32, RowAddress)>,
     /// The oldest transaction that was running when the snapshot first started.
     pub xmin: u32,
 }
 
-/// A page, and an item in it.
+/// A row's `ctid`: the page number and the item number in that page.
 pub type RowAddress = (u32, u16);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

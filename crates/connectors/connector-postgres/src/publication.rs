@@ -27,9 +27,9 @@ pub struct Publication {
     pub is_created_by_connector: bool,
     /// The database has another logical slot, whose consumer may use this publication.
     pub may_be_shared: bool,
-    /// Those that were added by name, by their OID.
+    /// The tables that were added to the publication by name, keyed by OID.
     pub tables: BTreeMap<u32, Member>,
-    /// With the OID of the row in `pg_publication_namespace`.
+    /// The published schemas, each with the OID of its row in `pg_publication_namespace`.
     pub schemas: BTreeMap<String, u32>,
 }
 

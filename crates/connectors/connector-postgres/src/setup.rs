@@ -12,7 +12,7 @@ use crate::publication::{CREATED_BY_CONNECTOR, Member, Publication};
 use crate::settings::{PublicationMode, Settings};
 use crate::wire::{identifier, literal};
 
-/// The database as it is now.
+/// The database's current tables and publication.
 pub struct Setup<'a> {
     pub settings: &'a Settings,
     pub tables: Vec<TableEntry>,
@@ -88,7 +88,7 @@ impl<'a> Setup<'a> {
         Ok(())
     }
 
-    /// It changes nothing, so validation uses it too.
+    /// Plans the creation or repair of the publication. Planning changes nothing, so validation uses it too.
     pub fn plan(&self, occasion: Occasion) -> Result<Plan> {
         let mut plan = match &self.publication {
             None => self.create(occasion)?,

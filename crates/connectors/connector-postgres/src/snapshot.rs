@@ -40,7 +40,7 @@ struct HeldRow {
 }
 
 pub struct Snapshot {
-    /// Its connection is in the snapshot's transaction.
+    /// The catalog reader, whose connection is in the snapshot's transaction.
     catalog: Catalog,
     settings: Arc<Settings>,
     context: Context,

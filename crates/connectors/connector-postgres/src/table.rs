@@ -36,7 +36,7 @@ struct Field {
     column: usize,
     kind: Kind,
     mapper: Option<Mapper>,
-    /// For NULL. It is not null if the field is required.
+    /// The value emitted for SQL NULL. It is not null if the field is required.
     absent: Value,
     placeholder: Option<Value>,
 }
@@ -45,7 +45,7 @@ struct Field {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Columns {
     All,
-    /// For queries, which may lack the privilege to read excluded columns.
+    /// Only the needed columns, because a query may lack the privilege to read excluded ones.
     Needed,
 }
 
@@ -90,7 +90,7 @@ impl Table {
         self.columns.iter().position(|column| column.name == name)
     }
 
-    /// For a SELECT list or a row constructor.
+    /// The quoted column names for a SELECT list or a row constructor.
     pub fn quoted_columns(&self, indexes: impl IntoIterator<Item = usize>) -> String {
         indexes.into_iter().map(|index| identifier(&self.columns[index].name)).collect::<Vec<_>>().join(", ")
     }

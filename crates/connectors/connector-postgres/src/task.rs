@@ -29,7 +29,7 @@ use crate::wire::Connection;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What all phases of a task use.
+/// The state shared by the snapshot and streaming phases of a task.
 pub struct Session {
     pub settings: Arc<Settings>,
     pub context: Context,

@@ -11,10 +11,10 @@ use crate::setup::{Occasion, Setup};
 /// Every offset repeats the history, with 21 bytes for each table.
 pub const MAX_STORED_TABLES: usize = 1024;
 
-/// So many names are remembered after their table is gone, in case it is created again.
+/// The maximum number of table names remembered after their table is gone, in case it is created again.
 const MAX_ABSENT_TABLES: usize = 32;
 
-/// In place of an identity: the table's changes are not delivered.
+/// Stored in place of a table's identity hash while the table's changes are not delivered.
 const INTERRUPTED: u64 = 0;
 /// The same, since the table was created.
 const NEVER_DELIVERED: u64 = 1;
@@ -22,9 +22,9 @@ const NEVER_DELIVERED: u64 = 1;
 /// Why a table's topic may lack changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Gap {
-    /// Its changes were not published for a time.
+    /// The table's changes were not published for a time.
     Interrupted,
-    /// Its first changes were not published.
+    /// The new table's first changes were not published.
     Created,
     /// Another table has its name now, and was published from its creation.
     Replaced,
@@ -63,11 +63,11 @@ impl History {
         self.newest_table == 0
     }
 
-    /// For [`Setup::new_tables`], after [`Self::observe`].
+    /// Computes the table OIDs for [`Setup::new_tables`]. Call it after [`Self::observe`].
     pub fn new_tables(&self, setup: &Setup<'_>, occasion: Occasion) -> BTreeSet<u32> {
         let is_new = |table: &&TableEntry| match self.identities.get(&name_hash(table)) {
             Some(identity) => *identity == NEVER_DELIVERED,
-            // At a start, a changed setting may have added it.
+            // At task start, an unknown table need not be new: a changed setting may have selected it.
             None => occasion == Occasion::Interval,
         };
         setup.captured().filter(is_new).map(|table| table.id.oid).collect()

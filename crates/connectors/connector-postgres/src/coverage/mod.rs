@@ -21,7 +21,7 @@ pub use monitor::Monitor;
 enum Fault {
     Unlogged,
     Unpublished,
-    /// They arrive under the names of its partitions, and none of those is captured.
+    /// The table's changes arrive under the names of its partitions, and none of those is captured.
     UnderUncapturedPartitions,
     UnderCapturedPartitions,
     UnderUncapturedRoot,
@@ -29,7 +29,7 @@ enum Fault {
 }
 
 impl Fault {
-    /// Where no list names the tables, the publication selects them.
+    /// Whether the fault is an error. Without an include list, the publication selects the captured tables.
     fn is_error(self, settings: &Settings) -> bool {
         match self {
             Self::Unlogged | Self::Unpublished => {

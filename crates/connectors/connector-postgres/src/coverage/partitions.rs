@@ -25,7 +25,7 @@ pub struct Partitions(BTreeMap<u32, BTreeSet<u64>>);
 /// Each table is a captured one that has a topic.
 #[derive(Default)]
 pub struct PartitionChanges {
-    /// With the OID of a partition that may have brought rows.
+    /// The tables that gained a partition, each with the OID of that partition, which may already have had rows.
     pub attached: BTreeSet<(TableId, u32)>,
     pub detached: BTreeSet<TableId>,
 }

@@ -30,7 +30,7 @@ pub struct PgType {
     /// `atttypmod`: a length or precision, or -1.
     pub modifier: i32,
     pub enum_labels: Option<Vec<String>>,
-    /// For an array, what separates its elements.
+    /// The element delimiter, if the type is an array.
     pub array_delimiter: Option<char>,
 }
 
@@ -57,7 +57,7 @@ pub enum Kind {
     Float64,
     Numeric(Numeric),
     Temporal(Temporal),
-    /// With Debezium's name for it, if it has one.
+    /// A text type, with Debezium's logical type name if it has one.
     Text(Option<&'static str>),
     Enum {
         allowed: String,

@@ -20,7 +20,7 @@ use super::reader::{Reader, malformed};
 use super::{Cell, data_row};
 
 const READ_BYTES: usize = 256 << 10;
-/// PostgreSQL's own limit.
+/// The maximum size of a protocol message, which is PostgreSQL's own limit.
 const MAX_MESSAGE_BYTES: usize = 1 << 30;
 const OLDEST_VERSION: u32 = 12;
 
@@ -75,7 +75,7 @@ impl Row {
         self.0.get(index)?.as_deref()
     }
 
-    /// Empty for NULL.
+    /// A column's text; empty for NULL.
     pub fn text(&self, index: usize) -> &str {
         self.optional(index).unwrap_or_default()
     }
@@ -222,7 +222,7 @@ impl Connection {
         }
     }
 
-    /// For a query that always has a row.
+    /// Runs a query that always returns a row, and returns that row.
     pub async fn query_one(&mut self, sql: &str) -> Result<Row> {
         self.query(sql).await?.pop().ok_or_else(malformed)
     }
@@ -240,7 +240,7 @@ impl Connection {
         self.input.advance(5);
         let body = self.input.split_to(length - 4).freeze();
         if length > READ_BYTES {
-            // Otherwise the buffer keeps the size of the largest row.
+            // Reallocate the input buffer, which would otherwise keep the size of the largest row.
             self.input = BytesMut::from(&self.input[..]);
         }
         Ok(Some(Frame { tag, body }))

@@ -23,7 +23,7 @@ const EPOCH_US: i64 = 946_684_800_000_000;
 pub struct Lsn(pub u64);
 
 impl Lsn {
-    /// As offsets and events have it.
+    /// The LSN as a signed integer, as source offsets and change events store it.
     pub fn signed(self) -> i64 {
         self.0.cast_signed()
     }

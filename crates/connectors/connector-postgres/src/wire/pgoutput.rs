@@ -27,7 +27,7 @@ pub enum Message<'a> {
     Truncate {
         relations: Vec<u32>,
     },
-    /// From `pg_logical_emit_message`.
+    /// A message written with `pg_logical_emit_message`.
     Logical {
         is_transactional: bool,
         prefix: &'a str,
