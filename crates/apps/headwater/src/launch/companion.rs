@@ -14,7 +14,7 @@ use crate::data_directory::LIBRDKAFKA_FILE;
 use crate::failure::Failure;
 use crate::services;
 
-/// What shells add to the number of the signal that ended a command.
+/// Shells report a command that a signal ended with this exit code plus the signal's number.
 const SIGNALLED: i32 = 128;
 
 /// A command, with the environment variables that pass the node's address to it.

@@ -128,7 +128,7 @@ impl Source {
 }
 
 impl Platform {
-    /// For a command that was asked to check the services.
+    /// Records a problem if no service instance was found, for commands that must check the services.
     pub fn require_instances(&mut self) {
         if self.instances.is_empty() && self.unknown.is_empty() {
             self.unknown.push("no services were found; name them with --services-url".to_owned());

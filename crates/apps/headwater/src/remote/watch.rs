@@ -15,19 +15,19 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// For a client with these properties.
+    /// Creates a watchdog for a client with the given properties.
     pub fn new(runtime: &Runtime, given: &Properties, topics: Topics) -> Result<Self, Failure> {
         let (config, _) = ClientConfig::from_properties(given)?;
         let only_warns = TIMEOUT_SETTINGS.iter().any(|key| given.contains_key(*key));
         Ok(Self { watchdog: Watchdog::new(runtime, &config, topics), only_warns })
     }
 
-    /// For requests that need brokers and a controller, but no particular topic.
+    /// Creates a watchdog for requests that need brokers and a controller, but no particular topic.
     pub fn of_cluster(runtime: &Runtime, given: &Properties) -> Result<Self, Failure> {
         Self::new(runtime, given, Topics::Named(Vec::new()))
     }
 
-    /// Also reports the errors that this producer retries.
+    /// Makes the watchdog also report the errors that `producer` retries.
     pub fn of_producer(self, producer: &Producer) -> Self {
         Self { watchdog: self.watchdog.of_producer(producer), ..self }
     }

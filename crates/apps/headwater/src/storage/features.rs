@@ -25,7 +25,7 @@ const SECOND_PROTOCOL_SINCE: i16 = 24;
 /// The first `metadata.version` with which a new cluster gets eligible leader replicas.
 const ELIGIBLE_LEADERS_SINCE: i16 = 26;
 
-/// Levels for a new cluster.
+/// The feature levels of a new cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Levels {
     /// `metadata.version`.
@@ -60,7 +60,7 @@ impl Levels {
     /// `--override` can change `min.insync.replicas`.
     pub const SINGLE_NODE: Levels = Levels { eligible_leader_replicas: 0, ..Self::DEFAULT };
 
-    /// From `--release-version` and `--feature`.
+    /// Parses the feature levels from `--release-version` and `--feature`.
     pub fn parse(release: Option<&str>, named: &[String]) -> Result<Self, Failure> {
         let (mut levels, mut eligible_leaders) = (Self::DEFAULT, None);
         if let Some(name) = release {

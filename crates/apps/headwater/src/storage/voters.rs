@@ -11,7 +11,7 @@ use crate::failure::Failure;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Voter {
     pub node_id: NodeId,
-    /// Its host, without brackets.
+    /// The voter's host, without IPv6 brackets.
     pub host: String,
     /// Port of its controller listener.
     pub port: u16,

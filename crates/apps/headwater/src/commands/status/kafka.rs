@@ -91,7 +91,7 @@ struct Broker<'a> {
 }
 
 impl Broker<'_> {
-    /// Also returns the brokers that do not respond.
+    /// Returns the cluster's health and the brokers that do not respond.
     async fn health(&self) -> Result<(Health, Vec<i32>), Failure> {
         let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
         let metadata = self

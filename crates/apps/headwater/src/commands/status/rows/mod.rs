@@ -32,7 +32,7 @@ pub struct Row {
     pub findings: fn(&Health) -> Vec<(Severity, String)>,
 }
 
-/// All rows.
+/// All sections of the `status` output.
 pub const ROWS: &[Row] = &[
     quorum::ROW,
     cluster::ROW,

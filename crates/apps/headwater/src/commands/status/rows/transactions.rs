@@ -28,7 +28,7 @@ pub struct HeldBack {
     pub topic: String,
     pub partition: String,
     pub producer_id: String,
-    /// Empty if no coordinator knows the producer.
+    /// The transactional id; empty if no coordinator knows the producer.
     pub transactional_id: String,
     pub seconds: f64,
 }
