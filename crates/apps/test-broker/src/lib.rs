@@ -125,7 +125,7 @@ impl Builder {
             match self.prepare(&runtime, &node).await {
                 Ok(address) => {
                     let _ = ready.send(Ok(address));
-                    // Also completes when the sender is dropped.
+                    // The wait for the stop signal also ends when the sender is dropped.
                     let _ = stopped.await;
                 }
                 Err(error) => drop(ready.send(Err(error))),
@@ -163,7 +163,7 @@ pub struct TestBroker {
     address: String,
     stop: Option<oneshot::Sender<()>>,
     thread: Option<JoinHandle<()>>,
-    /// Must be dropped last.
+    /// The broker's temporary directory, which must be dropped last.
     _folder: TempDirectory,
 }
 
