@@ -10,7 +10,7 @@ use crate::console::Thrown;
 
 /// The inputs for creating an encoder or decoder.
 pub struct Setup<'a> {
-    /// Empty for a consumer of several topics.
+    /// The topic's name; empty for a consumer of several topics.
     pub topic: &'a str,
     /// The properties of the line reader or formatter.
     pub properties: &'a Properties,

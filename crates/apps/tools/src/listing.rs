@@ -13,7 +13,7 @@ pub(crate) const GROUP: Column = text("GROUP", "group", 15).growing();
 #[derive(Clone, Copy)]
 pub(crate) struct Column {
     header: &'static str,
-    /// The name in JSON.
+    /// The column's field name in JSON output.
     field: &'static str,
     is_number: bool,
     /// The width in Kafka's layout.

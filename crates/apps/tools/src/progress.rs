@@ -52,7 +52,7 @@ impl Progress {
         console.status(&format!("\r{line}\u{1b}[K"));
     }
 
-    /// Erases the line.
+    /// Erases the progress line.
     pub fn end(&mut self, console: &mut Console) {
         if self.drawn {
             console.status("\r\u{1b}[K");
@@ -62,7 +62,7 @@ impl Progress {
 }
 
 impl Drop for Progress {
-    /// Also erases the line if the work failed.
+    /// Erases the progress line even if the operation failed.
     fn drop(&mut self) {
         if self.drawn {
             let _ = std::io::stderr().write_all(b"\r\x1b[K");

@@ -114,7 +114,7 @@ struct Run<'a> {
     dates: DateFormat,
     wanted_records: i64,
     timeout_ms: i64,
-    /// Set only with `--show-detailed-stats`.
+    /// The interval between reports; set only with `--show-detailed-stats`.
     report_interval_ms: Option<i64>,
     total: Cell<Consumed>,
     /// When the wanted number of records was reached.

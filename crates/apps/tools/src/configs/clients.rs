@@ -14,7 +14,7 @@ pub(super) fn has(kind: &str) -> bool {
     ["users", "clients", "ips"].contains(&kind)
 }
 
-/// `--describe`.
+/// Runs `--describe` for client quotas and SCRAM credentials.
 pub(super) async fn describe(
     admin: &Admin,
     kinds: &[String],
@@ -51,7 +51,7 @@ pub(super) async fn describe(
     Ok(())
 }
 
-/// `--alter`.
+/// Runs `--alter` for client quotas and SCRAM credentials.
 pub(super) async fn alter(
     admin: &Admin,
     kinds: &[String],

@@ -37,7 +37,7 @@ pub(super) struct Shown<'a> {
     pub(super) log_append_time: bool,
     /// Message format 0, which has neither timestamps nor epochs.
     pub(super) is_untimed: bool,
-    /// Set only for records from a share group.
+    /// The delivery count, which only records from a share group have.
     pub(super) delivery_count: Option<i16>,
     pub(super) headers: Vec<(&'a [u8], Option<&'a [u8]>)>,
     pub(super) key: Option<&'a [u8]>,

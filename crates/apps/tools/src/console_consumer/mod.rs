@@ -82,7 +82,7 @@ fn run(
     }))
 }
 
-/// Returns the exit code.
+/// Runs the console consumer, and returns the exit code.
 async fn consume(
     runtime: &Runtime,
     mut asked: Asked,

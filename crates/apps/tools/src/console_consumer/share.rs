@@ -148,7 +148,7 @@ fn properties(console: &mut Console, options: &OptionSet<'_>) -> Result<Properti
     Ok(properties)
 }
 
-/// Returns the exit code.
+/// Runs the console share consumer, and returns the exit code.
 async fn consume(
     runtime: &Runtime,
     properties: &Properties,

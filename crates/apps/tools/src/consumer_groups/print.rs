@@ -146,7 +146,7 @@ fn assignment(partitions: &[TopicPartition]) -> String {
     if texts.is_empty() { MISSING.to_owned() } else { texts.join(";") }
 }
 
-/// Shows members.
+/// Prints the members of each group.
 pub(super) fn members(groups: &Groups, verbose: bool, format: Format, console: &mut Console) {
     if format == Format::Json {
         console.line(Json::Array(groups.values().map(json::members).collect()).to_string());
@@ -218,7 +218,7 @@ fn member_cells(
     cells
 }
 
-/// Shows states.
+/// Prints the state of each group.
 pub(super) fn states(
     groups: &Groups,
     coordinators: &[(String, i32)],

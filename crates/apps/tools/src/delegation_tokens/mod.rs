@@ -52,7 +52,7 @@ async fn create(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -
     show(&[token], console)
 }
 
-/// `--renew` and `--expire`.
+/// Renews or expires a delegation token (`--renew`, `--expire`).
 async fn change(
     admin: &Admin,
     options: &OptionSet<'_>,

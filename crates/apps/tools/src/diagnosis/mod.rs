@@ -55,7 +55,7 @@ impl Watchdog {
         Self { runtime: runtime.clone(), config, topics, producer: None }
     }
 
-    /// Also reports the errors that this producer retries.
+    /// Makes the watchdog also report the errors that `producer` retries.
     #[must_use]
     pub fn of_producer(self, producer: &Producer) -> Self {
         Self { producer: Some(producer.clone()), ..self }

@@ -120,7 +120,7 @@ impl Moment {
         }
     }
 
-    /// 0 is Sunday.
+    /// The day of the week, where 0 is Sunday.
     fn weekday(&self) -> i64 {
         (self.days + 4).rem_euclid(7)
     }

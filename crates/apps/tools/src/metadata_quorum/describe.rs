@@ -18,7 +18,7 @@ fn leader(quorum: &PartitionData) -> Result<&ReplicaState, Stop> {
     leader.ok_or_else(|| Thrown::new("java.util.NoSuchElementException", "No value present").into())
 }
 
-/// `--status`.
+/// Prints the quorum's status (`describe --status`).
 pub async fn status(admin: &Admin, format: Format, console: &mut Console) -> Result<(), Stop> {
     let cluster = admin.describe_cluster(false).await.map_err(failed)?;
     let (quorum, response) = admin.describe_quorum().await.map_err(failed)?;
@@ -91,7 +91,7 @@ fn node(replica: &ReplicaState, response: &DescribeQuorumResponse) -> String {
 const HEADER: [&str; 7] =
     ["NodeId", "DirectoryId", "LogEndOffset", "Lag", "LastFetchTimestamp", "LastCaughtUpTimestamp", "Status"];
 
-/// `--replication`.
+/// Prints the quorum's replication state (`describe --replication`).
 pub async fn replication(
     admin: &Admin,
     format: Format,

@@ -29,7 +29,7 @@ pub(super) struct Asked {
     pub(super) timeout_ms: u64,
 }
 
-/// `--execute`.
+/// Starts the plan's reassignments (`--execute`).
 pub(super) async fn execute(
     runtime: &Runtime,
     admin: &Admin,
@@ -124,7 +124,7 @@ async fn move_replicas(
     Ok(())
 }
 
-/// `--cancel`.
+/// Cancels the plan's reassignments (`--cancel`).
 pub(super) async fn cancel(
     runtime: &Runtime,
     admin: &Admin,

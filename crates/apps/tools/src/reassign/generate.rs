@@ -119,7 +119,7 @@ fn topics(text: &str) -> Result<Vec<String>, Thrown> {
     Ok(topics)
 }
 
-/// `--generate`.
+/// Proposes a reassignment plan (`--generate`).
 pub(super) async fn generate(
     admin: &Admin,
     text: &str,
