@@ -47,7 +47,7 @@ impl Environment {
         Ok(config.into_iter().chain(credentials).flatten().collect())
     }
 
-    /// Empty if the file does not exist.
+    /// Reads an AWS configuration file; empty if the file does not exist.
     fn read(&self, variable: &str, default_name: &str) -> Result<String> {
         let path = self.get(variable).map_or_else(|| format!("~/.aws/{default_name}"), str::to_owned);
         let path = match (path.strip_prefix("~/"), self.get("HOME")) {

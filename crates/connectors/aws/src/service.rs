@@ -25,7 +25,7 @@ pub struct Service {
     /// Without one, the region comes from the worker's environment.
     pub default_region: Option<&'static str>,
     pub endpoint_setting: &'static str,
-    /// Before `.class`.
+    /// The name of the credentials provider setting, without `.class`.
     pub provider_prefix: &'static str,
     /// Before `.url`, `.user` and `.password`.
     pub proxy_prefix: &'static str,
@@ -74,7 +74,7 @@ settings! {
 }
 
 impl AwsConfig {
-    /// It does not read the environment, which may differ between workers.
+    /// Validates the AWS settings without reading the environment, which may differ between workers.
     pub fn validate(&self, context: &Context) -> Result<(), Problem> {
         credentials::from_settings(self).map_err(|error| Problem::error(KEY_ID, error.message()))?;
         if self.provider == role::PROVIDER_CLASS {

@@ -36,7 +36,7 @@ pub(crate) enum Source {
 }
 
 impl Source {
-    /// Sends no request.
+    /// Selects the source of AWS credentials without sending a request.
     pub fn find(config: &AwsConfig, environment: &Environment, region: &str) -> Result<Self> {
         if let Some(key) = from_settings(config)? {
             return Ok(Self::Static(key));
@@ -132,7 +132,7 @@ fn checked_key(names: [&str; 3], values: [Option<&str>; 3]) -> Result<Option<Aws
     let [id_name, secret_name, token_name] = names;
     match values {
         [None, None, _] => Ok(None),
-        // Both become header values.
+        // The access key id and the session token become HTTP header values, so they must be printable ASCII.
         [id, _, token]
             if !id.into_iter().chain(token).flat_map(str::bytes).all(|byte| byte.is_ascii_graphic()) =>
         {

@@ -29,7 +29,7 @@ struct Provider {
     cached: Mutex<Option<(Arc<AwsCredential>, Timestamp)>>,
 }
 
-/// Without the credentials.
+/// The debug output omits the credentials.
 impl fmt::Debug for Provider {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.debug_struct("Provider").finish_non_exhaustive()
