@@ -27,7 +27,7 @@ pub fn properties(settings: &[(&str, &str)]) -> Properties {
 
 pub struct Database {
     pub properties: Properties,
-    /// What the worker has stored.
+    /// The source offsets that the worker has stored.
     pub offsets: SourceOffsets,
     name: &'static str,
     client: Client,
@@ -123,7 +123,7 @@ impl Database {
     }
 }
 
-/// Dropping it is a crash.
+/// A running source task. Dropping it simulates a crash.
 pub struct Running {
     pub task: Box<dyn SourceTask>,
     pub context: Context,
