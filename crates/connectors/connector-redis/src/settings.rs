@@ -71,7 +71,7 @@ pub struct Settings {
     pub server: ConnectionInfo,
     /// The setting that names the server.
     pub address_setting: String,
-    /// `None` without TLS.
+    /// The TLS certificates; `None` without TLS.
     pub certificates: Option<TlsCertificates>,
     pub timeout: Duration,
     pub mapping: Mapping,

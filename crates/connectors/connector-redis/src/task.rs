@@ -55,7 +55,7 @@ impl Task {
         )
     }
 
-    /// One response for each command.
+    /// Sends Redis commands, and returns one response for each.
     async fn send(&mut self, commands: Vec<redis::Cmd>) -> Result<Vec<Value>> {
         let is_transactional = self.settings.is_transactional;
         let [multi, exec] = ["MULTI", "EXEC"].map(|name| is_transactional.then(|| cmd(name)));
