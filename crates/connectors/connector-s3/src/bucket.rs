@@ -33,7 +33,7 @@ const SERVICE: Service = Service {
 };
 /// Long enough for a part of the default size at 1 Mbit/s.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
-/// S3 allows 10,000.
+/// S3's limit on the parts of a multipart upload.
 const MAX_PARTS: usize = 10_000;
 
 fn check_name(name: &str) -> Result<(), String> {
@@ -126,7 +126,7 @@ pub(crate) enum Completion {
 pub(crate) struct Bucket(AmazonS3);
 
 impl Bucket {
-    /// Sends no request.
+    /// Creates the bucket's client without sending a request.
     pub fn new(config: &BucketConfig, checksum: Option<Checksum>, context: &Context) -> Result<Self> {
         let aws = Aws::new(&SERVICE, &config.aws, context, REQUEST_TIMEOUT)?;
         let name = &config.name;

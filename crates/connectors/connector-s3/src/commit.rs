@@ -27,9 +27,9 @@ pub(crate) struct Commit {
     /// The end offset of the previous commit, if there is one.
     pub start_offset: i64,
     pub end_offset: i64,
-    /// Of all records of this and earlier commits; -1 if none had a timestamp.
+    /// The largest record timestamp of this and earlier commits; -1 if no record had a timestamp.
     pub max_timestamp: i64,
-    /// In `JsonConverter`'s format.
+    /// The records' schemas, in `JsonConverter`'s format.
     pub schemas: Vec<Box<RawValue>>,
     pub file_sets: Vec<FileSet>,
     /// The order of the records, as runs: an index of `file_sets` and a count.

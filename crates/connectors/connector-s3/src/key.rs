@@ -5,7 +5,7 @@ use std::fmt::Write;
 use headwater_connect_data::{ConnectError, Result};
 use object_store::path::Path;
 
-/// S3's limit.
+/// S3's limit on the length of an object key.
 const MAX_KEY_BYTES: usize = 1024;
 /// The limit of stores that map keys to files, such as MinIO.
 const MAX_SEGMENT_BYTES: usize = 255;

@@ -23,7 +23,7 @@ choices! {
     }
 }
 
-/// What a file has of each record.
+/// The part of each record that a file stores: value, key or headers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Part {
     Value,
@@ -38,7 +38,7 @@ impl Part {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Codec {
     None,
-    /// In JSON Lines and Parquet with gzip's framing.
+    /// Deflate compression, which has gzip framing in JSON Lines and Parquet.
     Deflate(flate2::Compression),
     Snappy,
     Zstd,

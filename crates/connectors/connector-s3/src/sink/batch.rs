@@ -9,7 +9,7 @@ use super::settings::{OnNull, Settings};
 use crate::format::{Encoder, Format, Part};
 use crate::{headers, key};
 
-/// What a file costs besides its data: its key, and its entry in the commit.
+/// The memory overhead of a buffered file: its object key, and its entry in the commit.
 const FILE_BYTES: usize = 512;
 /// A record's timestamp and its place in the order.
 const RECORD_BYTES: usize = size_of::<i64>() + size_of::<(usize, usize)>();
@@ -142,7 +142,7 @@ impl OpenFileSet {
                 .sum::<usize>()
     }
 
-    /// To all files or to none.
+    /// Appends a record's value, key and headers to their files: to all of them or to none.
     fn append(&mut self, parts: &Parts<'_>, offset: i64) -> Result<()> {
         let mut attempted = 0;
         let mut pairs = self.files.iter_mut().flatten().zip(parts.iter().flatten());

@@ -17,7 +17,7 @@ pub(super) struct Repair {
     pub keys: Vec<String>,
     /// The file set and the timestamp of each record that is still expected.
     expected: std::vec::IntoIter<(usize, i64)>,
-    /// For each file set that has one of the keys.
+    /// A batch for each file set that contains an object to repair.
     batches: BTreeMap<usize, Batch>,
 }
 

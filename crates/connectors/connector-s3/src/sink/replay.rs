@@ -14,7 +14,7 @@ pub(super) struct ReplayCheck {
     /// The start offsets of the commits after the current one, newest first.
     later_starts: Vec<i64>,
     next_offset: i64,
-    /// Of the current commit.
+    /// The end offset of the commit that is being checked.
     end_offset: i64,
     /// How many records of the current commit have each timestamp and have not been replayed.
     timestamps: HashMap<i64, usize>,

@@ -120,14 +120,14 @@ settings! {
 pub(super) enum OnNull {
     Fail,
     Ignore,
-    /// Into this directory.
+    /// Tombstones are written into this directory.
     Write(String),
 }
 
 pub(super) struct Settings {
     pub topics_dir: String,
     pub partitioner: Partitioner,
-    /// For values, keys and headers; none for a part that is not stored.
+    /// The encodings of values, keys and headers; `None` for a part that is not stored.
     pub encodings: [Option<Encoding>; 3],
     pub on_null: OnNull,
     pub flush_size: usize,

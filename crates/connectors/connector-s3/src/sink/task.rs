@@ -29,7 +29,7 @@ pub(super) struct Task {
     context: Context,
     partitions: BTreeMap<Partition, PartitionState>,
     topic_ids: BTreeMap<String, String>,
-    /// Of all batches.
+    /// The total size of all buffered batches.
     buffered_bytes: usize,
     replayed_records: i64,
 }

@@ -15,7 +15,7 @@ use crate::commit::{self, Commit, CommitLog, File, FileSet};
 
 const MAX_CONCURRENT_UPLOADS: usize = 8;
 
-/// What a writer remembers of the last commit.
+/// The topic id, offset range and largest timestamp of a partition's last commit.
 struct Committed {
     topic_id: Option<String>,
     start_offset: i64,
@@ -30,7 +30,7 @@ impl From<&Commit> for Committed {
     }
 }
 
-/// What a task has consumed of a partition, including records that were skipped.
+/// A task's progress in consuming a partition, including records that were skipped.
 #[derive(Default)]
 pub(super) struct Consumed {
     pub topic_id: Option<String>,
@@ -42,7 +42,7 @@ pub(super) struct Consumed {
 pub(super) struct Writer {
     log: CommitLog,
     last: Option<Committed>,
-    /// Of the last commit.
+    /// The pending repair of the last commit's files.
     repair: Option<Repair>,
     replays: ReplayCheck,
 }

@@ -21,7 +21,7 @@ const MAX_POLL_WAIT: Duration = Duration::from_millis(500);
 /// A partition's commits that are still to be restored.
 struct Backlog {
     log: CommitLog,
-    /// Their start offsets, newest first; never empty.
+    /// The start offsets of the commits, newest first; never empty.
     starts: Vec<i64>,
 }
 

@@ -106,7 +106,7 @@ impl Encoder for Writer {
     }
 
     fn buffered_bytes(&self) -> usize {
-        /// With the column's node in the Parquet schema.
+        /// The memory overhead of a column, including its node in the Parquet schema.
         const COLUMN_BYTES: usize = 256;
         let bytes = |column: &Column| COLUMN_BYTES + column.definition_levels.len() * 4 + column.data.len();
         self.columns.iter().map(bytes).sum()
@@ -228,7 +228,7 @@ impl Column {
         Ok(())
     }
 
-    /// In batches, because a decoded byte array takes more memory than a short value.
+    /// Writes a column in batches, because a decoded byte array takes more memory than a short value.
     fn write<T: DataType>(
         self,
         writer: &mut ColumnWriterImpl<'_, T>,
