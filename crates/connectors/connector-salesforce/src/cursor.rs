@@ -39,7 +39,7 @@ pub(crate) fn time_text(ms: i64) -> String {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Cursor {
     pub time_ms: i64,
-    /// Empty if nothing of this time has been written.
+    /// The id of the last Salesforce record written with the cursor's timestamp; empty if there is none.
     pub id: String,
 }
 

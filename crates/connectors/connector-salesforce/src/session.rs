@@ -36,7 +36,7 @@ pub(crate) struct Session {
     token_url: Url,
     grant: Grant,
     access: Option<Access>,
-    /// Such as `/services/data/v62.0`.
+    /// The REST API's base path, such as `/services/data/v62.0`.
     root: String,
     context: Context,
     max_usage_percent: i64,

@@ -57,7 +57,7 @@ struct Page {
 struct Round {
     object: Object,
     end_ms: i64,
-    /// In order; `None` when all are written.
+    /// The remaining deletes, in order; `None` when all are written.
     deletes: Option<std::vec::IntoIter<Cursor>>,
     /// The end of the current query's range; at most `end_ms`.
     query_end_ms: i64,
