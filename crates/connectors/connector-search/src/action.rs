@@ -17,7 +17,7 @@ const MAX_ID_BYTES: usize = 512;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Operation {
     Index,
-    /// For data streams.
+    /// The bulk action `create`, which is used for data streams.
     Create,
     Update,
     Delete,

@@ -90,7 +90,7 @@ impl Indexes {
         let (name, mapping) =
             newest(&mappings).ok_or_else(|| response.unexpected("a mapping", "it has no index"))?;
         let mut epoch = Epoch::of(mapping);
-        // Otherwise another task has raised it.
+        // Raise the epoch, unless another task has already raised it.
         if epoch.number <= refused.epoch.number {
             epoch = Epoch::after(refused.epoch.number.max(stored >> OFFSET_BITS)).map_err(failed)?;
             store(cluster, name, mapping, epoch, self.topics.get(&**topic))

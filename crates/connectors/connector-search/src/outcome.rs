@@ -78,7 +78,7 @@ pub(crate) fn outcome(action: &Action, item: &Value) -> Outcome {
         409 if action.operation == Operation::Update => Outcome::Failed(ConnectError::retriable(why)),
         409 => Outcome::Conflict { why, stored_version: stored_version(error) },
         400 if is_malformed(error) => Outcome::Malformed(why),
-        // Such as a cluster at its shard limit.
+        // Status 400 can be temporary, such as when the cluster is at its shard limit.
         400 => Outcome::Failed(ConnectError::retriable(why)),
         _ => Outcome::Failed(ConnectError::fatal(why)),
     }

@@ -9,7 +9,7 @@ use headwater_http_client::Retries;
 use crate::config::{IdSource, OnError, OnNull, SearchConfig, WriteMethod};
 
 pub(crate) struct DataStream {
-    /// With `${topic}`.
+    /// The data stream's name, with the placeholder `${topic}`.
     pub name: String,
     pub timestamp_fields: Vec<String>,
 }
@@ -20,7 +20,7 @@ pub(crate) struct Settings {
     id_without_key: IdSource,
     ignores_schemas: bool,
     topics_without_schema: Vec<String>,
-    /// By topic.
+    /// The configured index names, by topic.
     pub index_names: BTreeMap<String, String>,
     pub compacts_maps: bool,
     pub is_upsert: bool,

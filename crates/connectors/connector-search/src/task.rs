@@ -16,7 +16,7 @@ use crate::indexes::Indexes;
 use crate::outcome::{Outcome, is_refused, outcome};
 use crate::settings::Settings;
 
-/// What is left to do after a bulk request.
+/// The work that remains after a bulk request.
 enum Remainder<'a> {
     Nothing,
     /// The server refuses the request as a whole, because of its size or of one action.
@@ -139,7 +139,7 @@ impl Task {
 
     /// Returns the index of the first unfinished record, if it and all later ones are to be written again.
     async fn write(&mut self, actions: &[Action], put: &mut PutContext) -> Result<Option<usize>> {
-        // The last one is sent next.
+        // A stack of pending bulk requests: the last one is sent next.
         let mut requests = vec![Vec::from_iter(actions)];
         while let Some(mut request) = requests.pop().filter(|request| !request.is_empty()) {
             match self.send(&request, put).await? {

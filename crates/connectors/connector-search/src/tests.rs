@@ -15,7 +15,7 @@ use serde_json::{Value as Json, json};
 
 use super::*;
 
-/// One index.
+/// A mock search cluster with one index.
 #[derive(Default)]
 struct Mock {
     mappings: Option<Json>,
