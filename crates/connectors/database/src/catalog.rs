@@ -50,7 +50,7 @@ impl fmt::Display for TableName {
     }
 }
 
-/// What a column holds.
+/// The data type of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ColumnType {
     /// True or false.
@@ -84,9 +84,9 @@ pub enum ColumnType {
 /// A column of a table or of a result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Column {
-    /// Its name.
+    /// The column's name.
     pub name: String,
-    /// Its type.
+    /// The column's type.
     pub column_type: ColumnType,
     /// Whether it may be NULL. Always true in the result of a query.
     pub is_nullable: bool,
@@ -103,9 +103,9 @@ impl Column {
 /// A table or view that exists.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Table {
-    /// Its name.
+    /// The table's name.
     pub name: TableName,
-    /// Its columns, in the order of `SELECT *`.
+    /// The table's columns, in the order of `SELECT *`.
     pub columns: Vec<Column>,
     /// The names of the primary key's columns.
     pub primary_key: Vec<String>,
@@ -124,7 +124,7 @@ impl Connection {
     /// The table or view of this name, if it exists.
     ///
     /// # Errors
-    /// The database's.
+    /// A catalog query fails.
     #[boxed(Send)]
     pub async fn table(&mut self, name: &TableName) -> Result<Option<Table>> {
         let dialect = self.dialect();
@@ -151,7 +151,7 @@ impl Connection {
     /// The columns of each unique index of a MySQL table, the primary key included. Empty for other databases.
     ///
     /// # Errors
-    /// The database's.
+    /// A catalog query fails.
     #[boxed(Send)]
     pub async fn mysql_unique_indexes(&mut self, table: &TableName) -> Result<Vec<Vec<String>>> {
         if self.dialect() != Dialect::MySql {
@@ -174,7 +174,7 @@ impl Connection {
     /// The users' tables or views, with their schemas, in order. For MySQL, those of the URL's database if it names one.
     ///
     /// # Errors
-    /// The database's.
+    /// A catalog query fails.
     #[boxed(Send)]
     pub async fn table_names(&mut self, views: bool) -> Result<Vec<TableName>> {
         let sql = match self.dialect() {

@@ -7,7 +7,7 @@ use headwater_connect_data::ConnectError;
 /// The result of a database operation.
 pub type Result<T> = std::result::Result<T, Error>;
 
-/// What the caller should do about an error.
+/// The class of a database error, which determines how the caller handles it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ErrorKind {
     /// The same operation may succeed later on a new connection: a restart, a failover, a deadlock, a full disk.
@@ -36,7 +36,7 @@ impl Error {
         Self::new(ErrorKind::Fatal, message)
     }
 
-    /// An error that may pass.
+    /// Creates an error for a failure that may be temporary.
     pub fn outage(message: impl Into<String>) -> Self {
         Self::new(ErrorKind::Outage, message)
     }
@@ -63,7 +63,7 @@ impl Error {
         Self::new(kind, format!("{message} (SQLSTATE {code})"))
     }
 
-    /// What the caller should do.
+    /// The error's class, which determines how the caller handles it.
     #[must_use]
     pub fn kind(&self) -> ErrorKind {
         self.kind

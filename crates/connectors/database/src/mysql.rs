@@ -71,7 +71,7 @@ async fn connect_to(address: &Address, settings: &ServerSettings, max_packet: Op
     let options = OptsBuilder::default()
         .ip_or_hostname(&address.host)
         .tcp_port(address.port)
-        // Otherwise the driver reconnects to a socket path that the server names.
+        // With `prefer_socket`, the driver would reconnect to a socket path that the server names.
         .prefer_socket(false)
         .tcp_keepalive(Some(KEEPALIVE))
         .user(Some(&settings.user))

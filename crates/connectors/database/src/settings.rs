@@ -63,17 +63,17 @@ impl fmt::Display for Database {
 /// A PostgreSQL or MySQL server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerSettings {
-    /// Tried in this order.
+    /// The server addresses, in the order in which they are tried.
     pub addresses: Vec<Address>,
     /// Whether read-only servers among the addresses are skipped.
     pub primary_only: bool,
     /// The database; if empty, the server's default.
     pub database: String,
-    /// The user.
+    /// The database user's name.
     pub user: String,
     /// The user's password.
     pub password: Option<Password>,
-    /// Encryption.
+    /// The connection's TLS settings.
     pub tls: TlsSettings,
     /// The limit for connecting to one address, with TLS and authentication.
     pub connect_timeout: Duration,
@@ -142,7 +142,7 @@ impl fmt::Display for Address {
 pub struct Password(String);
 
 impl Password {
-    /// Wraps the text.
+    /// Wraps a text as a password.
     pub fn new(text: impl Into<String>) -> Self {
         Self(text.into())
     }
@@ -163,7 +163,7 @@ impl fmt::Debug for Password {
 /// Encryption of a connection. The files are read for each connection, so they can be rotated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TlsSettings {
-    /// What is required of the server.
+    /// Whether TLS is required, and how the server's certificate is verified.
     pub mode: TlsMode,
     /// Trusted CA certificates in PEM, JKS or PKCS12; by default the public CAs.
     pub root_certificates: Option<PathBuf>,
@@ -208,7 +208,7 @@ pub enum TlsMode {
     Require,
     /// TLS with a certificate of a trusted CA.
     VerifyCa,
-    /// Also, the certificate names the host.
+    /// TLS with a certificate that a trusted CA has signed and that matches the host name.
     VerifyFull,
 }
 

@@ -9,11 +9,11 @@ const SERVERS: &str = "HEADWATER_TEST_DATABASES";
 
 /// A database and a session with it. Its methods panic on errors.
 pub struct TestDatabase {
-    /// Its JDBC URL.
+    /// The test database's JDBC URL.
     pub url: String,
-    /// Its SQL.
+    /// The test database's SQL dialect.
     pub dialect: Dialect,
-    /// The session.
+    /// The connection to the test database.
     pub connection: Connection,
 }
 
@@ -36,7 +36,7 @@ impl TestDatabase {
         all
     }
 
-    /// Another session.
+    /// Opens a new connection to the test database at `url`.
     pub async fn open(url: &str) -> Self {
         let database = Database::parse(url, &|path: &Path| Ok(path.to_owned())).expect("the URL is valid");
         let connection = Connection::open_or_create(&database).await.expect("the database is running");

@@ -87,7 +87,7 @@ fn unusable(path: &Path, why: &Unusable) -> Error {
     Error::fatal(format!("{}: {why}", path.display()))
 }
 
-/// For `prefer` and `require`, which encrypt without authenticating the server.
+/// Accepts any certificate, for the modes `prefer` and `require`, which encrypt without authenticating the server.
 #[derive(Debug)]
 struct AnyCertificate(Vec<SignatureScheme>);
 
