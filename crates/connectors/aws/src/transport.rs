@@ -12,7 +12,7 @@ use object_store::client::{
 
 /// Errors with a 4xx status that another attempt, or renewed credentials, can overcome.
 const TRANSIENT_CODES: [&str; 7] = [
-    // MinIO, with 499, also when it has cancelled the request itself.
+    // MinIO returns this error code, with status 499, even when it has cancelled the request itself.
     "ClientDisconnected",
     "ExpiredToken",
     "ExpiredTokenException",
