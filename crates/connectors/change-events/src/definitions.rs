@@ -4,7 +4,7 @@ use headwater_connect_data::{ConfigDef, Setting, Validator};
 
 use crate::patterns::Patterns;
 
-/// The first value is the default.
+/// Defines a setting with a fixed list of values, of which the first is the default.
 pub fn choice(name: &str, values: &'static [&'static str], doc: &str) -> Setting {
     Setting::string(name).one_of(values).default(values[0]).doc(doc)
 }

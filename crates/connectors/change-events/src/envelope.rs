@@ -136,7 +136,7 @@ impl Topic {
     }
 }
 
-/// Makes the records of one task. It holds the strings that they share.
+/// Builds the change event records of one task, and holds the strings that they share.
 pub struct Envelopes {
     /// `version`, `connector` and `name` of the block `source`.
     constants: [Value; 3],
@@ -233,7 +233,7 @@ impl Envelopes {
         changes.into_iter().flatten()
     }
 
-    /// `envelope` is from [`envelope_schema`].
+    /// Builds a change event record. `envelope` must come from [`envelope_schema`].
     pub fn change(
         &self,
         topic: &Arc<str>,
@@ -296,7 +296,7 @@ pub fn now_us() -> i64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as i64)
 }
 
-/// `ts_ms`, `ts_us` and `ts_ns`.
+/// The values of a change event's `ts_ms`, `ts_us` and `ts_ns` fields.
 pub fn times(us: i64) -> [Value; 3] {
     [us / 1000, us, us.saturating_mul(1000)].map(Value::Int64)
 }

@@ -32,7 +32,7 @@ pub fn define(def: ConfigDef) -> ConfigDef {
         .ignore(&["signal.kafka.bootstrap.servers", "signal.kafka.poll.timeout.ms", "signal.consumer.*"])
 }
 
-/// None unless the channel `kafka` is enabled.
+/// The signal topic; `None` unless the signal channel `kafka` is enabled.
 pub fn topic(config: &Config, queue: &SnapshotQueue) -> Option<SignalTopic> {
     let prefix = config.string("topic.prefix");
     is_enabled(config, "kafka").then(|| SignalTopic {

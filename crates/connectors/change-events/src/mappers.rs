@@ -145,7 +145,7 @@ impl Mapper {
 }
 
 impl SaltedHash {
-    /// `[v2.]ALGORITHM.with.salt.SALT`.
+    /// Parses a column hashing rule of the form `[v2.]ALGORITHM.with.salt.SALT`.
     fn parse(name: &str) -> Result<Self, &'static str> {
         let (algorithm, salt) =
             name.split_once(".with.salt.").ok_or("The name must end with .with.salt.SALT")?;

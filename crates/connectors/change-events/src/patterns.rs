@@ -8,7 +8,7 @@ use regex::Regex;
 pub struct Patterns(Vec<Regex>);
 
 impl Patterns {
-    /// Commas separate them, except after a backslash.
+    /// Parses a comma-separated list of patterns. A backslash escapes a comma.
     pub fn parse(list: &str) -> Result<Self, String> {
         let list = list.replace("\\,", "\0");
         Self::new(list.split(',').map(|item| item.replace('\0', ",")))

@@ -100,7 +100,7 @@ impl ConversionFailures {
         }
     }
 
-    /// Null, or an error. The message does not contain the value, which may be confidential.
+    /// Handles an unconvertible column value by returning null or an error. The message omits the value, which may be confidential.
     #[cold]
     pub fn unrepresentable(&self, table: &dyn Display, column: &str, advice: &str) -> Result<Value> {
         let cause = format!("A value of the column {table}.{column} does not fit its Connect schema");

@@ -57,7 +57,7 @@ pub struct SnapshotQueue {
     requests: VecDeque<SnapshotRequest>,
     /// The first table's rows up to this key have been sent.
     last_key: Option<Vec<String>>,
-    /// After the last signal from Kafka.
+    /// The position in the signal topic after the last signal that was read.
     signal_position: Option<String>,
     is_paused: bool,
     is_modified: bool,
@@ -90,7 +90,7 @@ impl SnapshotQueue {
         mem::take(&mut self.is_modified)
     }
 
-    /// The request whose next chunk is due.
+    /// The incremental snapshot request in progress; `None` while paused.
     pub fn active(&self) -> Option<&SnapshotRequest> {
         self.requests.front().filter(|_| !self.is_paused)
     }
@@ -121,7 +121,7 @@ impl SnapshotQueue {
         self.is_modified = true;
     }
 
-    /// Gives up the first table, with a warning.
+    /// Abandons the incremental snapshot of the first queued table, with a warning.
     pub fn abandon(&mut self, error: &ConnectError, context: &Context) {
         if let Some(request) = self.requests.front() {
             context

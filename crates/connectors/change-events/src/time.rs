@@ -55,7 +55,7 @@ impl TimeMode {
         }
     }
 
-    /// `digits` is the column's precision.
+    /// The unit for a time column whose precision is `digits`.
     pub fn time_unit(self, digits: usize) -> Unit {
         if self == Self::AdaptiveTimeMicroseconds { Unit::Microseconds } else { self.timestamp_unit(digits) }
     }

@@ -7,7 +7,7 @@ use md5::{Digest as _, Md5};
 
 use crate::values::{from_hex, uuid_text};
 
-/// The marker, in its form for each type.
+/// The placeholder for an unavailable column value, in its form for each type.
 #[non_exhaustive]
 pub struct UnavailableValue {
     pub bytes: Vec<u8>,
