@@ -8,11 +8,11 @@ use crate::random::Random;
 /// The longest encoding of a number, or of the lengths around a value.
 const NUMBER_BYTES: i64 = 10;
 
-/// No range and no list of choices is empty.
+/// A generator of Avro values. Its ranges and lists of choices are never empty.
 pub(crate) enum Generator {
     /// Generates one of a list of encoded values.
     Options(Vec<Vec<u8>>),
-    /// True with this probability.
+    /// Generates `true` with the given probability.
     Boolean(f64),
     Integer(Range<i64>),
     Float(Range<f64>),
@@ -63,7 +63,7 @@ impl Generator {
         })
     }
 
-    /// `iteration` is the number of the record.
+    /// Appends a generated value for the record with the number `iteration`.
     pub fn write(&self, out: &mut Vec<u8>, iteration: i64, random: &mut Random) {
         let between = |range: &Range<f64>, share: f64| range.start * (1.0 - share) + range.end * share;
         match self {

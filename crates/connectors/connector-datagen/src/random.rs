@@ -12,7 +12,7 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// The range must not be empty.
+    /// A random integer in `range`, which must not be empty.
     pub fn integer(&mut self, range: &Range<i64>) -> i64 {
         range.start.wrapping_add_unsigned(self.next_u64() % range.end.abs_diff(range.start))
     }

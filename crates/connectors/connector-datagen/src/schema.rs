@@ -222,7 +222,7 @@ fn options(schema: &Json, values: &Json) -> Result<Generator> {
     items(values).iter().map(option).collect::<Result<_>>().map(Generator::Options)
 }
 
-/// `None` if the value does not fit the schema.
+/// Encodes a JSON value as Avro; `None` if it does not fit the schema.
 fn encode(schema: &Json, value: &Json) -> Option<Vec<u8>> {
     let mut out = Vec::new();
     match (kind(schema), value) {

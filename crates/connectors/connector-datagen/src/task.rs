@@ -82,7 +82,7 @@ impl SourceTask for Task {
             sleep(MAX_POLL_WAIT).await;
             return Ok(batch);
         }
-        // The time of a pause is not made up for.
+        // After a pause, the task does not generate extra records to catch up.
         if self.next_record.elapsed() > MAX_POLL_WAIT {
             self.next_record = Instant::now();
         }
