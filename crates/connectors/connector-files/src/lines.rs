@@ -17,9 +17,9 @@ pub(crate) struct Lines<R> {
     units: Units,
     /// Whether the input will not grow, so that its end also ends a line.
     is_complete: bool,
-    /// After the last line that was returned.
+    /// The byte offset after the last line that was returned.
     pub position: u64,
-    /// Whether that line has no line break.
+    /// Whether the last line returned has no line break.
     pub is_unterminated: bool,
     line: Vec<u8>,
 }
@@ -57,7 +57,7 @@ impl<R: BufRead> Lines<R> {
                         self.line.extend_from_slice(lf);
                         break 2 * lf.len();
                     }
-                    // An LF may still be written.
+                    // The file is incomplete, so an LF may still follow this CR.
                     if ahead.len() < lf.len() && !self.is_complete {
                         return Ok(None);
                     }

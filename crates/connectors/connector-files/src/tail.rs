@@ -91,7 +91,7 @@ impl Tail {
         Ok(Self { name, topic, batch_size, cursor, last: None, context })
     }
 
-    /// A batch without offsets if nothing is new.
+    /// Reads the file's new lines. The batch has no offsets if nothing is new.
     pub fn next_batch(&mut self) -> Result<SourceBatch> {
         let stored = self.cursor;
         let records = self.read(&self.name.resolve(&self.context)?).map_err(io_error("read", &self.name))?;

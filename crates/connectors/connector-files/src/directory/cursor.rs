@@ -11,7 +11,7 @@ use crate::checksum;
 /// If a larger file grows in place, only the ends of what was read are compared. Otherwise each append would cost a whole read.
 const MAX_COMPARED_BYTES: u64 = 16 << 20;
 
-/// Changes when a file is written or replaced.
+/// A file's inode and modification time, which show whether it was written or replaced.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Stamp {
     inode: i64,
@@ -29,7 +29,7 @@ impl Stamp {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Place {
     pub position: u64,
-    /// The lines before the position, for messages.
+    /// The number of lines before the position, for error messages.
     pub lines: u64,
 }
 
@@ -78,7 +78,7 @@ impl Cursor {
         }
     }
 
-    /// Whether the file starts with what was read.
+    /// Whether the file still starts with the bytes that were read earlier.
     pub fn matches(&self, file: &File, metadata: &Metadata) -> io::Result<bool> {
         let position = self.next.position;
         if position > metadata.len()
@@ -95,7 +95,7 @@ impl Cursor {
         }
     }
 
-    /// The cursor at another place of a file that it matches.
+    /// Returns the cursor moved to another position. The cursor must match the file.
     pub fn moved(
         &self,
         next: Place,

@@ -11,7 +11,7 @@ use crate::lines::{Lines, Units};
 
 pub(super) struct TextFile<'a> {
     file: &'a File,
-    /// When it was opened. What is appended later may be incomplete.
+    /// The file's length when it was opened. Data appended later may be incomplete.
     length: u64,
     units: Units,
     pub upload: Upload,

@@ -12,7 +12,7 @@ pub(super) enum Upload {
     Active,
     /// A last line is also read if its syntax proves that it is complete.
     Idle,
-    /// The end of the file ends a line.
+    /// The file is complete, so its last line needs no line break.
     Finished,
 }
 
