@@ -116,7 +116,7 @@ fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>, String> {
     ranges.ok_or_else(|| "it must be statuses and ranges, such as 404,500-".to_owned())
 }
 
-/// Makes an error the problem of a setting.
+/// Converts an error to a validation problem of `setting`.
 pub(crate) fn invalid(setting: &str) -> impl Fn(ConnectError) -> Problem {
     move |error| Problem::error(setting, format!("Invalid {setting}: {error}"))
 }

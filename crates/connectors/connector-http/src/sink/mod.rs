@@ -72,7 +72,7 @@ fn configure(properties: &Properties, context: &Context) -> Result<(HttpApi, Rep
 struct Batch {
     head: Head,
     body: Vec<u8>,
-    /// The records that it covers, including omitted tombstones.
+    /// The number of records that the request covers, including omitted tombstones.
     count: usize,
 }
 

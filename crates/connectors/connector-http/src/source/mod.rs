@@ -43,7 +43,7 @@ impl Connector for HttpSource {
         configure(properties, context).err().into_iter().collect()
     }
 
-    /// It sends nothing to the API itself, where a request could consume records or a quota.
+    /// The connectivity check sends nothing to the API itself, where a request could consume records or a quota.
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let Ok((_, mut endpoint)) = configure(properties, context) else { return Vec::new() };
         endpoint.check().await.err().into_iter().collect()

@@ -6,7 +6,7 @@ use headwater_connector_api::Fields;
 
 use super::page::scalar;
 
-/// Keeps an offset below 200 KB.
+/// The maximum number of record hashes in a source offset, which keeps it below 200 KB.
 pub(super) const MAX_HASHES: usize = 10_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,7 +38,7 @@ impl Seen {
         if hashes.is_empty() { fields } else { fields.with("hashes", hashes.join(",")) }
     }
 
-    /// Equal records count separately.
+    /// The items of a response that have not been produced yet. Equal items count separately.
     pub(super) fn unseen<'a>(&self, items: &[&'a str], key_pointer: Option<&str>) -> Vec<&'a str> {
         if self.hashes.is_empty() {
             return items.iter().copied().skip(self.count).collect();

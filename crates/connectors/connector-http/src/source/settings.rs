@@ -76,11 +76,11 @@ settings! {
 
 /// How the next request's offset follows from a response.
 pub(super) enum Mode {
-    /// The number of records so far.
+    /// The offset is the number of records read so far.
     Count,
-    /// The last record's field at this pointer.
+    /// The offset is the last record's field at this JSON pointer.
     Chaining(String),
-    /// The response's field at this pointer.
+    /// The offset is the response's field at this JSON pointer.
     Cursor(String),
 }
 
