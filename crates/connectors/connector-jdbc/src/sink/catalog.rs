@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_database::{Connection, Dialect, Result, Row, TableName};
 
-/// It is read again for each batch, and a difference invalidates mappings and prepared statements.
+/// A table's definition. It is read again for each batch, and a change invalidates mappings and prepared statements.
 #[derive(Debug, PartialEq)]
 pub(super) struct Definition {
     pub columns: BTreeMap<String, ColumnDefinition>,
@@ -15,7 +15,7 @@ pub(super) struct Definition {
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct ColumnDefinition {
-    /// Without a length. For a domain it is the base type, and for an array the element type.
+    /// The column's type name without a length: the base type for a domain, and the element type for an array.
     pub type_name: String,
     /// Whether texts with different bytes are different keys, except for trailing spaces.
     pub compares_bytes: bool,
@@ -71,14 +71,14 @@ pub(super) async fn has_independent_rows(connection: &mut Connection, table: &Ta
     Ok(connection.query_cell(&sql).await?.is_true())
 }
 
-/// The fields are SQL expressions.
+/// Builds the catalog queries for one table. The text fields are SQL expressions.
 struct Queries {
     dialect: Dialect,
     schema: String,
     name: String,
     /// PostgreSQL's OID of the table.
     oid: String,
-    /// A subquery for that OID and those of its partitions.
+    /// A subquery for the OIDs of the table and its partitions.
     tree: String,
 }
 

@@ -13,7 +13,7 @@ pub(super) enum Event<'a> {
 }
 
 impl<'a> Event<'a> {
-    /// `None` if the record is to be skipped.
+    /// The database operation for a record; `None` if the record is skipped.
     pub(super) fn of(record: &'a Record, settings: &Settings) -> Result<Option<Self>> {
         let delete = settings.deletes.then_some(Self::Delete);
         let value = match &record.value.value {

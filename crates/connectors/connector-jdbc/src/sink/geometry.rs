@@ -28,7 +28,7 @@ pub(super) fn is_geometric(type_name: &str) -> bool {
     )
 }
 
-/// None if the value is not a shape of this type.
+/// Converts a geometry to a column value; `None` if it is not a shape of the column's type.
 pub(super) fn cell(value: &Value, type_name: &str, dialect: Dialect) -> Option<Cell> {
     let srid = value.get("srid").and_then(Value::as_i64).unwrap_or(0);
     if dialect == Dialect::MySql {
@@ -47,7 +47,7 @@ pub(super) fn cell(value: &Value, type_name: &str, dialect: Dialect) -> Option<C
                 ("point", [point]) => point.clone(),
                 ("box", [corner, _, opposite, _, _]) => format!("{corner},{opposite}"),
                 ("lseg" | "path", points) if !is_closed => format!("[{}]", points.join(",")),
-                // A ring repeats its first point.
+                // A polygon's ring ends with a repetition of its first point, which is dropped.
                 ("polygon", points @ [_] | [points @ .., _]) | ("path", points) => {
                     format!("({})", points.join(","))
                 }
@@ -88,7 +88,7 @@ impl<'a> Wkb<'a> {
         self.take().map(u32::from_be_bytes)
     }
 
-    /// Without a spatial reference id.
+    /// The geometry as standard WKB, without a spatial reference id.
     fn standard(&self) -> Vec<u8> {
         let shape = if self.is_little_endian { self.shape.to_le_bytes() } else { self.shape.to_be_bytes() };
         [&[self.is_little_endian.into()][..], &shape, self.body].concat()

@@ -227,7 +227,7 @@ pub(super) struct Mapping {
 }
 
 impl Mapping {
-    /// The table has a column for each field.
+    /// Maps record fields to columns. The table must have a column for each field.
     pub(super) fn new(
         record: &Record,
         row: Option<&Struct>,

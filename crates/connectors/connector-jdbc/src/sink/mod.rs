@@ -102,7 +102,7 @@ sink_connector!(
 
 async fn check(flavor: Flavor, properties: &Properties, context: &Context) -> Result<(), Problem> {
     let settings = Settings::parse(flavor, properties, context)?;
-    // The task will create the file.
+    // A missing SQLite file is not an error, because the task will create it.
     if settings.creates_tables && matches!(&settings.database, Database::Sqlite(path) if !path.exists()) {
         return Ok(());
     }

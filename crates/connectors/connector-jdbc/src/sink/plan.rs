@@ -32,7 +32,7 @@ pub(super) fn plan<'a>(changes: &'a [Change], independent: &HashSet<&TableName>)
     groups
 }
 
-/// Whether it can be reordered if its table is independent.
+/// Whether a row change can be reordered, provided that its table is independent of other tables.
 pub(super) fn may_move(change: &Change) -> bool {
     change.has_exact_key && change.layout.triggers == Triggers::None
 }

@@ -11,7 +11,7 @@ use crate::connection::{self, ConnectionConfig, Zone};
 const JAVA_CLASS: &str = "it names a Java class";
 const UNAVAILABLE: &str = "__debezium_unavailable_value";
 
-/// Whose class name the connector has.
+/// Whether the connector is configured with Confluent's or Debezium's class name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Flavor {
     Confluent,

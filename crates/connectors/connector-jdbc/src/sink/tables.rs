@@ -12,7 +12,7 @@ use super::settings::Settings;
 use super::types::{Meaning, sql_type};
 use super::values::Encoder;
 
-/// What the database said during the current `put`. Records that are refused do not each cost a look-up.
+/// Caches table metadata during one `put`, so that rejected records do not each cost a catalog query.
 pub(super) struct Tables {
     found: HashMap<TableName, Option<Table>>,
     context: Context,
@@ -42,7 +42,7 @@ impl Tables {
         }
     }
 
-    /// The table with a column for each field.
+    /// Returns the table with a column for each field, creating or altering it if allowed.
     pub(super) async fn provide(
         &mut self,
         connection: &mut Connection,
@@ -72,7 +72,7 @@ impl Tables {
                     settings.flavor.evolve_setting()
                 )));
             }
-            // Always nullable: existing rows may have no value for it.
+            // An added column is always nullable, because existing rows may have no value for it.
             let sql = |has_default| {
                 format!(
                     "ALTER TABLE {} ADD COLUMN {}",
@@ -148,7 +148,7 @@ fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
     let dialect = settings.dialect();
     let column_type = sql_type(&field.schema, field.is_key, dialect);
     let default = match default_literal(&field.schema, settings).filter(|_| has_default && !field.is_key) {
-        // MySQL takes only expressions for these types.
+        // MySQL accepts only expressions as defaults of text, blob and JSON columns.
         Some(literal) if ["LONGTEXT", "LONGBLOB", "JSON"].contains(&&*column_type) => {
             format!(" DEFAULT ({literal})")
         }
@@ -168,7 +168,8 @@ fn may_be_computed(default: &Value) -> bool {
     }
 }
 
-/// None also for the epoch and the nil UUID, which Debezium declares for defaults such as `now()`.
+/// The SQL literal of a schema's default. `None` also for the epoch and the nil UUID, which Debezium declares for defaults such as
+/// `now()`.
 fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     let value = schema.default_value()?;
     let meaning = Meaning::of(schema);

@@ -16,7 +16,7 @@ pub(super) enum Meaning {
     VariableDecimal,
     /// Days since 1970.
     Date,
-    /// A count of this unit since midnight.
+    /// A time of day, counted in the given unit since midnight.
     Time(Nanos),
     /// A count of this unit since 1970, on a clock without a zone.
     LocalTimestamp(Nanos),

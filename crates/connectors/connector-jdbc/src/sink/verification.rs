@@ -30,9 +30,9 @@ struct Target {
     table: Table,
     definition: Definition,
     mappings: Vec<Mapping>,
-    /// The key columns of its first record.
+    /// The key columns of the table's first record.
     key: Vec<String>,
-    /// The other columns that any record has.
+    /// The non-key columns that occur in any record of the table.
     columns: BTreeSet<String>,
 }
 

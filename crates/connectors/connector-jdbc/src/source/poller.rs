@@ -35,7 +35,7 @@ pub(super) struct Poller {
     pub subject: Subject,
     pub due: Instant,
     topic: Arc<str>,
-    /// All rows up to here have been returned.
+    /// The position up to which all rows have been returned.
     last: Position,
     waiting: Option<Range>,
     /// Kept while the columns stay the same, because converters cache by a schema's identity.
@@ -182,7 +182,7 @@ impl Poller {
         Ok(Position { instant: Some((now - settings.delay).div_euclid(SECOND) * SECOND), id: None })
     }
 
-    /// Returns whether there were rows.
+    /// Runs the polling query, and returns whether it found rows.
     async fn read(
         &mut self,
         connection: &mut Connection,

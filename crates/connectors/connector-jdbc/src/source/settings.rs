@@ -101,7 +101,7 @@ choices! {
 }
 
 impl Mode {
-    /// `Bulk` for an unknown name.
+    /// Parses the `mode` setting; an unknown name gives `Bulk`.
     pub(super) fn parse(text: &str) -> Self {
         FromSetting::parse(RawValue { name: "mode", text, original: None }).unwrap_or(Self::Bulk)
     }

@@ -33,7 +33,7 @@ impl Subject {
     pub(super) fn relation(&self, dialect: Dialect) -> String {
         match self {
             Self::Table(name) => dialect.quote_table(name),
-            // The query may end in a comment.
+            // The line break is needed because the user's query may end in a SQL comment.
             Self::Query(query) => format!("({query}\n) AS polled"),
         }
     }

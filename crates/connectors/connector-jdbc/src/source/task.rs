@@ -30,7 +30,7 @@ impl Task {
         let (sender, batches) = mpsc::channel(1);
         let reader = tokio::spawn(async move {
             if let Err(error) = run(connection, pollers, &settings, &context, &sender).await {
-                // The task may have been dropped.
+                // A failed send is ignored, because the task may have been dropped.
                 let _ = sender.send(Err(error)).await;
             }
         });

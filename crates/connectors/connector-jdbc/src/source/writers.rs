@@ -39,7 +39,7 @@ impl Writers {
                 let rows = format!("FROM {} WHERE {condition}", subject.relation(Dialect::MySql));
                 are_committed(connection, database, keys, &rows).await
             }
-            // There is one writer at a time.
+            // SQLite has one writer at a time, so rows cannot commit out of order.
             Dialect::Sqlite => Ok(true),
         }
     }
@@ -66,7 +66,7 @@ async fn are_committed(
     second.run(UNCOMMITTED).await?;
     let sql = format!("SELECT {keys} {rows} ORDER BY {keys}");
     let mut committed = connection.cursor(&sql).await?;
-    // The first row fixes what this query sees.
+    // Fetching the first row fixes the query's snapshot.
     let mut candidate = committed.next().await?;
     let mut all = second.cursor(&sql).await?;
     while let Some(key) = all.next().await? {
