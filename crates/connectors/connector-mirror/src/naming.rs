@@ -56,7 +56,7 @@ impl Naming {
         topic.rsplit(&self.separator).next() == Some(HEARTBEATS_TOPIC)
     }
 
-    /// False for internal topics, and for those that came from the target.
+    /// Whether a topic may be mirrored: false for internal topics, and for topics that came from the target cluster.
     pub(crate) fn may_mirror(&self, topic: &str) -> bool {
         let stem = topic.strip_suffix("internal").and_then(|it| it.strip_suffix(&self.internal_separator));
         let checkpoints = format!("{}checkpoints", self.internal_separator);

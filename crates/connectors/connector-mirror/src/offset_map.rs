@@ -3,7 +3,7 @@
 //! Offsets differ because either log has gaps: transaction markers, aborted and compacted records, repeated records. Inside a known
 //! run the translation is exact. Elsewhere it is the end of the previous run, so a consumer may repeat records and skips none.
 
-/// The most runs that are kept of a partition.
+/// The maximum number of mirrored offset ranges kept for a partition.
 const MAX_RUNS: usize = 1024;
 
 /// Records with consecutive offsets in both clusters.

@@ -57,7 +57,7 @@ pub(crate) struct Scan<'a> {
 }
 
 impl Scanner {
-    /// It reads the source with the isolation level of the mirror, and only committed records of the target.
+    /// Creates a scanner. It reads the source with the mirror's isolation level, and only committed records of the target.
     pub(crate) fn new(flow: &Flow, cluster: Cluster) -> Result<Self> {
         let mut builder = flow.client(cluster, "consumer")?.consumer().commit_by_hand();
         if cluster == Cluster::Target {

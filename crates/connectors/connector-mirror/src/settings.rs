@@ -9,7 +9,7 @@ use crate::naming::{DEFAULT_POLICY, IDENTITY_POLICY};
 pub(crate) const BYTES_CONVERTER: &str = "org.apache.kafka.connect.converters.ByteArrayConverter";
 /// Our addition: topic settings whose value is copied even where it is the source's default.
 pub(crate) const SOURCE_DEFAULTS: &str = "use.source.defaults.for";
-/// Our addition, which `headwater mirror` sets.
+/// A setting that MirrorMaker 2 does not have. `headwater mirror` sets it.
 pub(crate) const MIGRATION: &str = "migration.enabled";
 const EXCLUDED_TOPIC_SETTINGS: &str = "follower.replication.throttled.replicas, leader.replication.throttled.replicas, \
     message.timestamp.difference.max.ms, log.message.timestamp.before.max.ms, log.message.timestamp.after.max.ms, \

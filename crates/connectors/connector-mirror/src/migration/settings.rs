@@ -26,7 +26,7 @@ const SIGNIFICANT: [&str; 6] = [
 #[derive(Clone, Copy, Default)]
 pub(super) struct Retention {
     pub is_compacted: bool,
-    /// `None` if records do not expire.
+    /// The retention time; `None` if records do not expire.
     pub time_ms: Option<i64>,
 }
 

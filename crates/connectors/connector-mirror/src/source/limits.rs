@@ -35,7 +35,7 @@ const PROPAGATION_ATTEMPTS: usize = 150;
 pub(super) enum Obstacle {
     /// The topic needs this value of a setting.
     Setting(&'static str, String),
-    /// The cause and the remedy of what the task cannot change.
+    /// A problem that the task cannot fix, with a message that gives the cause and the remedy.
     Permanent(String),
 }
 

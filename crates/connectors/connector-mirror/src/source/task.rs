@@ -168,13 +168,13 @@ impl MirrorTask {
         Ok(())
     }
 
-    /// A position that the next batch stores.
+    /// Returns a partition's position for modification, and marks it to be stored with the next batch.
     fn update(&mut self, partition: &TopicPartition) -> &mut Position {
         self.changed.insert(partition.clone());
         self.positions.entry(partition.clone()).or_default()
     }
 
-    /// The other partitions continue.
+    /// Stops mirroring one partition. The other partitions continue.
     async fn stop_partition(&mut self, partition: &TopicPartition, cause: &str) -> Result<()> {
         let position = self.update(partition);
         let message = format!("{partition} is not mirrored from offset {} on: {cause}", position.next_offset);

@@ -110,7 +110,7 @@ pub(crate) async fn describe(
     Ok(settings)
 }
 
-/// Makes the settings of these source topics' copies equal to theirs.
+/// Copies the settings of the given source topics to their target topics.
 pub(super) async fn sync(flow: &Flow, admins: &Admins, topics: &[String]) -> Result<()> {
     let rules = SettingRules::new(flow)?;
     for topics in topics.chunks(TOPICS_PER_REQUEST) {
@@ -133,7 +133,7 @@ pub(super) async fn sync(flow: &Flow, admins: &Admins, topics: &[String]) -> Res
     Ok(())
 }
 
-/// If the target refuses the changes together, it gets them one by one.
+/// Alters a target topic's settings. If the changes are rejected together, they are retried one by one.
 async fn alter(
     flow: &Flow,
     admin: &SharedAdmin,
