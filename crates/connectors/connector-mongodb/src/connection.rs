@@ -118,7 +118,7 @@ impl Deployment {
                 _ => Vec::new(),
             };
             let client = Client::with_options(options)?;
-            // The driver reads them once, when it creates the client.
+            // The driver reads the temporary TLS files only once, when it creates the client.
             drop(files);
             let mut hello = client.database("admin").run_command(doc! { "hello": 1 }).await;
             if hello.as_ref().is_err_and(|error| code(error) == Some(COMMAND_NOT_FOUND)) {
@@ -149,7 +149,7 @@ const COMMAND_NOT_FOUND: i32 = 59;
 /// A client whose deployment has responded.
 pub struct Connection {
     pub client: Client,
-    /// False for a standalone server.
+    /// Whether the deployment supports change streams, which a standalone server does not.
     pub has_change_streams: bool,
     pub wire_version: i32,
 }

@@ -9,7 +9,7 @@ use mongodb::bson::{
     Binary, Bson, DateTime, Document, JavaScriptCodeWithScope, RawDocumentBuf, Regex, Timestamp, Uuid,
 };
 
-/// The server stores no deeper document.
+/// The maximum nesting depth of a document that MongoDB stores.
 pub const MAX_DEPTH: usize = 180;
 
 type Result<T> = std::result::Result<T, String>;
@@ -36,7 +36,7 @@ pub fn parse_documents(text: &str) -> Result<Vec<Document>> {
     items.into_iter().map(into_document).collect()
 }
 
-/// ISO 8601, in UTC unless it has an offset.
+/// Parses an ISO 8601 date, which is in UTC unless it has an offset.
 pub fn parse_date(text: &str) -> Option<DateTime> {
     let with_offset = text.parse::<jiff::Timestamp>().ok().map(jiff::Timestamp::as_millisecond);
     // `Timestamp` ends before the last day of 9999, which is a common value for "never".

@@ -39,7 +39,7 @@ impl Style {
         Self { mode, comma: ", " }
     }
 
-    /// Without it, as Debezium writes documents and keys.
+    /// A JSON style without a space after commas, as Debezium writes documents and keys.
     pub const fn compact(mode: Mode) -> Self {
         Self { mode, comma: "," }
     }

@@ -46,7 +46,7 @@ impl Documents {
     }
 }
 
-/// Text is JSON, and bytes are BSON.
+/// Converts a key or value to a document. A string is parsed as JSON, and bytes as BSON.
 fn document(data: &SchemaAndValue) -> Result<Option<Document>> {
     match &data.value {
         Value::Null => Ok(None),

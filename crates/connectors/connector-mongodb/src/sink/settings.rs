@@ -21,7 +21,7 @@ pub struct Settings {
     pub deployment: Deployment,
     /// Whether the task skips bad records, because the worker would fail at them.
     pub skips_bad_records: bool,
-    /// None if only the overrides name a database.
+    /// The settings for topics without overrides; `None` if only the overrides name a database.
     default: Option<TopicSettings>,
     overridden: BTreeMap<String, TopicSettings>,
 }
@@ -33,7 +33,7 @@ impl Settings {
         let config = declaration.parse(properties)?;
         let mut by_topic: BTreeMap<String, Properties> = BTreeMap::new();
         for (name, value) in config.untyped.with_prefix(OVERRIDE) {
-            // Topics and settings both contain dots.
+            // Topic names and setting names both contain dots, so each dot is tried as the separator.
             let mut splits = name.match_indices('.').map(|(at, _)| (&name[..at], &name[at + 1..]));
             let split = splits.find(|(_, setting)| definition.setting(setting).is_some());
             let Some((topic, setting)) = split
@@ -147,7 +147,7 @@ pub struct TopicSettings {
     action: Action,
     /// Whether the fields of the `_id` find the document, which then gets an `_id` from the server.
     has_business_key: bool,
-    /// Some if a tombstone deletes, with whether it does so by a business key.
+    /// `Some` if a tombstone deletes a document; true if it deletes by business key.
     tombstones: Option<bool>,
     /// The options of `create` for a time series.
     pub time_series: Option<Document>,
@@ -199,7 +199,7 @@ impl TopicSettings {
         })
     }
 
-    /// Any error is the record's fault.
+    /// Converts a record to MongoDB writes. Any error means that the record is invalid.
     pub fn writes(&self, record: &SinkRecord) -> Result<(Namespace, Vec<Write>)> {
         let (mut documents, topic) = (Documents::of(&record.record)?, &record.record.topic);
         let namespace = Namespace::new(

@@ -32,7 +32,7 @@ struct Planned<'a> {
     prefix: Option<usize>,
 }
 
-/// What the server did with a command. Statements before a refused one were applied, and those after it were not.
+/// The result of a write command. Statements before a rejected one were applied, and those after it were not.
 enum Outcome {
     Written,
     Refused {
@@ -141,7 +141,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Breaks if the `put` is to end here.
+    /// Writes a sequence of planned statements. Returns `Break` if the current `put` must end.
     async fn write_run(&mut self, mut run: &[Planned<'_>], put: &mut PutContext) -> Result<ControlFlow<()>> {
         let settings = run[0].settings;
         if let Some(options) = &settings.time_series {

@@ -32,7 +32,7 @@ impl Write {
         Self::update(key, document, true)
     }
 
-    /// `operators` are the connector's own.
+    /// Builds an update statement. `operators` are built by the connector itself.
     pub fn update(key: Document, operators: Document, upserts: bool) -> Result<Self> {
         Self::new(Command::Update, &doc! { "q": filter(key)?, "u": operators, "upsert": upserts })
     }

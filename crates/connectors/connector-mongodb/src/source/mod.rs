@@ -53,10 +53,10 @@ struct Source {
 trait Format: Send + Sync {
     fn partition(&self) -> Fields;
 
-    /// None if the offset has no position, and the connector starts anew.
+    /// The stream position in a source offset; `None` if it has none, and the connector starts anew.
     fn position(&self, offset: &Fields) -> Result<Option<Position>>;
 
-    /// None if the format cannot express the position.
+    /// The source offset for a stream position; `None` if the offset format cannot express it.
     fn offset(&self, position: &Position) -> Option<Fields>;
 
     /// Whether a snapshot looks for collections in this database.

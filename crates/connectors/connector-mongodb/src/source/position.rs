@@ -34,16 +34,16 @@ impl Resume {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Position {
     pub resume: Resume,
-    /// While a snapshot is incomplete.
+    /// The snapshot's position, while a snapshot is incomplete.
     pub snapshot: Option<SnapshotPosition>,
 }
 
-/// The default is the start of a snapshot.
+/// A position within a snapshot. The default is the snapshot's start.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct SnapshotPosition {
-    /// The collections before this one are complete.
+    /// The collection that the snapshot is reading. Earlier collections are complete.
     pub collection: Option<Namespace>,
-    /// `{"_id": …}` of the last document that was read from it.
+    /// `{"_id": …}` of the last document that was read from the current collection.
     pub last: Option<RawDocumentBuf>,
 }
 

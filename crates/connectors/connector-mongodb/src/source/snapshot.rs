@@ -29,13 +29,13 @@ pub struct Snapshot {
     /// A document is held back until it is known whether it is the last.
     held: Option<(Arc<Namespace>, RawDocumentBuf)>,
     read_concern: Document,
-    /// None once the snapshot is complete.
+    /// The snapshot's position; `None` once the snapshot is complete.
     pub position: Option<SnapshotPosition>,
     pub progress: Option<Progress>,
 }
 
 impl Snapshot {
-    /// Call it after the change stream's position was taken.
+    /// Starts a snapshot. The change stream's position must have been taken before.
     pub async fn start(
         client: &Client,
         scope: &Scope,
@@ -141,7 +141,7 @@ async fn read_concern(client: &Client) -> Result<Document, Error> {
     Ok(doc! { "level": "majority", "afterClusterTime": now })
 }
 
-/// Without views and time series, which have no change streams.
+/// Lists the collections to snapshot, except views and time series, which have no change streams.
 async fn list_collections(
     client: &Client,
     scope: &Scope,

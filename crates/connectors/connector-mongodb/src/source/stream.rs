@@ -40,7 +40,7 @@ pub struct StreamSpec {
 }
 
 impl StreamSpec {
-    /// The database and the command.
+    /// The command that opens the change stream, and the database to run it on.
     fn command(&self, resume: Option<&Resume>, wire_version: i32) -> Result<(&str, Document)> {
         let mut options = self.options.clone();
         match resume {
@@ -123,7 +123,7 @@ pub struct Stream {
 }
 
 impl Stream {
-    /// Without `resume`, the stream starts now.
+    /// Opens a change stream. Without `resume`, it starts at the current time.
     pub async fn open(
         connection: &Connection,
         spec: &StreamSpec,

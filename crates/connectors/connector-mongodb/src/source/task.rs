@@ -21,7 +21,7 @@ pub struct Task {
     source: Source,
     connection: Connection,
     context: Context,
-    /// After the records that were returned.
+    /// The position after the last record that a poll has returned.
     position: Position,
     /// The position of the last offset that was returned.
     reported: Option<Position>,

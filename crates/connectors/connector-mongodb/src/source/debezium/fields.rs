@@ -74,7 +74,7 @@ impl FieldRule {
         Ok(())
     }
 
-    /// None if the path is in the removed field.
+    /// Applies the field rule to a path; `None` if the path is inside a removed field.
     pub fn apply_to_path(&self, path: &str) -> Option<String> {
         if !field_names(path).take(self.path.len()).eq(&self.path) {
             return Some(path.to_owned());

@@ -179,7 +179,7 @@ fn scope(config: &SourceConfig) -> Result<Scope, Problem> {
     })
 }
 
-/// The server drops what is not captured, before it looks documents up.
+/// The `$match` stage, with which the server drops uncaptured events before it looks up their documents.
 fn match_stage(config: &SourceConfig, settings: &CommonSettings) -> Document {
     let kinds = [("insert", 'c'), ("update", 'u'), ("replace", 'u'), ("delete", 'd')];
     let operations: Vec<&str> =

@@ -39,7 +39,7 @@ pub fn parse(text: &str) -> Result<Schema, String> {
     Records::default().schema(&definition, "")
 }
 
-/// The records that are complete, by full name.
+/// The Avro record schemas that are fully parsed, by full name.
 #[derive(Default)]
 struct Records(BTreeMap<String, Schema>);
 

@@ -60,7 +60,7 @@ impl Shape {
         })
     }
 
-    /// Values of different types become strings.
+    /// Merges two inferred types. Conflicting types become string.
     fn combine(&mut self, other: Self) {
         match (self, other) {
             (_, Self::Unknown) => {}

@@ -167,7 +167,7 @@ fn nested<'a>(document: &'a RawDocument, path: &str) -> Option<RawBsonRef<'a>> {
     inner.get(rest).ok()?.or_else(|| nested(inner, rest))
 }
 
-/// Unlike Java, it does not wrap a number that is out of range.
+/// Converts a BSON number to the schema's type. Unlike in Java, a number that is out of range does not wrap.
 fn number(schema: &Schema, value: RawBsonRef<'_>) -> Option<Value> {
     let whole = |number: i64| (Some(number), number as f64);
     let (integer, float) = match value {

@@ -80,7 +80,7 @@ impl Records {
         })
     }
 
-    /// None for an event without a namespace, such as `invalidate`.
+    /// The topic of a change event; `None` for an event without a namespace, such as `invalidate`.
     fn topic(&mut self, event: &RawDocument) -> Option<Arc<str>> {
         let names = event.get_document("ns").ok()?;
         if self.last_topic.as_ref().is_none_or(|(last, _)| last.as_bytes() != names.as_bytes()) {
