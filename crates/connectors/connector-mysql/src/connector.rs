@@ -47,7 +47,7 @@ impl Connector for BinlogConnector {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker reports what violates the definitions.
+        // The worker itself reports settings that fail `ConfigDef` validation.
         let config = config_def(*self).parse(properties).ok();
         config.and_then(|config| Settings::new(*self, config, context).err()).into_iter().collect()
     }

@@ -51,7 +51,7 @@ pub enum GtidSet {
 pub struct Intervals(BTreeMap<String, Vec<(u64, u64)>>);
 
 impl GtidSet {
-    /// Reads either server's form.
+    /// Parses a GTID set in MySQL's or MariaDB's notation.
     pub fn parse(text: &str) -> Option<Self> {
         let mut items = text.split(',').map(str::trim).filter(|item| !item.is_empty());
         if text.contains(':') || text.trim().is_empty() {

@@ -142,7 +142,7 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
         ("log_bin_compress", "OFF"),
     ];
     let mut problems = Vec::new();
-    // A snapshot alone needs only a position.
+    // A snapshot without streaming needs only a binlog position, so only the first variable is checked.
     for (name, expected) in &required[..if settings.streams() { required.len() } else { 1 }] {
         let found = server.variable(name);
         if !found.is_empty() && found != *expected {

@@ -13,12 +13,12 @@ use crate::settings::Settings;
 const SERVER: &str = "headwater_server";
 const COUNT_PREFIX: &str = "transaction_data_collection_order_";
 
-/// A place between two transactions.
+/// A binlog position between two transactions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Position {
     pub file: String,
     pub offset: u64,
-    /// None if the server has no GTIDs, or had none at the snapshot.
+    /// The GTID set at this position; `None` if the server has no GTIDs, or had none at the snapshot.
     pub gtids: Option<GtidSet>,
 }
 
@@ -38,7 +38,7 @@ impl Position {
 /// How much has been sent of the transaction that starts at the stored binlog position.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// Whole events, counted from BEGIN.
+    /// The number of binlog events sent completely, counted from BEGIN.
     pub events: i64,
     /// The number of rows of the next binlog event that have already been sent.
     pub rows: i64,
@@ -49,7 +49,7 @@ pub struct Progress {
 /// The last row that an incomplete snapshot has sent.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
-    /// The index and the name of its table.
+    /// The index and the name of the table that the snapshot is reading.
     pub index: usize,
     pub table: String,
     /// Only for a key of one integer.
@@ -61,7 +61,7 @@ pub struct Offset {
     pub position: Position,
     pub progress: Progress,
     pub snapshot: Option<Cursor>,
-    /// None in Debezium's offsets.
+    /// The version of the stored table definitions; `None` in Debezium's offsets.
     pub schema_version: Option<i64>,
     /// The identity of the server that has the position's file. None in Debezium's offsets.
     pub server: Option<String>,

@@ -18,7 +18,7 @@ pub struct SchemaChanges {
 }
 
 impl SchemaChanges {
-    /// None without `include.schema.changes`.
+    /// Creates the builder of schema change records; `None` without `include.schema.changes`.
     pub fn new(settings: &Settings, events: &Events) -> Option<Self> {
         let (common, connector) = (&settings.common, settings.class.short_name());
         let (text, number, flag) =

@@ -102,7 +102,7 @@ impl Connection {
             return Ok(true);
         }
         if server.is_mariadb {
-            // Unlike SHOW SLAVE STATUS, it needs no privilege.
+            // Unlike SHOW SLAVE STATUS, SHOW GLOBAL STATUS needs no privilege.
             return Ok(self
                 .rows("SHOW GLOBAL STATUS LIKE 'Slaves_running'")
                 .await?
@@ -113,7 +113,7 @@ impl Connection {
         Ok(self.rows::<12>(sql).await?.iter().any(|[.., is_applier_running]| is_applier_running == "Yes"))
     }
 
-    /// The present end of the log.
+    /// The current end position of the binlog.
     pub async fn position(&mut self, server: &Server) -> Result<Position> {
         let [file, offset, _, _, gtids] = self.log_status(server).await?;
         position(file, &offset, Some(&gtids).filter(|_| server.has_gtids && !server.is_mariadb))

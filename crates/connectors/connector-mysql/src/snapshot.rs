@@ -97,7 +97,7 @@ impl Snapshot {
         Ok(Self { reader: reader.run(connection, lock, scans).boxed().fuse(), chunks, connection_id })
     }
 
-    /// None if the server is slow.
+    /// The snapshot's next chunk; `None` if none arrives in time.
     pub async fn poll(&mut self) -> Result<Option<Chunk>> {
         tokio::select! {
             biased;

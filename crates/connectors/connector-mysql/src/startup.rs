@@ -172,7 +172,8 @@ async fn begin_transaction(
         connection.run(BEGIN).await?;
         connection.snapshot_position().await?
     } else {
-        // Without a lock, this order makes the stream repeat the changes in between. The other would lose them.
+        // Without a lock, the position is read before the snapshot begins, so the stream repeats changes in between instead of losing
+        // them.
         let position = connection.position(server).await?;
         connection.run(BEGIN).await?;
         position

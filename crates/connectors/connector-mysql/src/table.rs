@@ -13,7 +13,7 @@ use crate::types::{Cell, Kind};
 pub struct Table {
     pub id: TableId,
     pub topic: Arc<str>,
-    /// A row has one cell for each of its columns.
+    /// The table's definition. A row has one cell for each column in it.
     pub definition: Arc<Definition>,
     pub envelope: Schema,
     key: Option<Projection>,
@@ -23,7 +23,7 @@ pub struct Table {
     failures: ConversionFailures,
 }
 
-/// A struct made of some columns.
+/// The columns that form a record's key or value struct.
 struct Projection {
     schema: Schema,
     fields: Vec<Field>,
@@ -71,7 +71,7 @@ impl Table {
         self.key.iter().chain([&self.value]).flat_map(|it| &it.fields).any(|field| field.column == column)
     }
 
-    /// Equal for the same row, whether it comes from a query or from the log.
+    /// A text that identifies a row. It is the same whether the row comes from a query or from the binlog.
     pub fn identity(&self, row: &[Cell<'_>]) -> Result<String> {
         Ok(format!("{:?}", self.project(&self.identity, row)?.values()))
     }

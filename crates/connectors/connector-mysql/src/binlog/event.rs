@@ -20,7 +20,7 @@ pub enum Message<'a> {
         file: String,
         position: u64,
     },
-    /// It precedes each transaction and each statement outside one. That of MariaDB also replaces BEGIN.
+    /// A GTID event precedes each transaction and each statement outside one. In MariaDB it also replaces BEGIN.
     Gtid {
         gtid: Option<Gtid>,
         commit_time_us: Option<i64>,
@@ -59,7 +59,7 @@ pub struct Query {
 }
 
 impl<'a> Message<'a> {
-    /// None if the event is malformed.
+    /// Parses a binlog event; `None` if it is malformed.
     pub fn parse(event: &'a Event) -> Option<Self> {
         let (event_type, data) = (event.header().event_type_raw(), event.data());
         let mut reader = Reader::new(data);

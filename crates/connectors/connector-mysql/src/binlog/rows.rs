@@ -174,7 +174,7 @@ impl<'a> TableMap<'a> {
         Some(Self { number, database: name()?, name: name()?, columns: reader })
     }
 
-    /// None also for a type that is not supported, such as a compressed column of MariaDB.
+    /// Parses the column layout; `None` if it is malformed or has an unsupported type, such as a compressed column of MariaDB.
     pub fn layout(&self) -> Option<Layout> {
         let mut reader = self.columns;
         let (types, mut metadata) = (reader.string()?, Reader::new(reader.string()?));

@@ -82,7 +82,7 @@ impl Parser<'_> {
         Some(())
     }
 
-    /// Consumes at least one token.
+    /// Parses one column attribute, and consumes at least one token.
     fn attribute(&mut self, column: &mut Column, alterations: &mut Vec<Alteration>) -> Option<()> {
         let start = self.position();
         if let Some(charset) = self.charset_clause() {

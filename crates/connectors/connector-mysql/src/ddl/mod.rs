@@ -96,9 +96,9 @@ pub enum Alteration {
         old: String,
         new: String,
     },
-    /// It removes or replaces rows of a partition or a tablespace, and the log does not have them.
+    /// The clause removes or replaces rows of a partition or a tablespace, without row events in the binlog.
     UnloggedRows,
-    /// None for the default of the database.
+    /// Changes the table's character set. A name of `None` means the database's default.
     Charset {
         name: Option<String>,
         converts_columns: bool,

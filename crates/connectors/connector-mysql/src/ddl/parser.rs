@@ -9,7 +9,7 @@ impl Token<'_> {
         matches!(self, Self::Word(word) if word.eq_ignore_ascii_case(keyword))
     }
 
-    /// Spaces separate the keywords.
+    /// Whether the token is one of the space-separated `keywords`.
     pub fn is_any(&self, keywords: &str) -> bool {
         keywords.split(' ').any(|keyword| self.is(keyword))
     }
@@ -99,7 +99,7 @@ impl<'a> Parser<'a> {
         Some(items)
     }
 
-    /// A name, a number or a string.
+    /// Consumes a name, a number or a string.
     pub fn name(&mut self) -> Option<String> {
         match self.take()? {
             Token::Word(word) => Some(word.to_owned()),

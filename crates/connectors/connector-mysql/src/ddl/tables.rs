@@ -44,7 +44,7 @@ impl Parser<'_> {
         Some(())
     }
 
-    /// None unless it is a key that can identify a row.
+    /// Parses a table constraint; `None` unless it is a key that can identify a row.
     fn constraint(&mut self) -> Option<Alteration> {
         let mut name =
             if self.eat("CONSTRAINT") && !self.is_at_any(CONSTRAINTS) { self.name() } else { None };
@@ -74,7 +74,7 @@ impl Parser<'_> {
         parts.into_iter().collect()
     }
 
-    /// Consumes at least one token.
+    /// Parses one table option, and consumes at least one token.
     fn table_option(&mut self, alterations: &mut Vec<Alteration>) -> Option<()> {
         let (start, converts_columns) = (self.position(), self.eat("CONVERT TO"));
         if let Some(name) = self.charset_clause() {

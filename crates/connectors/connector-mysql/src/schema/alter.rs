@@ -4,7 +4,7 @@ use super::{Column, Definition, UniqueIndex, is_same_name};
 use crate::ddl::{Alteration, Place};
 
 impl Definition {
-    /// None if the clauses do not fit the definition, which then was wrong.
+    /// Applies ALTER TABLE clauses. `None` if they do not fit the stored definition, which means that it was wrong.
     pub fn altered(&self, alterations: &[Alteration], database_charset: &str) -> Option<Self> {
         let mut table = Self { columns: Vec::new(), ..self.clone() };
         table.keep_columns(self, alterations)?;

@@ -20,7 +20,7 @@ pub struct TableChange {
     pub id: TableId,
     /// `CREATE`, `ALTER` or `DROP`.
     pub kind: &'static str,
-    /// None after DROP, and if the definition is not known.
+    /// The definition after the statement; `None` after DROP, and if it is not known.
     pub definition: Option<Arc<Definition>>,
 }
 

@@ -49,7 +49,7 @@ pub fn quoted(name: &str) -> String {
     headwater_database::Dialect::MySql.quote(name)
 }
 
-/// Its JSON is stored in the offsets topic. That of a database has only a character set.
+/// The definition of a table or database, stored as JSON in the offsets topic. A database has only a character set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Definition {

@@ -46,7 +46,7 @@ impl Settings {
             .map_err(|problem| ConnectError::config(problem.message))
     }
 
-    /// Checks what the definitions cannot.
+    /// Reads the settings, with the checks that `ConfigDef` cannot express.
     pub fn new(class: BinlogConnector, config: Config, context: &Context) -> Result<Self, Problem> {
         let connection = ConnectionConfig::declaration(class).read(&config)?;
         Ok(Self {

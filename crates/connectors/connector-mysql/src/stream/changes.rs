@@ -30,7 +30,7 @@ pub struct Changes {
     tables: Tables,
     /// The end of the last event that has a position.
     end: u64,
-    /// MySQL's GTID event has it with microseconds.
+    /// The transaction's commit time, which MySQL's GTID event gives in microseconds.
     commit_time_us: Option<i64>,
     /// The open transaction's id, with `provide.transaction.metadata`.
     transaction_id: Option<Value>,
@@ -214,7 +214,7 @@ impl Changes {
                 "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."
             ));
         }
-        // The event has no row, so it does not need the columns.
+        // A truncate event has no row, so the table's columns need not be known.
         let table = self.tables.table(id, &schemas.get(id).cloned().unwrap_or_default(), &self.session)?;
         self.send(
             &table,

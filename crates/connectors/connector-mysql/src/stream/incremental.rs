@@ -24,7 +24,7 @@ use crate::table::Table;
 use crate::task::Session;
 use crate::types::Cell;
 
-/// The table at the front of the queue.
+/// The table that the incremental snapshot is reading.
 struct Current {
     connection: Connection,
     table: Arc<Table>,
@@ -38,7 +38,7 @@ struct Current {
 struct Chunk {
     rows: Vec<Option<KeyedRow>>,
     by_identity: HashMap<String, usize>,
-    /// None if this is the table's last chunk.
+    /// The key of the chunk's last row; `None` if this is the table's last chunk.
     last_key: Option<Vec<String>>,
 }
 
@@ -52,7 +52,7 @@ impl Incremental {
         Self { queue, current: None }
     }
 
-    /// The row has the columns id, type and data.
+    /// Handles a row of the signal table, with the columns id, type and data.
     pub async fn signal(&mut self, row: &Value, session: &Session) -> Result<()> {
         let signal = [0, 1, 2].map(|index| {
             row.as_struct().and_then(|row| row.values().get(index)?.as_str()).unwrap_or_default()
@@ -81,7 +81,7 @@ impl Incremental {
         Ok(captured.map(|(id, _)| id.to_string()).collect())
     }
 
-    /// Call it between transactions.
+    /// Reads the incremental snapshot's next chunk. Call it only between streamed transactions.
     pub async fn read_chunk(
         &mut self,
         streamed: &Position,

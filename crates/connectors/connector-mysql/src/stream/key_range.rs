@@ -8,11 +8,12 @@ use crate::schema::{Definition, Family, quoted};
 /// How a column's value is stored in the offset and compared.
 #[derive(Clone, Copy)]
 enum Form {
-    /// Also ENUM, SET and BIT, which sort by their number. Text would be compared as a floating-point number.
+    /// A numeric key, including ENUM, SET and BIT, which sort by their number. A text literal would be compared as a floating-point
+    /// number.
     Number,
     /// A binary key value, written in hexadecimal.
     Bytes,
-    /// The hexadecimal of its UTF-8.
+    /// A text key, written as the hexadecimal of its UTF-8 bytes.
     Text,
 }
 
@@ -67,7 +68,8 @@ impl KeyRange {
         })
     }
 
-    /// None if the values are not those of this key. It is written with OR, because a comparison of rows would not use the index.
+    /// The SQL condition for rows after `key`; `None` if the values do not fit the key columns. It uses OR, because a row comparison
+    /// would not use the index.
     pub fn after(&self, key: &[String]) -> Option<String> {
         let mut condition = None;
         for ((name, form), text) in self.0.iter().zip(key).rev() {

@@ -27,7 +27,7 @@ use changes::Changes;
 const IDLE_OFFSETS: Duration = Duration::from_secs(5);
 /// How often the server's settings are checked again.
 const INSPECTIONS: Duration = Duration::from_secs(30);
-/// Several of the server's heartbeats.
+/// The minimum timeout for a silent binlog connection, which spans several server heartbeats.
 const MIN_SILENCE: Duration = Duration::from_secs(5);
 const VISIBILITY_ATTEMPTS: u32 = 100;
 const VISIBILITY_PAUSE: Duration = Duration::from_millis(10);
@@ -58,7 +58,7 @@ impl Stream {
             "streaming changes"
         );
         let mut inspections = Timer::new(INSPECTIONS);
-        // The task's start was the first.
+        // Skip the timer's first tick, because the server was inspected when the task started.
         inspections.fires();
         Ok(Self {
             inspections,

@@ -35,7 +35,7 @@ pub struct Tables {
 }
 
 impl Tables {
-    /// None for a table that is not captured.
+    /// Looks up a table by its numeric id in the binlog; `None` if it is not captured.
     pub fn captured(&self, number: u64) -> Result<Option<Arc<Captured>>> {
         let mapping = self.mappings.get(&number);
         let error = || {
@@ -116,7 +116,7 @@ impl Tables {
     }
 }
 
-/// None if the rows are to be left out.
+/// The table definition for decoding row events; `None` if the rows must be skipped.
 async fn definition(
     id: &TableId,
     layout: &Layout,

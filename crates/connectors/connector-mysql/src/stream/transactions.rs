@@ -14,7 +14,7 @@ pub struct Transactions {
     events: Option<i64>,
     /// The GTID of the open transaction or the next statement.
     gtid: Option<Gtid>,
-    /// The start of the event that has it, which MySQL writes before BEGIN.
+    /// The binlog position of the GTID event, which MySQL writes before BEGIN.
     gtid_offset: Option<u64>,
 }
 

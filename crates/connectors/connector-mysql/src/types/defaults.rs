@@ -43,7 +43,7 @@ impl Kind {
         self.value(&cell, schema)
     }
 
-    /// None if the kind has no date.
+    /// The epoch as a value of this column type; `None` if the type has no date.
     pub fn epoch(&self, schema: &Schema) -> Option<Value> {
         let without_fraction =
             if let Self::Timestamp { .. } = self { &Self::Timestamp { digits: 0 } } else { self };
@@ -51,7 +51,7 @@ impl Kind {
     }
 }
 
-/// `2024-02-29[ 13:14:15[.123]]`.
+/// Parses a date and time such as `2024-02-29[ 13:14:15[.123]]`.
 fn date_time(text: &str) -> Option<DateTime> {
     let (date, time) = text.split_once([' ', 't']).unwrap_or((text, "0"));
     let mut parts = date.split(|c: char| c.is_ascii_punctuation()).map(|part| part.parse::<u16>().ok());

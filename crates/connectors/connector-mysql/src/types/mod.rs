@@ -79,7 +79,7 @@ pub struct Modes {
     pub adjusts_years: bool,
 }
 
-/// The representation of one column.
+/// The representation of a column's values in change events.
 #[derive(Clone, Debug)]
 pub enum Kind {
     Boolean,
@@ -132,7 +132,7 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// None for a type that is not known.
+    /// Chooses a column's representation; `None` for an unknown type.
     pub fn of(column: &Column, modes: &Modes) -> Option<Self> {
         let (length, adjusts_year) = (column.length.unwrap_or_default(), modes.adjusts_years);
         let (digits, charset) =
