@@ -9,7 +9,7 @@ const MAX_TOPIC_BYTES: usize = 249;
 
 pub(crate) struct Event {
     pub sequence: i64,
-    /// How often sending it has failed.
+    /// The number of failed attempts to send the event.
     pub failures: i64,
     pub id: Option<String>,
     /// The value that chooses the topic.

@@ -17,7 +17,7 @@ pub(crate) enum TableLock {
 }
 
 impl TableLock {
-    /// `None` if another relay has it.
+    /// Acquires the outbox table's lock; `None` if another relay holds it.
     pub(crate) async fn acquire(
         connection: &mut Connection,
         settings: &Settings,
@@ -42,7 +42,7 @@ impl TableLock {
         Ok(is_acquired.then(|| Self::Session(format!("SELECT {release}"))))
     }
 
-    /// Dropping the connection releases it too, but only a moment later.
+    /// Releases the lock. Dropping the connection also releases it, but only a moment later.
     pub(crate) async fn release(&self, connection: &mut Connection) -> Result<()> {
         match self {
             Self::Session(release) => Ok(connection.run(release).await?),

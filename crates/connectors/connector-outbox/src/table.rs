@@ -207,7 +207,7 @@ impl Outbox {
         Ok(events)
     }
 
-    /// Marks or deletes these rows, all or none.
+    /// Atomically marks the given outbox rows as sent, or deletes them.
     pub(crate) async fn settle(&self, connection: &mut Connection, sequences: &[i64]) -> Result<()> {
         let Self { table, index_hint, sequence, .. } = self;
         let statement = |rows: &[i64]| match (self.deletes_rows, self.dialect) {
