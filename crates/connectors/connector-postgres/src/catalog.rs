@@ -49,13 +49,13 @@ pub struct TableEntry {
     pub is_partitioned: bool,
     /// The table's replica identity, as the SQL that follows REPLICA IDENTITY.
     pub replica_identity: String,
-    /// Without one, PostgreSQL refuses to update or delete rows of a published table.
+    /// Whether the table has a replica identity. Without one, PostgreSQL refuses to update or delete rows of a published table.
     pub has_identity: bool,
     pub has_toast_values: bool,
     pub has_primary_key: bool,
     /// The `attgenerated` of each generated column: `s` for stored, `v` for virtual.
     pub generated: String,
-    /// Whether the primary key or the identity's index has one of them.
+    /// Whether the primary key or the replica identity's index has a generated column.
     pub has_generated_key: bool,
     /// The ancestors of a table partition, from its parent to the root.
     pub ancestors: Vec<TableId>,
@@ -236,7 +236,7 @@ impl Catalog {
 
     async fn pg_type(&mut self, oid: u32, modifier: i32) -> Result<PgType> {
         let pg_type = match self.types.get(&oid) {
-            // An enum can get more labels.
+            // A cached enum type is looked up again, because labels may have been added.
             Some(known) if known.enum_labels.is_none() => known.clone(),
             _ => self.resolve_type(oid).await?,
         };

@@ -30,7 +30,7 @@ impl Connector for PostgresConnector {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker reports what violates the definitions.
+        // The worker itself reports settings that fail `ConfigDef` validation.
         config_def()
             .parse(properties)
             .ok()

@@ -20,10 +20,10 @@ use crate::table::{Columns, Table};
 use crate::task::Session;
 use crate::wire::{Cell, Lsn, Row, literal};
 
-/// The table at the front of the queue.
+/// The table that the incremental snapshot is reading.
 struct Current {
     table: Table,
-    /// The columns by which it is sorted.
+    /// The columns by which the table's rows are sorted.
     order: Vec<usize>,
     /// The publication's condition for rows.
     row_filter: String,
@@ -41,7 +41,7 @@ impl Current {
 struct Chunk {
     rows: Vec<Option<Row>>,
     by_key: HashMap<Vec<String>, usize>,
-    /// None if this is the table's last chunk.
+    /// The key of the chunk's last row; `None` if this is the table's last chunk.
     last_key: Option<Vec<String>>,
     high_watermark: Lsn,
 }
@@ -58,7 +58,7 @@ impl Incremental {
         Self { queue, ..Self::default() }
     }
 
-    /// The row has the columns id, type and data.
+    /// Handles a row of the signal table, with the columns id, type and data.
     pub async fn signal(&mut self, row: &[Cell<'_>], session: &mut Session) -> Result<()> {
         let signal = [0, 1, 2].map(|index| row.get(index).and_then(|cell| cell.text()).unwrap_or_default());
         if SnapshotQueue::is_watermark(signal[1])

@@ -95,7 +95,7 @@ impl Publication {
         Ok(Some(publication))
     }
 
-    /// None if the table is not published.
+    /// How the publication delivers a table's changes; `None` if the table is not published.
     pub fn delivery<'a>(&self, table: &'a TableEntry) -> Option<Delivery<'a>> {
         let since = |id: &TableId| {
             let by_name = self.tables.get(&id.oid).map(|member| member.oid);

@@ -31,7 +31,7 @@ pub enum Occasion {
 
 pub struct Plan {
     statements: Vec<String>,
-    /// The publication after them.
+    /// The publication as it will be after the planned statements.
     pub publication: Publication,
 }
 
@@ -210,7 +210,7 @@ impl<'a> Setup<'a> {
         table_list(missing)
     }
 
-    /// Without the setting, partitions are published under their root if only roots are captured.
+    /// Whether to publish partitions under their root. Without `publish.via.partition.root`, true if only roots are captured.
     fn wants_root(&self) -> bool {
         const SETTING: &str = "publish.via.partition.root";
         let config = &self.settings.common.config;
@@ -221,7 +221,7 @@ impl<'a> Setup<'a> {
             && self.tables.iter().flat_map(|table| &table.ancestors).any(|id| self.settings.captures(id))
     }
 
-    /// What will follow the table's REPLICA IDENTITY. PostgreSQL does not pass it on to partitions, so this does.
+    /// The table's planned REPLICA IDENTITY. PostgreSQL does not pass it on to partitions, so the connector does.
     fn identity<'t>(&'t self, table: &'t TableEntry, planned: &Publication, occasion: Occasion) -> &'t str {
         let is_added = planned.delivery(table).is_some()
             && self.publication.as_ref().is_none_or(|it| it.delivery(table).is_none());

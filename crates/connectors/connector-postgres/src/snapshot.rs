@@ -50,14 +50,14 @@ pub struct Snapshot {
     next_table: usize,
     scan: Option<Arc<Scan>>,
     held: Option<HeldRow>,
-    /// After the last row that was converted.
+    /// The snapshot position after the last row that was converted.
     cursor: SnapshotCursor,
     rows: u64,
     is_complete: bool,
 }
 
 impl Snapshot {
-    /// The stream will start at `lsn`.
+    /// Starts or resumes a snapshot, after which streaming will start at `lsn`.
     pub async fn start(
         connection: Connection,
         settings: Arc<Settings>,
@@ -126,7 +126,7 @@ impl Snapshot {
         self.is_complete
     }
 
-    /// The connection, and where the stream starts.
+    /// Ends the snapshot, and returns its connection and the LSN at which streaming starts.
     pub fn finish(self) -> (Connection, Lsn) {
         (self.catalog.connection, self.lsn)
     }

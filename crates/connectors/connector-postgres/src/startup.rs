@@ -20,7 +20,7 @@ pub enum Start {
         cursor: Option<SnapshotCursor>,
     },
     Stream(Position),
-    /// `initial_only` after its snapshot.
+    /// The snapshot of the mode `initial_only` is complete, so the task has nothing more to read.
     Finished,
 }
 

@@ -16,7 +16,7 @@ use crate::wire::{Cell, identifier};
 pub struct Table {
     pub id: TableId,
     pub topic: Arc<str>,
-    /// A row has one cell for each of these.
+    /// The table's columns. A row has one cell for each.
     pub columns: Vec<ColumnDefinition>,
     /// The columns that identify a row in the database, which need not be those of the record's key.
     pub unique_columns: Vec<usize>,
@@ -26,7 +26,7 @@ pub struct Table {
     failures: ConversionFailures,
 }
 
-/// A struct made of some columns.
+/// The columns that form a record's key or value struct.
 struct Projection {
     schema: Schema,
     fields: Vec<Field>,
@@ -105,7 +105,7 @@ impl Table {
         fields.map(|field| (field.column, field.placeholder.is_some()))
     }
 
-    /// Null for a table without a key.
+    /// The record key for a row; null for a table without a key.
     pub fn key(&self, row: &[Cell<'_>]) -> Result<SchemaAndValue> {
         self.key.as_ref().map_or(Ok(SchemaAndValue::NULL), |key| self.project(key, row).map(Into::into))
     }

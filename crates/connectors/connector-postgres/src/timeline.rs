@@ -20,7 +20,7 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    /// Needs a replication connection.
+    /// Reads the server's current timeline, which needs a replication connection.
     pub async fn refresh(&mut self, connection: &mut Connection) -> Result<()> {
         let row = connection.query_one("IDENTIFY_SYSTEM").await?;
         let number = row.parse(1)?;

@@ -98,7 +98,7 @@ pub async fn end_position(catalog: &mut Catalog) -> Result<Fields> {
     Ok(Fields::new().with("lsn", row.parse::<Lsn>(0)?.signed()).with("flushed_us", flushed_us))
 }
 
-/// `position` is from [`end_position`].
+/// Whether the stream has reached `position`, which comes from [`end_position`].
 pub async fn is_reached(position: &Fields, streamed: Lsn, catalog: &mut Catalog) -> Result<bool> {
     Ok(Some(streamed.signed()) >= position.integer("lsn")
         || (Some(now_us()) > position.integer("flushed_us") && streamed >= catalog.end_of_log().await?))

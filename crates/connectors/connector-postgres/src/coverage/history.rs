@@ -16,7 +16,7 @@ const MAX_ABSENT_TABLES: usize = 32;
 
 /// Stored in place of a table's identity hash while the table's changes are not delivered.
 const INTERRUPTED: u64 = 0;
-/// The same, since the table was created.
+/// Stored in place of a table's identity hash if no change has been delivered since the table was created.
 const NEVER_DELIVERED: u64 = 1;
 
 /// Why a table's topic may lack changes.
@@ -52,7 +52,7 @@ impl History {
         Some(Self { newest_table, identities: parts.map(entry).collect::<Option<_>>()? })
     }
 
-    /// None if there are too many tables.
+    /// Serializes the history for the source offset; `None` if there are too many tables.
     pub fn to_text(&self) -> Option<String> {
         let mut text = format!("{:x}", self.newest_table);
         text.extend(self.identities.iter().map(|(name, identity)| format!(",{name:x}:{identity:x}")));

@@ -50,7 +50,8 @@ impl Monitor {
         texts.fold(offset, |offset, (name, text)| offset.with(name, text))
     }
 
-    /// For a task that does not continue a stream. Gaps since an interrupted snapshot are handled when the stream starts.
+    /// Prepares the publication for a task that does not resume a stream. Gaps since an interrupted snapshot are handled when the
+    /// stream starts.
     pub async fn prepare(&mut self, session: &mut Session) -> Result<()> {
         let Session { settings, catalog, context, .. } = session;
         let mut setup = Setup::read(catalog, settings).await?;

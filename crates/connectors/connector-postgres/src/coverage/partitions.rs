@@ -44,7 +44,7 @@ impl Partitions {
         self.0.values().map(BTreeSet::len).sum::<usize>() > MAX_STORED_PARTITIONS
     }
 
-    /// None if there are no partitioned tables, or too many partitions.
+    /// Serializes the partition attachments; `None` if there are no partitioned tables, or too many partitions.
     pub fn to_text(&self) -> Option<String> {
         let entry = |(parent, attachments): (&u32, &BTreeSet<u64>)| {
             attachments

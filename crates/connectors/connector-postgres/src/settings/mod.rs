@@ -41,7 +41,7 @@ pub struct Settings {
     pub slot: String,
     pub publication: String,
     pub publication_mode: PublicationMode,
-    /// Tables, and what follows REPLICA IDENTITY for them.
+    /// Table patterns, each with the REPLICA IDENTITY to set.
     pub replica_identities: Vec<(Patterns, String)>,
     pub snapshot_mode: SnapshotMode,
     pub schemas: Filter,
@@ -56,7 +56,7 @@ impl Settings {
             .map_err(|problem| ConnectError::config(problem.message))
     }
 
-    /// Checks what the definitions cannot.
+    /// Reads the settings, with the checks that `ConfigDef` cannot express.
     pub fn new(config: Config, context: &Context) -> Result<Self, Problem> {
         let common = CommonSettings::new(config)?;
         let config = &common.config;

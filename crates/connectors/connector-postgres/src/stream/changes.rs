@@ -38,7 +38,7 @@ impl Captured {
                     let column =
                         &mut definition.get_or_insert_with(|| self.definition.clone()).columns[index];
                     column.is_required = false;
-                    // A converter would write it in place of NULL.
+                    // Remove the column's default, which a converter would write in place of NULL.
                     column.default = None;
                 }
             }
@@ -52,7 +52,7 @@ impl Captured {
 pub struct Changes {
     pub position: Position,
     pub incremental: Incremental,
-    /// None for a table that is published but not captured.
+    /// The tables by OID; `None` for a table that is published but not captured.
     relations: HashMap<u32, Option<Arc<Captured>>>,
     /// The last message of this transaction, whether it was sent now or before a restart.
     step: Step,

@@ -142,7 +142,7 @@ fn point(schema: &Schema, x: f64, y: f64) -> Value {
         .into()
 }
 
-/// Little-endian. A polygon has one ring.
+/// Encodes a geometry as little-endian WKB. A polygon has one ring.
 fn wkb(wkb_type: u32, coordinates: &[f64]) -> Vec<u8> {
     let points = coordinates.len() as u32 / 2;
     let header: &[u32] = match wkb_type {

@@ -21,7 +21,7 @@ pub fn array(text: &str, delimiter: char) -> Option<Vec<Option<String>>> {
     Some(elements)
 }
 
-/// The pairs of `"a"=>"b", "c"=>NULL`.
+/// Parses an `hstore` literal such as `"a"=>"b", "c"=>NULL` into pairs.
 pub fn hstore(mut rest: &str) -> Option<Vec<(String, Option<String>)>> {
     let mut pairs = Vec::new();
     while !rest.is_empty() {

@@ -46,7 +46,7 @@ pub struct Modes {
     pub includes_unknown: bool,
 }
 
-/// The representation of one column.
+/// The representation of a column's values in change events.
 #[derive(Clone, Debug)]
 pub enum Kind {
     Boolean,
@@ -82,7 +82,7 @@ const JSON: &str = "data.Json";
 const UUID: &str = "data.Uuid";
 
 impl Kind {
-    /// None for a type whose columns Debezium leaves out.
+    /// Chooses a type's representation; `None` for a type whose columns Debezium leaves out.
     pub fn of(pg_type: &PgType, modes: &Modes) -> Option<Self> {
         let unknown = || modes.includes_unknown.then_some(Self::Unknown(modes.binary));
         let scalar = Self::of_scalar(pg_type, modes).or_else(unknown)?;
@@ -202,7 +202,7 @@ impl Kind {
         self.parse(text, schema).expect("each kind parses the text of its zero")
     }
 
-    /// What stands for an unchanged TOAST value. None if this kind has no value that a consumer could recognize.
+    /// The placeholder for an unchanged TOAST value; `None` if the type has no value that a consumer could recognize.
     pub fn placeholder(&self, placeholder: &UnavailableValue) -> Option<Value> {
         let text = Value::from(placeholder.text.clone());
         let signed = placeholder.numbers();

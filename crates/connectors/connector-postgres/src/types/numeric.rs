@@ -9,7 +9,7 @@ use headwater_connect_data::{Schema, SchemaBuilder, SchemaType, Struct, Value, d
 pub struct Numeric {
     mode: DecimalMode,
     precision: Option<i32>,
-    /// None if each value has its own.
+    /// The column's scale; `None` if each value has its own scale.
     scale: Option<i32>,
     is_money: bool,
 }

@@ -96,7 +96,7 @@ fn timestamp_value(text: &str, unit: Unit) -> Option<Value> {
     }
 }
 
-/// `2024-02-29[ 13:14:15[.123][+05:30]][ BC]`.
+/// Parses a date or timestamp such as `2024-02-29[ 13:14:15[.123][+05:30]][ BC]`.
 fn parse_instant(text: &str) -> Option<Instant> {
     let (text, is_bc) = text.strip_suffix(" BC").map_or((text, false), |text| (text, true));
     let (date, time) = text.split_once(' ').unwrap_or((text, "00:00:00"));

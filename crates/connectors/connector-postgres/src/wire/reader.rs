@@ -58,7 +58,7 @@ impl<'a> Reader<'a> {
         self.u8().map(|_| text)
     }
 
-    /// A count of 16 bits, and that many items.
+    /// Reads a 16-bit count, followed by that many items.
     pub fn list<T>(&mut self, mut item: impl FnMut(&mut Self) -> Result<T>) -> Result<Vec<T>> {
         let count = usize::from(self.array().map(u16::from_be_bytes)?);
         let mut items = Vec::with_capacity(count.min(self.0.len()));

@@ -68,7 +68,7 @@ impl Replication {
             output.put_u8(COPY_DATA);
             output.put_u32(LENGTH);
             output.put_u8(b'r');
-            // Written, flushed and applied.
+            // A standby status update has three LSNs: written, flushed and applied.
             [received, confirmed, confirmed].iter().for_each(|lsn| output.put_u64(lsn.0));
             output.put_i64(now_us() - EPOCH_US);
             output.put_u8(0);
