@@ -24,7 +24,7 @@ pub struct Mapping {
     pub kind: Kind,
     pub keyspace: String,
     pub separator: String,
-    /// Keys expire only if it is positive.
+    /// The time to live in seconds. Keys expire only if it is positive.
     pub ttl_s: i32,
 }
 
@@ -106,7 +106,7 @@ impl Mapping {
     }
 }
 
-/// None if every field is null.
+/// Appends the non-null fields to a command; `None` if every field is null.
 fn with_values(mut command: Cmd, fields: &[Field<'_>]) -> Option<Cmd> {
     let mut present = fields.iter().filter_map(|(name, value)| Some((name, value.as_ref()?))).peekable();
     present.peek()?;

@@ -9,7 +9,7 @@ use redis::{ClientTlsConfig, ConnectionAddr, ConnectionInfo, IntoConnectionInfo 
 
 use crate::commands::{Kind, Mapping};
 
-/// The setting, and the header that replaces it for one record.
+/// The name of the TTL setting, and of the header that overrides it for one record.
 pub const TTL: &str = "redis.key.ttl";
 
 settings! {
@@ -130,7 +130,7 @@ fn server(config: &RedisConfig, context: &Context) -> Result<ConnectionInfo, Pro
         Some(uri) => uri.expose().into_connection_info(),
         None => (config.host.as_str(), config.port).into_connection_info(),
     };
-    // Without the driver's message, which can quote the password.
+    // The error omits the driver's message, which can quote the password.
     let server = server.map_err(|_| {
         config.uri.invalid("Expected redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE] or rediss://…")
     })?;

@@ -38,7 +38,7 @@ impl Task {
         }
     }
 
-    /// None also if the server does not show its settings.
+    /// A warning if the Redis server's settings can lose writes; `None` also if the server does not show its settings.
     pub async fn durability_warning(&mut self) -> Option<&'static str> {
         let mut setting = async |name: &str| {
             let response = cmd("CONFIG")
