@@ -197,7 +197,7 @@ impl Bucket {
         }
     }
 
-    /// False if the write is conditional and the object exists, or another write of it is in progress.
+    /// Writes an object. Returns false if the write is conditional and the object exists, or another write of it is in progress.
     pub async fn create(&self, key: &str, bytes: Vec<u8>, is_conditional: bool) -> Result<bool> {
         let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
         match self.0.put_opts(&key::parse(key)?, bytes.into(), mode.into()).await {
@@ -219,7 +219,7 @@ impl Bucket {
         Ok(Upload { key, size: bytes.len() as u64, id, parts })
     }
 
-    /// Makes the object visible; it may be called again.
+    /// Completes a multipart upload, which makes the object visible. The call may be repeated.
     pub async fn complete(&self, upload: &Upload) -> Result<Completion> {
         let path = key::parse(&upload.key)?;
         let parts = upload.parts.iter().map(|tag| PartId { content_id: tag.clone() }).collect();

@@ -75,7 +75,7 @@ impl CommitLog {
         Self { directory: key::join(&[topics_dir, DIRECTORY, &key::escape(connector), &name]), partition }
     }
 
-    /// The logs of one sink connector, or of all.
+    /// Finds the commit logs of one sink connector, or of all connectors.
     pub async fn find(bucket: &Bucket, topics_dir: &str, connector: Option<&str>) -> Result<Vec<Self>> {
         let root = key::join(&[topics_dir, DIRECTORY]);
         let connectors = match connector {
@@ -133,7 +133,7 @@ impl CommitLog {
         (self.key(start) == key).then_some(start)
     }
 
-    /// A data error if the object is not a commit.
+    /// Reads the commit at `start_offset`. Fails with a data error if the object is not a commit.
     pub async fn read(&self, bucket: &Bucket, start_offset: i64) -> Result<Option<Commit>> {
         #[derive(Deserialize)]
         struct Versioned {

@@ -29,7 +29,7 @@ pub(crate) fn join(parts: &[&str]) -> String {
     parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("/")
 }
 
-/// A data error if a store could refuse the key.
+/// Parses an object key. Fails with a data error if an object store could reject it.
 pub(crate) fn parse(key: &str) -> Result<Path> {
     if key.len() > MAX_KEY_BYTES || key.split('/').any(|segment| segment.len() > MAX_SEGMENT_BYTES) {
         return Err(ConnectError::data(format!(

@@ -80,7 +80,7 @@ impl Encoder for Writer {
         };
         let metadata = [("avro.schema", self.datum.schema_text()), ("avro.codec", codec_name)];
         let metadata = Value::Map(metadata.map(|(name, text)| (name.into(), text.as_bytes().into())).into());
-        // Random, so that no record can contain it.
+        // The Avro sync marker is random, so that no record can contain it.
         let sync = [0, 1].map(|half| RandomState::new().hash_one(half).to_le_bytes()).concat();
         let mut file = MAGIC.to_vec();
         METADATA.0.write(&mut file, &metadata)?;

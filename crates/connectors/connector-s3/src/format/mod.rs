@@ -85,7 +85,7 @@ impl Encoding {
 
 /// A file that is being buffered, without compression.
 pub(crate) trait Encoder: Send + Sync {
-    /// After an error, call `undo`.
+    /// Appends a value to the file. After an error, call `undo`.
     fn append(&mut self, value: &Value) -> Result<()>;
 
     /// Removes what the last `append` has added.
@@ -100,7 +100,7 @@ pub(crate) trait Encoder: Send + Sync {
 /// The values of a file. Errors are data errors.
 pub(crate) type Decoder = Box<dyn Iterator<Item = Result<SchemaAndValue>> + Send>;
 
-/// `schema` is the one that the encoder had.
+/// Creates a decoder for a file. `schema` must be the one that the file was written with.
 pub(crate) fn decoder(format: Format, part: Part, schema: Option<Schema>, file: Bytes) -> Result<Decoder> {
     match format {
         Format::Json => Ok(json::read(schema, file)),

@@ -37,7 +37,7 @@ pub(super) struct Batch {
     /// As in a commit.
     pub order: Vec<(usize, usize)>,
     pub timestamps: Vec<i64>,
-    /// The indexes of `file_sets`.
+    /// The indexes into `file_sets`, by directory.
     by_directory: HashMap<String, Vec<usize>>,
     bytes: usize,
 }

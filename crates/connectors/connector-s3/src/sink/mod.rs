@@ -34,7 +34,7 @@ impl Connector for S3Sink {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker reports what the definitions refuse.
+        // The worker itself reports settings that fail `ConfigDef` validation.
         let Ok(config) = SinkConfig::declaration().parse(properties) else { return Vec::new() };
         [config.bucket.validate(context).err(), Settings::new(&config).err()].into_iter().flatten().collect()
     }

@@ -10,7 +10,7 @@ use crate::key;
 
 const ON_NULL: &str = "behavior.on.null.values";
 const TAGS: &str = "s3.object.tagging.key.value.pairs";
-/// S3 allows ten, and the sink sets three.
+/// S3 allows ten tags on an object, and the sink sets three itself.
 const MAX_EXTRA_TAGS: usize = 7;
 
 fn check_delimiter(text: &str) -> Result<(), String> {

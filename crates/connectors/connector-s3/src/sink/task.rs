@@ -80,7 +80,7 @@ impl Task {
         Ok(is_replayed)
     }
 
-    /// The inner error is the record's own.
+    /// Buffers a record. The inner error means that the record itself is invalid.
     async fn buffer(&mut self, record: &SinkRecord, now_ms: i64) -> Result<Result<()>> {
         let interval_ms = self.settings.rotate_interval_ms;
         // A record without a time, such as a tombstone, does not rotate.

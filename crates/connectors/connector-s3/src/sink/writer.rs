@@ -34,7 +34,7 @@ impl From<&Commit> for Committed {
 #[derive(Default)]
 pub(super) struct Consumed {
     pub topic_id: Option<String>,
-    /// None before the first record.
+    /// The offset after the last consumed record; `None` before the first record.
     pub next_offset: Option<i64>,
     pub max_timestamp: Option<i64>,
 }
@@ -48,7 +48,7 @@ pub(super) struct Writer {
 }
 
 impl Writer {
-    /// Call `recover` before anything else.
+    /// Creates a partition's writer. Call `recover` before any other method.
     pub fn new(log: CommitLog) -> Self {
         Self { log, last: None, repair: None, replays: ReplayCheck::default() }
     }

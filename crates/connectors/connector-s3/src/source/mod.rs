@@ -31,7 +31,7 @@ impl Connector for S3Source {
     }
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
-        // The worker reports what the definitions refuse.
+        // The worker itself reports settings that fail `ConfigDef` validation.
         let Ok(config) = SourceConfig::declaration().parse(properties) else { return Vec::new() };
         config.bucket.validate(context).err().into_iter().collect()
     }

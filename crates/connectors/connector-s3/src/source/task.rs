@@ -37,9 +37,9 @@ pub(super) struct Task {
     bucket: Bucket,
     config: SourceConfig,
     context: Context,
-    /// After the records that were returned.
+    /// The source offsets after the records that polls have returned.
     offsets: SourceOffsets,
-    /// The partitions take turns, a commit each.
+    /// The unread commits of each partition. Partitions are read round-robin, one commit at a time.
     backlogs: VecDeque<Backlog>,
     open: Option<OpenCommit>,
     next_listing: Instant,
@@ -214,7 +214,7 @@ fn source_partition(partition: &Partition) -> Fields {
     Fields::new().with("topic", &*partition.topic).with("partition", partition.index)
 }
 
-/// An estimate of its size in memory.
+/// An estimate of a record's size in memory.
 fn record_bytes(record: &Record) -> usize {
     fn bytes(value: &Value) -> usize {
         size_of::<Value>()

@@ -9,7 +9,7 @@ use parquet::schema::types::{Type, TypePtr};
 
 use super::require;
 
-/// The most that Spark, Trino and Athena read.
+/// The largest decimal precision that Spark, Trino and Athena read.
 const DEFAULT_PRECISION: i32 = 38;
 
 /// The number of digits of a decimal column.
