@@ -8,11 +8,11 @@ use crate::random::Random;
 /// The longest encoding of a number, or of the lengths around a value.
 const NUMBER_BYTES: i64 = 10;
 
-/// No range and no list of choices is empty.
+/// A generator of Avro values. Its ranges and lists of choices are never empty.
 pub(crate) enum Generator {
-    /// One of these encoded values.
+    /// Generates one of a list of encoded values.
     Options(Vec<Vec<u8>>),
-    /// True with this probability.
+    /// Generates `true` with the given probability.
     Boolean(f64),
     Integer(Range<i64>),
     Float(Range<f64>),
@@ -27,7 +27,7 @@ pub(crate) enum Generator {
         is_fixed: bool,
     },
     Record(Vec<Generator>),
-    /// Also a map, whose items are records of a key and a value.
+    /// Generates an array, or a map as an array of key-value records.
     Array(Box<Generator>, Range<i64>),
     Union(Vec<Generator>),
 }
@@ -49,7 +49,7 @@ impl Counter {
 }
 
 impl Generator {
-    /// It is never zero, so that it also limits the work.
+    /// The maximum size of a generated value. It is never zero, so a size limit also bounds the generation work.
     pub fn max_bytes(&self) -> i64 {
         NUMBER_BYTES.saturating_add(match self {
             Self::Boolean(_) | Self::Integer(_) | Self::Float(_) | Self::Double(_) | Self::Counter(_) => 0,
@@ -63,7 +63,7 @@ impl Generator {
         })
     }
 
-    /// `iteration` is the number of the record.
+    /// Appends a generated value for the record with the number `iteration`.
     pub fn write(&self, out: &mut Vec<u8>, iteration: i64, random: &mut Random) {
         let between = |range: &Range<f64>, share: f64| range.start * (1.0 - share) + range.end * share;
         match self {

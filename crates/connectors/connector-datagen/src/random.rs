@@ -12,12 +12,12 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// The range must not be empty.
+    /// A random integer in `range`, which must not be empty.
     pub fn integer(&mut self, range: &Range<i64>) -> i64 {
         range.start.wrapping_add_unsigned(self.next_u64() % range.end.abs_diff(range.start))
     }
 
-    /// At least 0 and less than 1.
+    /// A random number that is at least 0 and less than 1.
     pub fn fraction(&mut self) -> f64 {
         (self.next_u64() >> (u64::BITS - f64::MANTISSA_DIGITS)) as f64
             / (1_u64 << f64::MANTISSA_DIGITS) as f64

@@ -17,15 +17,15 @@ pub(crate) struct Lines<R> {
     units: Units,
     /// Whether the input will not grow, so that its end also ends a line.
     is_complete: bool,
-    /// After the last line that was returned.
+    /// The byte offset after the last line that was returned.
     pub position: u64,
-    /// Whether that line has no line break.
+    /// Whether the last line returned has no line break.
     pub is_unterminated: bool,
     line: Vec<u8>,
 }
 
 impl<R: BufRead> Lines<R> {
-    /// `input` is at `position`.
+    /// Creates a line reader. `input` must already be at the byte offset `position`.
     pub fn new(input: R, position: u64, units: Units, is_complete: bool) -> Self {
         Self { input, units, is_complete, position, is_unterminated: false, line: Vec::new() }
     }
@@ -57,7 +57,7 @@ impl<R: BufRead> Lines<R> {
                         self.line.extend_from_slice(lf);
                         break 2 * lf.len();
                     }
-                    // An LF may still be written.
+                    // The file is incomplete, so an LF may still follow this CR.
                     if ahead.len() < lf.len() && !self.is_complete {
                         return Ok(None);
                     }

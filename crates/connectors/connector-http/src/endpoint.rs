@@ -116,7 +116,7 @@ fn status_ranges(text: &str) -> Result<Vec<RangeInclusive<u16>>, String> {
     ranges.ok_or_else(|| "it must be statuses and ranges, such as 404,500-".to_owned())
 }
 
-/// Makes an error the problem of a setting.
+/// Converts an error to a validation problem of `setting`.
 pub(crate) fn invalid(setting: &str) -> impl Fn(ConnectError) -> Problem {
     move |error| Problem::error(setting, format!("Invalid {setting}: {error}"))
 }
@@ -249,7 +249,7 @@ impl Endpoint {
         response.is_retriable() || is_listed && !response.status.is_success()
     }
 
-    /// One attempt, which replaces an expired OAuth token.
+    /// Makes one attempt at a request, and renews the OAuth token if it has expired.
     pub(crate) async fn send_authenticated(&mut self, head: &Head, body: &[u8]) -> Result<Response> {
         let response = self.send_once(head, body).await?;
         match &mut self.authentication {

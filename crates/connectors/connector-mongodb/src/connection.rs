@@ -42,7 +42,7 @@ impl Namespace {
         Self { database: database.into(), collection: collection.into() }
     }
 
-    /// Only the collection's name can contain a dot.
+    /// Parses `database.collection`. Only the collection's name can contain a dot.
     pub fn parse(text: &str) -> Option<Self> {
         text.split_once('.').map(|(database, collection)| Self::new(database, collection))
     }
@@ -54,7 +54,7 @@ impl fmt::Display for Namespace {
     }
 }
 
-/// How to reach a deployment.
+/// The connection settings of a MongoDB deployment.
 #[derive(Clone)]
 pub struct Deployment {
     /// The setting that has the connection string.
@@ -118,7 +118,7 @@ impl Deployment {
                 _ => Vec::new(),
             };
             let client = Client::with_options(options)?;
-            // The driver reads them once, when it creates the client.
+            // The driver reads the temporary TLS files only once, when it creates the client.
             drop(files);
             let mut hello = client.database("admin").run_command(doc! { "hello": 1 }).await;
             if hello.as_ref().is_err_and(|error| code(error) == Some(COMMAND_NOT_FOUND)) {
@@ -149,7 +149,7 @@ const COMMAND_NOT_FOUND: i32 = 59;
 /// A client whose deployment has responded.
 pub struct Connection {
     pub client: Client,
-    /// False for a standalone server.
+    /// Whether the deployment supports change streams, which a standalone server does not.
     pub has_change_streams: bool,
     pub wire_version: i32,
 }
@@ -226,7 +226,7 @@ pub fn classify(error: &Error) -> ConnectError {
         .with_source(error.clone())
 }
 
-/// For BSON that cannot be read or written.
+/// The data error for BSON that cannot be read or written.
 pub fn invalid_bson(error: bson::error::Error) -> ConnectError {
     ConnectError::data(format!("Invalid BSON: {error}")).with_source(error)
 }

@@ -85,7 +85,7 @@ pub async fn log_problems(
     Ok(problems)
 }
 
-/// Where no list names the tables, the server's filter selects them.
+/// Reports tables that the server's binlog filter excludes. Without an include list, that filter selects the captured tables.
 fn filtered_tables(names: &[String], settings: &Settings) -> Problem {
     const LISTS: [&str; 2] = ["database.include.list", "table.include.list"];
     let message = format!(
@@ -142,7 +142,7 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
         ("log_bin_compress", "OFF"),
     ];
     let mut problems = Vec::new();
-    // A snapshot alone needs only a position.
+    // A snapshot without streaming needs only a binlog position, so only the first variable is checked.
     for (name, expected) in &required[..if settings.streams() { required.len() } else { 1 }] {
         let found = server.variable(name);
         if !found.is_empty() && found != *expected {

@@ -18,7 +18,7 @@ pub struct SchemaChanges {
 }
 
 impl SchemaChanges {
-    /// None without `include.schema.changes`.
+    /// Creates the builder of schema change records; `None` without `include.schema.changes`.
     pub fn new(settings: &Settings, events: &Events) -> Option<Self> {
         let (common, connector) = (&settings.common, settings.class.short_name());
         let (text, number, flag) =
@@ -82,7 +82,7 @@ impl SchemaChanges {
         })
     }
 
-    /// It goes to the first partition, so that all changes are in order.
+    /// Builds a schema change record. It goes to the first partition, so that all changes are in order.
     pub fn record(&self, events: &Events, source: &Source, ddl: &str, change: &TableChange) -> Record {
         let TableChange { id, kind, definition } = change;
         let name = format!("\"{}\".\"{}\"", id.database.replace('"', "\"\""), id.name.replace('"', "\"\""));

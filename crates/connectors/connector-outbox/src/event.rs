@@ -9,7 +9,7 @@ const MAX_TOPIC_BYTES: usize = 249;
 
 pub(crate) struct Event {
     pub sequence: i64,
-    /// How often sending it has failed.
+    /// The number of failed attempts to send the event.
     pub failures: i64,
     pub id: Option<String>,
     /// The value that chooses the topic.
@@ -18,12 +18,12 @@ pub(crate) struct Event {
     pub payload: Option<Vec<u8>>,
     pub is_binary: bool,
     pub timestamp_ms: Option<i64>,
-    /// One for each of the settings' additional columns.
+    /// The value of each configured additional column.
     pub additional: Vec<Option<String>>,
 }
 
 impl Event {
-    /// Its record, or why it can have none.
+    /// Converts the outbox event to a record, or returns the reason why it is invalid.
     pub(crate) fn to_record(&self, settings: &Settings) -> Result<Record, String> {
         let payload =
             self.payload.as_deref().filter(|it| !(settings.sends_tombstones && it.trim_ascii().is_empty()));

@@ -111,7 +111,7 @@ async fn server_identity(catalog: &mut Catalog) -> Result<String> {
     Ok(row.text(0).to_owned())
 }
 
-/// `position` is from [`end_position`].
+/// Whether the stream has reached `position`, which comes from [`end_position`].
 pub async fn is_reached(position: &Fields, streamed: Lsn, catalog: &mut Catalog) -> Result<bool> {
     Ok(Some(streamed.signed()) >= position.integer("lsn")
         || (Some(now_us()) > position.integer("flushed_us") && streamed >= catalog.end_of_log().await?))

@@ -38,7 +38,7 @@ impl Task {
         }
     }
 
-    /// None also if the server does not show its settings.
+    /// A warning if the Redis server's settings can lose writes; `None` also if the server does not show its settings.
     pub async fn durability_warning(&mut self) -> Option<&'static str> {
         let mut setting = async |name: &str| {
             let response = cmd("CONFIG")
@@ -55,7 +55,7 @@ impl Task {
         )
     }
 
-    /// One response for each command.
+    /// Sends Redis commands, and returns one response for each.
     async fn send(&mut self, commands: Vec<redis::Cmd>) -> Result<Vec<Value>> {
         let is_transactional = self.settings.is_transactional;
         let [multi, exec] = ["MULTI", "EXEC"].map(|name| is_transactional.then(|| cmd(name)));

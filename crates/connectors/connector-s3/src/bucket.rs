@@ -33,7 +33,7 @@ const SERVICE: Service = Service {
 };
 /// Long enough for a part of the default size at 1 Mbit/s.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
-/// S3 allows 10,000.
+/// S3's limit on the parts of a multipart upload.
 const MAX_PARTS: usize = 10_000;
 
 fn check_name(name: &str) -> Result<(), String> {
@@ -126,7 +126,7 @@ pub(crate) enum Completion {
 pub(crate) struct Bucket(AmazonS3);
 
 impl Bucket {
-    /// Sends no request.
+    /// Creates the bucket's client without sending a request.
     pub fn new(config: &BucketConfig, checksum: Option<Checksum>, context: &Context) -> Result<Self> {
         let aws = Aws::new(&SERVICE, &config.aws, context, REQUEST_TIMEOUT)?;
         let name = &config.name;
@@ -198,7 +198,7 @@ impl Bucket {
         }
     }
 
-    /// False if the write is conditional and the object exists, or another write of it is in progress.
+    /// Writes an object. Returns false if the write is conditional and the object exists, or another write of it is in progress.
     pub async fn create(&self, key: &str, bytes: Vec<u8>, is_conditional: bool) -> Result<bool> {
         let mode = if is_conditional { PutMode::Create } else { PutMode::Overwrite };
         match self.0.put_opts(&key::parse(key)?, bytes.into(), mode.into()).await {
@@ -220,7 +220,7 @@ impl Bucket {
         Ok(Upload { key, size: bytes.len() as u64, id, parts })
     }
 
-    /// Makes the object visible; it may be called again.
+    /// Completes a multipart upload, which makes the object visible. The call may be repeated.
     pub async fn complete(&self, upload: &Upload) -> Result<Completion> {
         let path = key::parse(&upload.key)?;
         let parts = upload.parts.iter().map(|tag| PartId { content_id: tag.clone() }).collect();

@@ -27,9 +27,9 @@ pub(crate) struct Commit {
     /// The end offset of the previous commit, if there is one.
     pub start_offset: i64,
     pub end_offset: i64,
-    /// Of all records of this and earlier commits; -1 if none had a timestamp.
+    /// The largest record timestamp of this and earlier commits; -1 if no record had a timestamp.
     pub max_timestamp: i64,
-    /// In `JsonConverter`'s format.
+    /// The records' schemas, in `JsonConverter`'s format.
     pub schemas: Vec<Box<RawValue>>,
     pub file_sets: Vec<FileSet>,
     /// The order of the records, as runs: an index of `file_sets` and a count.
@@ -75,7 +75,7 @@ impl CommitLog {
         Self { directory: key::join(&[topics_dir, DIRECTORY, &key::escape(connector), &name]), partition }
     }
 
-    /// The logs of one sink connector, or of all.
+    /// Finds the commit logs of one sink connector, or of all connectors.
     pub async fn find(bucket: &Bucket, topics_dir: &str, connector: Option<&str>) -> Result<Vec<Self>> {
         let root = key::join(&[topics_dir, DIRECTORY]);
         let connectors = match connector {
@@ -133,7 +133,7 @@ impl CommitLog {
         (self.key(start) == key).then_some(start)
     }
 
-    /// A data error if the object is not a commit.
+    /// Reads the commit at `start_offset`. Fails with a data error if the object is not a commit.
     pub async fn read(&self, bucket: &Bucket, start_offset: i64) -> Result<Option<Commit>> {
         #[derive(Deserialize)]
         struct Versioned {

@@ -5,7 +5,7 @@ use std::fmt::Write;
 use headwater_connect_data::{ConnectError, Result};
 use object_store::path::Path;
 
-/// S3's limit.
+/// S3's limit on the length of an object key.
 const MAX_KEY_BYTES: usize = 1024;
 /// The limit of stores that map keys to files, such as MinIO.
 const MAX_SEGMENT_BYTES: usize = 255;
@@ -29,7 +29,7 @@ pub(crate) fn join(parts: &[&str]) -> String {
     parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("/")
 }
 
-/// A data error if a store could refuse the key.
+/// Parses an object key. Fails with a data error if an object store could reject it.
 pub(crate) fn parse(key: &str) -> Result<Path> {
     if key.len() > MAX_KEY_BYTES || key.split('/').any(|segment| segment.len() > MAX_SEGMENT_BYTES) {
         return Err(ConnectError::data(format!(

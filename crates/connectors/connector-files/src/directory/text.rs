@@ -11,13 +11,13 @@ use crate::lines::{Lines, Units};
 
 pub(super) struct TextFile<'a> {
     file: &'a File,
-    /// When it was opened. What is appended later may be incomplete.
+    /// The file's length when it was opened. Data appended later may be incomplete.
     length: u64,
     units: Units,
     pub upload: Upload,
     lines: Lines<BufReader<Take<&'a File>>>,
     line: String,
-    /// That of the last line returned.
+    /// The number of the last line returned.
     pub line_number: u64,
     pub is_windows_1252: bool,
 }

@@ -76,11 +76,11 @@ settings! {
 
 /// How the next request's offset follows from a response.
 pub(super) enum Mode {
-    /// The number of records so far.
+    /// The offset is the number of records read so far.
     Count,
-    /// The last record's field at this pointer.
+    /// The offset is the last record's field at this JSON pointer.
     Chaining(String),
-    /// The response's field at this pointer.
+    /// The offset is the response's field at this JSON pointer.
     Cursor(String),
 }
 
@@ -92,7 +92,7 @@ pub(super) struct Settings {
     /// Whether the body is JSON, and not a form.
     has_json_body: bool,
     topic: String,
-    /// One empty name if there are none.
+    /// The names of the API entities to poll; a single empty name if none is configured.
     pub entities: Vec<String>,
     /// Without `${offset}` every response is the current state, and all its records are written.
     pub has_offset: bool,

@@ -4,31 +4,31 @@ use std::collections::BTreeMap;
 
 use headwater_database::{Connection, Dialect, Result, Row, TableName};
 
-/// It is read again for each batch, and a difference invalidates mappings and prepared statements.
+/// A table's definition. It is read again for each batch, and a change invalidates mappings and prepared statements.
 #[derive(Debug, PartialEq)]
 pub(super) struct Definition {
     pub columns: BTreeMap<String, ColumnDefinition>,
-    /// Only for MySQL.
+    /// The columns of each unique index. They are read only for MySQL.
     pub unique_indexes: Vec<Vec<String>>,
     pub triggers: Triggers,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct ColumnDefinition {
-    /// Without a length. For a domain it is the base type, and for an array the element type.
+    /// The column's type name without a length: the base type for a domain, and the element type for an array.
     pub type_name: String,
     /// Whether texts with different bytes are different keys, except for trailing spaces.
     pub compares_bytes: bool,
     /// `GENERATED ALWAYS AS IDENTITY`, which an update cannot set.
     pub is_insert_only: bool,
-    /// Only compared, to notice a change.
+    /// Further column attributes, used only to detect a changed definition.
     details: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Triggers {
     None,
-    /// They run as each row is written.
+    /// The table's triggers run as each row is written.
     Immediate,
     /// PostgreSQL runs AFTER triggers once the statement has written all its rows.
     AfterStatement,
@@ -71,14 +71,14 @@ pub(super) async fn has_independent_rows(connection: &mut Connection, table: &Ta
     Ok(connection.query_cell(&sql).await?.is_true())
 }
 
-/// The fields are SQL expressions.
+/// Builds the catalog queries for one table. The text fields are SQL expressions.
 struct Queries {
     dialect: Dialect,
     schema: String,
     name: String,
     /// PostgreSQL's OID of the table.
     oid: String,
-    /// A subquery for that OID and those of its partitions.
+    /// A subquery for the OIDs of the table and its partitions.
     tree: String,
 }
 
@@ -153,7 +153,7 @@ impl Queries {
                      WHERE constraint_schema = {schema} AND table_name = {name} OR unique_constraint_schema = {schema} AND referenced_table_name = {name})
                  FROM information_schema.tables WHERE table_schema = {schema} AND table_name = {name}"
             ),
-            // Its statements need no round trip, so reordering would save little.
+            // SQLite statements need no round trip, so reordering writes would save little.
             Dialect::Sqlite => "SELECT 0".to_owned(),
         }
     }

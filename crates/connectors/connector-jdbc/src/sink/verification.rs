@@ -30,9 +30,9 @@ struct Target {
     table: Table,
     definition: Definition,
     mappings: Vec<Mapping>,
-    /// The key columns of its first record.
+    /// The key columns of the table's first record.
     key: Vec<String>,
-    /// The other columns that any record has.
+    /// The non-key columns that occur in any record of the table.
     columns: BTreeSet<String>,
 }
 
@@ -133,7 +133,7 @@ impl Targets {
         })
     }
 
-    /// As in the task, but without DDL. A field whose column has been dropped is left out.
+    /// Converts a record to a row change as the sink task does, but runs no DDL. A field whose column has been dropped is left out.
     async fn change(&mut self, index: usize, source: &SinkRecord) -> Result<Option<Change>> {
         let Self { settings, connection, context, targets, .. } = self;
         let record = &source.record;

@@ -101,7 +101,7 @@ choices! {
 }
 
 impl Mode {
-    /// `Bulk` for an unknown name.
+    /// Parses the `mode` setting; an unknown name gives `Bulk`.
     pub(super) fn parse(text: &str) -> Self {
         FromSetting::parse(RawValue { name: "mode", text, original: None }).unwrap_or(Self::Bulk)
     }
@@ -158,7 +158,7 @@ impl ColumnChoice {
 }
 
 pub(super) struct Settings {
-    /// For the filters of tables.
+    /// The parsed configuration, from which the table filters are read.
     pub config: Config,
     pub database: Database,
     pub time_zone: TimeZone,

@@ -26,7 +26,7 @@ const SIGNIFICANT: [&str; 6] = [
 #[derive(Clone, Copy, Default)]
 pub(super) struct Retention {
     pub is_compacted: bool,
-    /// `None` if records do not expire.
+    /// The retention time; `None` if records do not expire.
     pub time_ms: Option<i64>,
 }
 
@@ -40,9 +40,9 @@ struct Difference {
 
 #[derive(Default)]
 pub(super) struct Comparison {
-    /// By source topic.
+    /// The retention settings, by source topic.
     pub retention: BTreeMap<String, Retention>,
-    /// With the target's topics that have them.
+    /// Each difference in topic settings, with the target topics that have it.
     differences: BTreeMap<Difference, Vec<String>>,
 }
 

@@ -9,7 +9,7 @@ use mongodb::bson::{
     Binary, Bson, DateTime, Document, JavaScriptCodeWithScope, RawDocumentBuf, Regex, Timestamp, Uuid,
 };
 
-/// The server stores no deeper document.
+/// The maximum nesting depth of a document that MongoDB stores.
 pub const MAX_DEPTH: usize = 180;
 
 type Result<T> = std::result::Result<T, String>;
@@ -36,7 +36,7 @@ pub fn parse_documents(text: &str) -> Result<Vec<Document>> {
     items.into_iter().map(into_document).collect()
 }
 
-/// ISO 8601, in UTC unless it has an offset.
+/// Parses an ISO 8601 date, which is in UTC unless it has an offset.
 pub fn parse_date(text: &str) -> Option<DateTime> {
     let with_offset = text.parse::<jiff::Timestamp>().ok().map(jiff::Timestamp::as_millisecond);
     // `Timestamp` ends before the last day of 9999, which is a common value for "never".
@@ -148,7 +148,7 @@ impl<'a> Parser<'a> {
         word
     }
 
-    /// None if no quote follows.
+    /// Reads a quoted string; `None` if the input does not continue with a quote.
     fn string(&mut self) -> Result<Option<String>> {
         let Some(quote) = ['"', '\''].into_iter().find(|quote| self.eat(*quote)) else { return Ok(None) };
         let mut text = String::new();
@@ -190,7 +190,7 @@ impl<'a> Parser<'a> {
         Some(())
     }
 
-    /// After the opening slash.
+    /// Reads a regular expression literal whose opening slash has been consumed.
     fn pattern(&mut self) -> Result<Bson> {
         let mut is_escaped = false;
         let end = self.rest.bytes().position(|byte| {

@@ -34,12 +34,12 @@ pub struct Style {
 }
 
 impl Style {
-    /// With a space after each comma.
+    /// A JSON style with a space after each comma.
     pub const fn spaced(mode: Mode) -> Self {
         Self { mode, comma: ", " }
     }
 
-    /// Without it, as Debezium writes documents and keys.
+    /// A JSON style without a space after commas, as Debezium writes documents and keys.
     pub const fn compact(mode: Mode) -> Self {
         Self { mode, comma: "," }
     }

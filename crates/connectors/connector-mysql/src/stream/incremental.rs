@@ -24,7 +24,7 @@ use crate::table::Table;
 use crate::task::Session;
 use crate::types::Cell;
 
-/// The table at the front of the queue.
+/// The table that the incremental snapshot is reading.
 struct Current {
     connection: Connection,
     table: Arc<Table>,
@@ -38,7 +38,7 @@ struct Current {
 struct Chunk {
     rows: Vec<Option<KeyedRow>>,
     by_identity: HashMap<String, usize>,
-    /// None if this is the table's last chunk.
+    /// The key of the chunk's last row; `None` if this is the table's last chunk.
     last_key: Option<Vec<String>>,
 }
 
@@ -52,7 +52,7 @@ impl Incremental {
         Self { queue, current: None }
     }
 
-    /// The row has the columns id, type and data.
+    /// Handles a row of the signal table, with the columns id, type and data.
     pub async fn signal(&mut self, row: &Value, session: &Session) -> Result<()> {
         let signal = [0, 1, 2].map(|index| {
             row.as_struct().and_then(|row| row.values().get(index)?.as_str()).unwrap_or_default()
@@ -81,7 +81,7 @@ impl Incremental {
         Ok(captured.map(|(id, _)| id.to_string()).collect())
     }
 
-    /// Call it between transactions.
+    /// Reads the incremental snapshot's next chunk. Call it only between streamed transactions.
     pub async fn read_chunk(
         &mut self,
         streamed: &Position,
@@ -109,7 +109,7 @@ impl Incremental {
         Ok(())
     }
 
-    /// Where the waiting chunk has this row of the stream.
+    /// The index of a streamed row in the pending chunk of the incremental snapshot.
     pub fn place(&mut self, table: &Table, row: &[Cell<'_>]) -> Result<Option<usize>> {
         self.current
             .take_if(|current| current.table.id == table.id && current.table.definition != table.definition);
@@ -128,7 +128,7 @@ impl Incremental {
         }
     }
 
-    /// The range is read again.
+    /// Discards the incremental snapshot's current key range if its table has changed, so that the range is read again.
     pub fn table_changed(&mut self, id: &TableId) {
         self.current.take_if(|current| current.table.id == *id || id.is_database());
     }

@@ -25,7 +25,7 @@ pub struct Partitions(BTreeMap<u32, BTreeSet<u64>>);
 /// Each table is a captured one that has a topic.
 #[derive(Default)]
 pub struct PartitionChanges {
-    /// With the OID of a partition that may have brought rows.
+    /// The tables that gained a partition, each with the OID of that partition, which may already have had rows.
     pub attached: BTreeSet<(TableId, u32)>,
     pub detached: BTreeSet<TableId>,
 }
@@ -44,7 +44,7 @@ impl Partitions {
         self.0.values().map(BTreeSet::len).sum::<usize>() > MAX_STORED_PARTITIONS
     }
 
-    /// None if there are no partitioned tables, or too many partitions.
+    /// Serializes the partition attachments; `None` if there are no partitioned tables, or too many partitions.
     pub fn to_text(&self) -> Option<String> {
         let entry = |(parent, attachments): (&u32, &BTreeSet<u64>)| {
             attachments

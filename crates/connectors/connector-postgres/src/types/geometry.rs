@@ -79,7 +79,7 @@ impl Shape {
             Self::Segment | Self::Path => "[(0,0),(1,0)]",
             Self::Box => "(0,0),(1,1)",
             Self::Polygon => "((0,0),(1,0),(0,1))",
-            // An empty collection.
+            // An empty geometry collection in hexadecimal WKB.
             Self::Geometry | Self::Geography => "010700000000000000",
             Self::Vector | Self::HalfVector => "[]",
             Self::SparseVector => "{}/0",
@@ -142,7 +142,7 @@ fn point(schema: &Schema, x: f64, y: f64) -> Value {
         .into()
 }
 
-/// Little-endian. A polygon has one ring.
+/// Encodes a geometry as little-endian WKB. A polygon has one ring.
 fn wkb(wkb_type: u32, coordinates: &[f64]) -> Vec<u8> {
     let points = coordinates.len() as u32 / 2;
     let header: &[u32] = match wkb_type {

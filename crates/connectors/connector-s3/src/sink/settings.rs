@@ -10,7 +10,7 @@ use crate::key;
 
 const ON_NULL: &str = "behavior.on.null.values";
 const TAGS: &str = "s3.object.tagging.key.value.pairs";
-/// S3 allows ten, and the sink sets three.
+/// S3 allows ten tags on an object, and the sink sets three itself.
 const MAX_EXTRA_TAGS: usize = 7;
 
 fn check_delimiter(text: &str) -> Result<(), String> {
@@ -120,14 +120,14 @@ settings! {
 pub(super) enum OnNull {
     Fail,
     Ignore,
-    /// Into this directory.
+    /// Tombstones are written into this directory.
     Write(String),
 }
 
 pub(super) struct Settings {
     pub topics_dir: String,
     pub partitioner: Partitioner,
-    /// For values, keys and headers; none for a part that is not stored.
+    /// The encodings of values, keys and headers; `None` for a part that is not stored.
     pub encodings: [Option<Encoding>; 3],
     pub on_null: OnNull,
     pub flush_size: usize,

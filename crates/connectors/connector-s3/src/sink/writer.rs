@@ -15,7 +15,7 @@ use crate::commit::{self, Commit, CommitLog, File, FileSet};
 
 const MAX_CONCURRENT_UPLOADS: usize = 8;
 
-/// What a writer remembers of the last commit.
+/// The topic id, offset range and largest timestamp of a partition's last commit.
 struct Committed {
     topic_id: Option<String>,
     start_offset: i64,
@@ -30,11 +30,11 @@ impl From<&Commit> for Committed {
     }
 }
 
-/// What a task has consumed of a partition, including records that were skipped.
+/// A task's progress in consuming a partition, including records that were skipped.
 #[derive(Default)]
 pub(super) struct Consumed {
     pub topic_id: Option<String>,
-    /// None before the first record.
+    /// The offset after the last consumed record; `None` before the first record.
     pub next_offset: Option<i64>,
     pub max_timestamp: Option<i64>,
 }
@@ -42,13 +42,13 @@ pub(super) struct Consumed {
 pub(super) struct Writer {
     log: CommitLog,
     last: Option<Committed>,
-    /// Of the last commit.
+    /// The pending repair of the last commit's files.
     repair: Option<Repair>,
     replays: ReplayCheck,
 }
 
 impl Writer {
-    /// Call `recover` before anything else.
+    /// Creates a partition's writer. Call `recover` before any other method.
     pub fn new(log: CommitLog) -> Self {
         Self { log, last: None, repair: None, replays: ReplayCheck::default() }
     }

@@ -55,7 +55,7 @@ impl FieldRule {
         self.apply_below(document, 0)
     }
 
-    /// For `updatedFields`, whose names are paths such as `items.0.price`.
+    /// Applies the field rule to `updatedFields`, whose names are paths such as `items.0.price`.
     pub fn apply_to_update(&self, fields: &mut Document) -> Result<()> {
         let (mut kept, mut renamed) = (Document::new(), Document::new());
         for (name, mut value) in std::mem::take(fields) {
@@ -74,7 +74,7 @@ impl FieldRule {
         Ok(())
     }
 
-    /// None if the path is in the removed field.
+    /// Applies the field rule to a path; `None` if the path is inside a removed field.
     pub fn apply_to_path(&self, path: &str) -> Option<String> {
         if !field_names(path).take(self.path.len()).eq(&self.path) {
             return Some(path.to_owned());
