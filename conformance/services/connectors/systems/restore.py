@@ -97,7 +97,7 @@ class Platform:
         self.deliver(LOST)
         wait_for(lambda: self.database.sql(f"SELECT 1 FROM pg_replication_slots WHERE confirmed_flush_lsn > '{lsn}'"), TIMEOUT_S, "the slot is not ahead", every=1)
         self.connect.worker.stop()
-        self.command("kafka-topics", "--delete", "--topic", "(?!__).*")
+        self.command("kafka-topics", "--delete", "--topic", "_?[^_].*")
         self.command("restore", backup, "--execute")
         self.connect.worker.start()
         self.pay(NEW)
