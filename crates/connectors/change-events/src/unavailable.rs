@@ -7,14 +7,14 @@ use md5::{Digest as _, Md5};
 
 use crate::values::{from_hex, uuid_text};
 
-/// The placeholder for an unavailable column value, in its form for each type.
+/// The marker for an unavailable column value, in its form for each type.
 #[non_exhaustive]
 pub struct UnavailableValue {
     pub bytes: Vec<u8>,
     pub text: Arc<str>,
-    /// The placeholder for an `hstore` as JSON: an object with the placeholder text as its only name and value.
+    /// The marker for an `hstore` as JSON: an object with the marker text as its only name and value.
     pub json_object: Arc<str>,
-    /// The placeholder for an array of UUIDs, computed like Java's `UUID.nameUUIDFromBytes`.
+    /// The marker for an array of UUIDs, computed like Java's `UUID.nameUUIDFromBytes`.
     pub uuid: Arc<str>,
 }
 
@@ -34,7 +34,7 @@ impl UnavailableValue {
         }
     }
 
-    /// The unavailable-value placeholder for an array of integers.
+    /// The unavailable-value marker for an array of integers.
     pub fn numbers(&self) -> impl Iterator<Item = i8> {
         self.bytes.iter().map(|byte| byte.cast_signed())
     }

@@ -9,7 +9,7 @@ use headwater_http_client::Retries;
 use crate::config::{IdSource, OnError, OnNull, SearchConfig, WriteMethod};
 
 pub(crate) struct DataStream {
-    /// The data stream's name, with the placeholder `${topic}`.
+    /// The data stream's name, with the variable `${topic}`.
     pub name: String,
     pub timestamp_fields: Vec<String>,
 }

@@ -5,7 +5,7 @@ use crate::limits::{Budget, Exhausted, MAX_INCOMPATIBILITIES};
 /// Marks the place of the reading schema's role ("new" or "old") in a sentence. Users' text enters sentences only
 /// through `Quoted`, which escapes control characters, so it cannot contain a marker.
 pub(crate) const READER: &str = "\u{1}";
-/// The placeholder for the writer schema's role ("new" or "old") in a message.
+/// The variable for the writer schema's role ("new" or "old") in a message.
 pub(crate) const WRITER: &str = "\u{2}";
 
 /// One reason why a reader schema cannot read data of a writer schema.

@@ -143,7 +143,7 @@ impl AnyRecord {
         AnyRecord { key, value, timestamp, headers: Headers::default(), old: None, latest: true, origin }
     }
 
-    /// A placeholder input record for output that is triggered by time and not by a record.
+    /// A synthetic input record for output that is triggered by time and not by a record.
     pub(crate) fn timer(timestamp: i64) -> AnyRecord {
         AnyRecord::new(None, None, timestamp, Origin::NONE)
     }

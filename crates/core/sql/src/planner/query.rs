@@ -34,7 +34,7 @@ pub(super) struct Shaped {
     pub filter: Option<Expr>,
 }
 
-/// The placeholder column position for the bounds of a query's own window, until the aggregation assigns the real positions.
+/// The provisional column position for the bounds of a query's own window, until the aggregation assigns the real positions.
 const QUERY_WINDOW: usize = usize::MAX - 1;
 
 /// WINDOWSTART at a position in the row, and WINDOWEND after it.

@@ -166,7 +166,7 @@ impl<'a> Handle<'a> {
     }
 
     /// The other input of a join or a merge. If it belongs to another builder, which is an error, this input is returned as a
-    /// placeholder.
+    /// substitute.
     fn flow_of(self, other: Handle<'_>) -> Flow {
         if self.is_with(other.app) { other.flow() } else { self.flow() }
     }

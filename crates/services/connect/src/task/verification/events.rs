@@ -20,7 +20,7 @@ pub(super) const KEY_FORMAT: Options = Options { replace_null_with_default: fals
 pub(super) struct Topic {
     pub tables: Vec<CapturedTable>,
     path: &'static [&'static str],
-    /// The columns, each with the placeholder that an event has if the value is unchanged and not in the database's log.
+    /// The columns, each with the marker that an event has if the value is unchanged and not in the database's log.
     columns: BTreeMap<Arc<str>, Option<Value>>,
     /// The [`origin`] of each of its tables.
     origins: Vec<[String; 4]>,
