@@ -57,6 +57,7 @@ impl Run<'_> {
                 "There is no topic {name} that can be backed up. `headwater topics` lists them."
             )));
         }
+        let listed = names.clone();
         // A listing omits the topics that the user may not describe. A request by name tells them from deleted ones.
         names.extend(
             self.manifest.topics.iter().filter(|it| it.missing_since_ms.is_none()).map(|it| it.name.clone()),
@@ -71,7 +72,7 @@ impl Run<'_> {
                     listing.skipped.extend([(name, format!("its restore has not ended. Repeat the restore. If it is complete or abandoned, check the topic's retention and cleanup.policy, and run `headwater groups delete {MARKER_GROUP}`."))])
                 }
                 // A protected topic, of which the user may see only the replicas and settings.
-                Ok(topic) if topic.authorized_operations == 0 => {
+                Ok(topic) if topic.authorized_operations == 0 && !listed.contains(&name) => {
                     let error = headwater_client::Error::api(ErrorCode::TopicAuthorizationFailed, None);
                     listing.skipped.extend([(name, error.to_string())]);
                 }
