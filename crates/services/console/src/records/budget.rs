@@ -52,7 +52,7 @@ impl Budget {
         acquire(&self.scans, "scans").await
     }
 
-    /// Acquires a permit for a search, which may read up to the scan limits.
+    /// Acquires a permit for a long read: a search, a download, a key history or a redrive.
     pub(crate) async fn search(&self) -> Result<OwnedSemaphorePermit> {
         acquire(&self.searches, "searches").await
     }

@@ -33,7 +33,7 @@ const STORES: &[u8] = b"\0\0\0\0s";
 const GARBAGE: &[u8] = b"\0\0\0\0g";
 /// Small memtables save memory, and merging more of them at once makes up for the extra compactions.
 const MEMTABLE_BYTES: u64 = 10 << 20;
-/// The number of level 0 tables is kept below 20, at which fjall throttles writes.
+/// The number of level 0 tables that triggers a compaction. fjall throttles writes at 20 or more.
 const LEVEL_0_TABLES: u8 = 16;
 const TABLE_BYTES: u64 = 32 << 20;
 /// fjall's first worker passes compactions on, and spins while all others are busy. With two workers that took a fifth of the CPU time.
