@@ -140,12 +140,13 @@ impl<'a> Restore<'a> {
             selection.is_partial.then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
         // A group with members fails the run. Its repetition compares the records, so they must not be compacted yet.
         omissions.extend(self.commit_offsets(replayed.commits).await?);
+        omissions.extend(settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?);
+        // After the topics' settings, because a group's dead-letter topic must accept dead letters.
         omissions.extend(cluster_state::restore_group_settings(admin, manifest, groups.as_ref()).await?);
+        exact::promote(self.runtime, admin, &replayed.copies).await?;
         if !selection.is_partial {
             omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
         }
-        omissions.extend(settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?);
-        exact::promote(self.runtime, admin, &replayed.copies).await?;
         // The marks stay until the end, so that a run can be repeated. By then the ACLs may deny this user their removal.
         omissions.extend(cluster_state::restore_acls(admin, selection.acls(manifest)).await?);
         if let Err(error) = self.remove_marks(targets).await {
