@@ -61,7 +61,8 @@ def status_of(url: str, method: str = "GET", body: object = None, user: str | No
 
 def run(connect: Connect) -> None:
     connect.check("without Kafka's jars, the refusal lists the native connectors and names the settings", refusal, connect)
-    connect.worker_settings |= java_settings()
+    # Java refuses a heartbeat interval that is not below the fixture's session timeout.
+    connect.worker_settings |= java_settings() | {"consumer.heartbeat.interval.ms": 500}
     connect.check("a Java source feeds a native sink, and the lists have both", both, connect)
     connect.check("a connector moves to Debezium for a feature that we lack, without a new snapshot", move, connect)
     connect.check("the Java worker's own port needs a password", own_port, connect)
