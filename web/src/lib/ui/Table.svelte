@@ -35,7 +35,12 @@
   const BLOCK = 20
   /** A column without a width gets at least this. In a narrower window the table scrolls sideways. */
   const MIN_COLUMN_WIDTH = 160
-  const minWidth = (shown: Column<T>[]) => `${sum(shown, column => column.width ?? MIN_COLUMN_WIDTH)}px`
+  /** The same in a narrow window, for all columns but the first. */
+  const NARROW_COLUMN_WIDTH = 100
+  const minWidth = (shown: Column<T>[], others: number) =>
+    `${sum(shown, column => column.width ?? (column === shown[0] ? MIN_COLUMN_WIDTH : others))}px`
+  const narrowColumns = $derived(columns.filter(column => !column.wide))
+  const sharesWidth = $derived(narrowColumns.slice(1).some(column => !column.width))
   const collator = new Intl.Collator('en', { numeric: true })
 
   let table: HTMLTableElement
@@ -92,8 +97,9 @@
   {@attach followScrolling}
   aria-label={label}
   aria-rowcount={rows.length + 1}
-  style:--min-width={minWidth(columns)}
-  style:--narrow-min-width={minWidth(columns.filter(column => !column.wide))}
+  style:--min-width={minWidth(columns, MIN_COLUMN_WIDTH)}
+  style:--narrow-min-width={minWidth(narrowColumns, NARROW_COLUMN_WIDTH)}
+  style:--first-width={sharesWidth ? `${MIN_COLUMN_WIDTH}px` : 'auto'}
   style:margin-bottom="{(sorted.length - first - shown.length) * ROW_HEIGHT}px"
 >
   <thead>
@@ -134,6 +140,11 @@
   @media (max-width: 900px) {
     table {
       min-width: var(--narrow-min-width);
+    }
+  }
+  @media (max-width: 480px) {
+    th:first-child {
+      width: var(--first-width);
     }
   }
   /* Keeps the table's margin inside the scrolled area. */

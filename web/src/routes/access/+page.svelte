@@ -72,9 +72,9 @@
 <PageHead
   title="Access"
   facts={access.data && [
-    plural(access.data.users.length, 'SCRAM user'),
-    noAuthorizer ? 'no authorizer' : plural(access.data.acls.length, 'ACL'),
-    plural(access.data.quotas.length, 'quota'),
+    !access.data.users_error && plural(access.data.users.length, 'SCRAM user'),
+    noAuthorizer ? 'no authorizer' : !access.data.acls_error && plural(access.data.acls.length, 'ACL'),
+    !access.data.quotas_error && plural(access.data.quotas.length, 'quota'),
   ]}
 >
   <ActionButton primary label="Grant access" forbidden={mayNotGrant} onclick={() => open('acl')} />
