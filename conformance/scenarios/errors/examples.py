@@ -94,6 +94,7 @@ def balances_count_each_payment_once(world: World) -> None:
         stop_cleanly(second)
         same(database.sql("SELECT account, cents FROM balances WHERE account <> 'end' ORDER BY 1"),
              [[f"a{account}", str(sum(range(account, PAYMENTS, 5)))] for account in range(5)])
+        same(database.sql("SELECT count(*) FROM consumed_offsets WHERE topic = 'payments@id'"), [["2"]])
     same(list(world.read("payments-dlt")), [])
 
 

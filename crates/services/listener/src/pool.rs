@@ -29,6 +29,7 @@ impl RecordPool {
         }
         (copy.partition, copy.offset) = (record.partition, record.offset());
         (copy.leader_epoch, copy.timestamp) = (record.leader_epoch(), record.timestamp());
+        copy.topic_id = record.topic_id();
         copy.log_append_time = record.is_log_append_time();
         assign(&mut copy.key, record.key());
         assign(&mut copy.value, record.value());

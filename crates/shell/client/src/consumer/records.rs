@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use headwater_base::{PartitionIndex, TopicPartition};
+use headwater_base::{PartitionIndex, TopicPartition, Uuid};
 
 use super::stream::SharedRecord;
 use crate::machine::decode::{BatchInfo, StoredRecord};
@@ -140,6 +140,12 @@ impl<'a> ConsumedRecord<'a> {
     #[must_use]
     pub fn is_log_append_time(&self) -> bool {
         self.located.log_append_time
+    }
+
+    /// The id of the topic when the record was fetched. It is zero for a share consumer, and with brokers before Kafka 3.1.
+    #[must_use]
+    pub fn topic_id(&self) -> Uuid {
+        self.located.source.topic_id
     }
 
     /// The header of the batch that the record was written in, including its producer and compression.

@@ -10,7 +10,6 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use futures_core::Stream;
-use headwater_base::Uuid;
 
 use super::records::{ConsumedRecord, OwnedRecord};
 use super::{Consumer, Core};
@@ -64,10 +63,6 @@ impl SharedRecord {
     /// The topic, without a copy of its name.
     pub(crate) fn shared_topic(&self) -> Arc<str> {
         Arc::clone(&self.topic)
-    }
-
-    pub(crate) fn topic_id(&self) -> Uuid {
-        self.located.source.topic_id
     }
 
     /// The topic.

@@ -38,7 +38,7 @@ impl ConsumerRecord {
         let record = shared.record();
         ConsumerRecord {
             topic: shared.shared_topic(),
-            topic_id: shared.topic_id(),
+            topic_id: record.topic_id(),
             partition: record.partition,
             offset: record.offset(),
             leader_epoch: record.leader_epoch(),
