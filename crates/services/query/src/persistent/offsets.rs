@@ -1,6 +1,6 @@
 //! The committed offsets of persistent queries: the first ones, the check that they still exist, and their renewal.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -102,7 +102,7 @@ fn report_missing_offsets(server: &Server, query: &PersistentQuery, topic: &str)
 
 /// What a query has committed on all servers.
 pub(crate) struct Progress {
-    /// The offsets of its source topics after the committed ones.
+    /// The offsets of its source and repartition topics after the committed ones.
     pub lag: i64,
     pub skipped_records: u64,
 }
@@ -114,9 +114,12 @@ pub(crate) async fn progress(
 ) -> Result<Progress> {
     let admin = server.context.clients().admin()?;
     let committed = committed(server, application).await?;
+    // The plan does not name the repartition topics, but each task commits its offsets when it starts.
+    let mut topics: BTreeSet<&str> = committed.keys().map(|it| it.topic.as_str()).collect();
+    topics.extend(query.plan.sources().into_iter().map(|it| it.topic.as_str()));
     let mut lag = 0;
-    for source in query.plan.sources() {
-        for range in ranges(&admin, &source.topic).await? {
+    for topic in topics {
+        for range in ranges(&admin, topic).await? {
             lag += (range.end
                 - committed.get(&range.partition).map_or(range.start, |it| range.start.max(it.offset)))
             .max(0);
