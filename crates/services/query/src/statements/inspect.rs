@@ -60,6 +60,14 @@ fn topics_of(query: &PersistentQuery) -> Vec<&str> {
     query.plan.sources().into_iter().chain(&query.plan.sink).map(|source| source.topic.as_str()).collect()
 }
 
+/// The declared streams or tables, and then the processing log unless a declared source has its name.
+fn visible_sources(call: &Call, state: &State, kind: SourceKind, visible: &BTreeSet<String>) -> Vec<Source> {
+    let is_declared = state.catalog.source(PROCESSING_LOG).is_some();
+    let log = (!is_declared).then(|| processing_log_source(&call.server.processing_log.topic));
+    let sources = state.catalog.sources().chain(&log);
+    sources.filter(|source| source.kind == kind && visible.contains(&source.topic)).cloned().collect()
+}
+
 fn visible_queries<'a>(state: &'a State, visible: &BTreeSet<String>) -> Vec<&'a PersistentQuery> {
     state
         .catalog
@@ -217,15 +225,12 @@ pub(super) async fn show(
                 return describe_all(call, state, kind, true).await;
             }
             let visible = call.visible_topics(state).await?;
-            let sources = state
-                .catalog
-                .sources()
-                .filter(|source| source.kind == kind && visible.contains(&source.topic));
+            let sources = visible_sources(call, state, kind, &visible);
             let info = |it: &Source| {
                 json!({"type": kind_name(kind), "name": it.name, "topic": it.topic, "keyFormat": it.key_format.format.name(),
                     "valueFormat": it.value_format.format.name(), "isWindowed": it.window.is_some()})
             };
-            json!({"@type": name, name: sources.map(info).collect::<Vec<_>>()})
+            json!({"@type": name, name: sources.iter().map(info).collect::<Vec<_>>()})
         }
         Listing::Topics | Listing::AllTopics => {
             let topics = topics(call, what == Listing::AllTopics).await?.into_iter();
@@ -343,13 +348,8 @@ pub(super) async fn describe_all(
     extended: bool,
 ) -> Result<Value> {
     let (visible, mut descriptions) = (call.visible_topics(state).await?, Vec::new());
-    let sources: Vec<_> = state
-        .catalog
-        .sources()
-        .filter(|source| source.kind == kind && visible.contains(&source.topic))
-        .collect();
-    for source in sources {
-        descriptions.push(source_description(call, state, source, &visible, extended).await?);
+    for source in visible_sources(call, state, kind, &visible) {
+        descriptions.push(source_description(call, state, &source, &visible, extended).await?);
     }
     Ok(json!({"@type": "source_descriptions", "sourceDescriptions": descriptions}))
 }

@@ -81,6 +81,14 @@ fn print_and_push_queries_report_deleted_records() {
 }
 
 #[test]
+fn the_processing_log_is_listed_as_a_stream() {
+    let it = Fixture::start(&[("orders", 4)]);
+    assert_eq!(it.run("SHOW STREAMS;")[0]["streams"][0]["name"], "KSQL_PROCESSING_LOG");
+    assert_eq!(it.run("DESCRIBE STREAMS;")[0]["sourceDescriptions"][0]["name"], "KSQL_PROCESSING_LOG");
+    assert_eq!(it.run("SHOW TABLES;")[0]["tables"], json!([]));
+}
+
+#[test]
 fn a_persistent_query_reads_the_processing_log() {
     let it = Fixture::start(&[("orders", 4)]);
     assert_eq!(
