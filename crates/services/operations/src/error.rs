@@ -23,7 +23,7 @@ impl Error {
 
     /// The failure of one part of a request.
     pub(crate) fn about(subject: impl fmt::Display, error: &headwater_client::Error) -> Self {
-        Self::Refused(format!("{subject}: {error}"))
+        Self::Refused(format!("{subject}: {}", Self::Client(error.clone())))
     }
 }
 
@@ -36,7 +36,11 @@ impl From<headwater_client::Error> for Error {
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Client(error) => error.fmt(f),
+            // FindCoordinator responses have an empty error message.
+            Self::Client(error) => match error.code().filter(|_| error.message().is_empty()) {
+                Some(code) => f.write_str(code.message()),
+                None => error.fmt(f),
+            },
             Self::File(path, error) => write!(f, "{}: {error}", path.display()),
             Self::Refused(why) => f.write_str(why),
         }
@@ -52,4 +56,17 @@ pub(crate) fn all<K: fmt::Display, T>(each: headwater_client::admin::Each<K, T>)
         Err(error) => Err(Error::about(subject, &error)),
     });
     checked.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_client::ErrorCode;
+
+    use super::Error;
+
+    #[test]
+    fn an_error_with_an_empty_message_shows_that_of_its_code() {
+        let error = headwater_client::Error::api(ErrorCode::GroupAuthorizationFailed, Some(String::new()));
+        assert_eq!(Error::about("g", &error).to_string(), "g: Group authorization failed.");
+    }
 }
