@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_client::admin::TopicDescription;
+use futures_util::future::select_all;
+use headwater_client::admin::{ConfigResource, ResourceType, TopicDescription};
 use headwater_client::{Admin, ErrorCode};
 use headwater_redrive::LEDGER_TOPIC;
 
@@ -12,12 +13,16 @@ use super::{MARKER_GROUP, SCHEMAS_TOPIC, SERVICE_TOPICS, settings};
 use crate::error::{Error, Result};
 use crate::inventory::{TopicSettings, partition};
 
+const PROTECTED_TOPICS: &str = "headwater.acl.protected.topics";
+
 /// The topics that a run copies.
 #[derive(Default)]
 pub(super) struct Listing {
     topics: BTreeMap<String, TopicDescription>,
     /// Topics that may exist and cannot be copied, with the causes.
     skipped: BTreeMap<String, String>,
+    /// Messages about topics that may exist, and whose names are unknown.
+    unlisted: Vec<String>,
 }
 
 impl Listing {
@@ -39,6 +44,60 @@ async fn being_restored(admin: &Admin) -> Result<BTreeSet<String>> {
         .into_iter()
         .map(|(name, _)| name.topic)
         .collect())
+}
+
+/// The entries of [`PROTECTED_TOPICS`] at the first broker that responds. They include renamed state topics of the services.
+async fn protected_topics(admin: &Admin) -> std::result::Result<Vec<String>, headwater_client::Error> {
+    let brokers = admin.describe_cluster(false).await?.brokers;
+    if brokers.is_empty() {
+        return Err(headwater_client::Error::api(ErrorCode::BrokerNotAvailable, None));
+    }
+    let requests = brokers.iter().map(|broker| {
+        let resource = ConfigResource::new(ResourceType::Broker, &broker.broker_id.to_string());
+        Box::pin(admin.describe_configs(
+            vec![(resource, Some(vec![PROTECTED_TOPICS.to_owned()]))],
+            false,
+            false,
+        ))
+    });
+    let (described, _, _) = select_all(requests).await;
+    let mut entries = Vec::new();
+    for (_, settings) in described {
+        for list in settings?.into_iter().filter(|it| it.name == PROTECTED_TOPICS).filter_map(|it| it.value) {
+            entries.extend(list.split(',').map(str::trim).filter(|it| !it.is_empty()).map(str::to_owned));
+        }
+    }
+    Ok(entries)
+}
+
+/// Adds the protected topics to `names`. Returns a message for each protected prefix that the user may not describe.
+async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Vec<String>> {
+    let entries = match protected_topics(admin).await {
+        Ok(entries) => entries,
+        Err(error) => {
+            return Ok(vec![format!(
+                "Topics may be missing, because {PROTECTED_TOPICS} could not be read: {error}"
+            )]);
+        }
+    };
+    let mut messages = Vec::new();
+    for entry in entries {
+        let Some(prefix) = entry.strip_suffix('*') else {
+            names.insert(entry);
+            continue;
+        };
+        // A prefixed ACL that covers the prefix as a name covers every topic that begins with it.
+        let described = admin.describe_topics(&[prefix.to_owned()]).await?;
+        if described
+            .iter()
+            .any(|(_, it)| it.as_ref().is_err_and(|it| it.is(ErrorCode::TopicAuthorizationFailed)))
+        {
+            messages.push(format!(
+                "Topics may be missing, because the user lacks DESCRIBE on the protected prefix {prefix}."
+            ));
+        }
+    }
+    Ok(messages)
 }
 
 impl Run<'_> {
@@ -63,9 +122,11 @@ impl Run<'_> {
             self.manifest.topics.iter().filter(|it| it.missing_since_ms.is_none()).map(|it| it.name.clone()),
         );
         names.extend(SERVICE_TOPICS.into_iter().chain([SCHEMAS_TOPIC, LEDGER_TOPIC]).map(str::to_owned));
+        let unlisted =
+            if self.only.is_empty() { add_protected(self.admin, &mut names).await? } else { Vec::new() };
+        let mut listing = Listing { unlisted, ..Listing::default() };
         names.retain(|name| self.is_wanted(name));
         let restoring = being_restored(self.admin).await?;
-        let mut listing = Listing::default();
         for (name, described) in self.admin.describe_topics(&Vec::from_iter(names)).await? {
             match described {
                 Ok(_) if restoring.contains(&name) => {
@@ -89,6 +150,7 @@ impl Run<'_> {
         self.failures.extend(
             listing.skipped.iter().map(|(name, cause)| format!("Topic {name} was not copied: {cause}")),
         );
+        self.failures.extend(listing.unlisted.iter().cloned());
         self.find_current(listing);
         let names = Vec::from_iter(listing.topics.keys().cloned());
         let settings = TopicSettings::of_readable(self.admin, &names, None).await?;

@@ -69,3 +69,15 @@ fn an_operator_with_wildcard_acls_can_check_a_stop_but_not_read_protected_topics
         .ok("kafka-acls --add --deny-principal User:operator --operation Describe --topic __headwater_audit");
     wait_until("a DENY applies", || is_audit_topic_hidden() == Some(true));
 }
+
+#[test]
+fn a_backup_reports_renamed_state_topics_that_its_user_cannot_list() {
+    let platform = Platform::start("--override headwater.registry.kafkastore.topic=renamed");
+    platform.add_user("operator", &["--operation All --topic * --group * --cluster"]);
+    wait_until("the backup names the topic and the prefix", || {
+        let (is_complete, output) = platform.run("backup saved --command-config operator", b"");
+        !is_complete
+            && output.contains("Topic renamed was not copied")
+            && output.contains("protected prefix _headwater-sql-")
+    });
+}
