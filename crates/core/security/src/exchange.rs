@@ -66,6 +66,8 @@ pub enum Step {
 
 /// The maximum number of characters of client-supplied text in a log line.
 const MAX_LETTERS_LOGGED: usize = 128;
+/// Precedes a user name that has no credential for the mechanism.
+const UNKNOWN_USER: &str = "unknown user";
 
 /// The reason why authentication failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,9 +106,19 @@ impl Refusal {
     }
 
     /// Adds the user name that the client sent to the log detail.
-    pub(crate) fn of_user(self, user: &str) -> Self {
+    pub(crate) fn of_user(self, user: &str, is_known: bool) -> Self {
+        let label = if is_known { "user" } else { UNKNOWN_USER };
         let detail = self.detail.map_or_else(String::new, |detail| format!("{detail}; "));
-        Self { detail: Some(format!("{detail}user {}", quoted(user))), ..self }
+        Self { detail: Some(format!("{detail}{label} {}", quoted(user))), ..self }
+    }
+
+    /// Removes an unknown user's name from the text of a refusal, because it may be a password in the wrong field.
+    #[must_use]
+    pub fn hide_unknown_user(text: &str) -> String {
+        match text.split_once(&format!("{UNKNOWN_USER} \"")) {
+            Some((start, _)) => format!("{start}{UNKNOWN_USER} [hidden])"),
+            None => text.to_owned(),
+        }
     }
 }
 

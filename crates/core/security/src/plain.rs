@@ -24,7 +24,7 @@ pub(crate) fn check(message: &[u8], credentials: &dyn Credentials) -> Result<Str
     let is_right = is_same_secret(password, known.unwrap_or_default());
     if !is_right || known.is_none() {
         let refusal = Refusal::told("Authentication failed: Invalid username or password".to_owned());
-        return Err(refusal.of_user(user));
+        return Err(refusal.of_user(user, known.is_some()));
     }
     crate::exchange::check_authorization_id(authorized, user)?;
     Ok(user.to_owned())

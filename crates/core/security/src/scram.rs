@@ -78,7 +78,7 @@ impl Challenge {
                 .unzip()
         };
         if found.as_ref().is_some_and(|it| it.iterations < MIN_ITERATIONS) {
-            return Err(refuse("the stored credential has too few iterations").of_user(&user));
+            return Err(refuse("the stored credential has too few iterations").of_user(&user, true));
         }
         let credential = found.unwrap_or_else(|| decoy(mechanism, &user, credentials.decoy_key()));
         let nonce = format!("{}{:032x}", first.nonce, u128::from_be_bytes(random));
@@ -93,7 +93,8 @@ impl Challenge {
     /// Verifies the client's proof. Returns the server-final message and the client's identity.
     pub(crate) fn check(self, message: &[u8]) -> Result<(Vec<u8>, Authenticated), Refusal> {
         let mechanism = self.mechanism;
-        let refuse = |why: &str| Err(Refusal::invalid(mechanism, why).of_user(&self.user));
+        let is_known = self.client.is_some();
+        let refuse = |why: &str| Err(Refusal::invalid(mechanism, why).of_user(&self.user, is_known));
         let text = std::str::from_utf8(message).ok();
         let Some((without_proof, nonce, proof)) = text.and_then(client_final) else {
             return refuse("the client's last message is malformed");

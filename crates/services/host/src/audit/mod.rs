@@ -5,7 +5,7 @@
 
 mod writer;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
@@ -25,6 +25,8 @@ use crate::settings::Settings;
 /// Whether a request, with its path below the service's prefix, is not an administrative change.
 pub type Exemption = fn(&Method, &str) -> bool;
 
+const MAX_KNOWN_USERS: usize = 10_000;
+
 pub(crate) struct AuditLog {
     instance: String,
     started: Instant,
@@ -32,6 +34,8 @@ pub(crate) struct AuditLog {
     recorded: Notify,
     /// The rules that exempt requests from auditing, by service name.
     exemptions: Mutex<HashMap<&'static str, Exemption>>,
+    /// The users that have authenticated in this process.
+    known_users: Mutex<HashSet<String>>,
 }
 
 impl AuditLog {
@@ -45,12 +49,25 @@ impl AuditLog {
                 )),
                 recorded: Notify::new(),
                 exemptions: Mutex::default(),
+                known_users: Mutex::default(),
             })
         })
     }
 
     pub(crate) fn exempt(&self, service: &'static str, exemption: Exemption) {
         lock(&self.exemptions).insert(service, exemption);
+    }
+
+    /// Remembers the user of a successful authentication, and returns whether the user is known. An unknown name may be a password.
+    fn note_authentication(&self, user: &str, outcome: Outcome) -> bool {
+        let mut known = lock(&self.known_users);
+        if outcome != Outcome::Success {
+            return known.contains(user);
+        }
+        if known.len() < MAX_KNOWN_USERS {
+            known.insert(user.to_owned());
+        }
+        true
     }
 
     fn now_ms(&self) -> u64 {
@@ -78,6 +95,9 @@ impl Auditor {
     /// Records an audit event. `user` is the principal's name without `User:`.
     pub fn record(&self, user: Option<&str>, event: Event) {
         let Some((log, service, client)) = &self.0 else { return };
+        let user = user.filter(|user| {
+            event.category != Category::Authentication || log.note_authentication(user, event.outcome)
+        });
         let principal = user.map(|user| format!("User:{user}")).unwrap_or_default();
         let mut event = event.principal(principal).client(client.to_string());
         event.time = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64;

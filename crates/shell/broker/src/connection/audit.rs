@@ -1,6 +1,7 @@
 //! Records the authentications of connections in the audit log.
 
 use headwater_audit::{Category, Event, Outcome};
+use headwater_security::Refusal;
 
 use crate::request::Peer;
 use crate::shared_server::SharedServer;
@@ -24,6 +25,8 @@ pub(super) fn record_success(server: &SharedServer, peer: &Peer) {
 
 pub(super) fn record_failure(server: &SharedServer, peer: &Peer, reason: &str) {
     if let Some(log) = &server.audit {
-        log.record(event(peer, Outcome::Failure).client(&*peer.host).detail(reason));
+        log.record(
+            event(peer, Outcome::Failure).client(&*peer.host).detail(Refusal::hide_unknown_user(reason)),
+        );
     }
 }

@@ -43,7 +43,7 @@ fn changes_denials_and_sign_ins_are_recorded_without_secrets_or_traffic() {
     platform.expect(201, "admin", &create_file_sink("orders"));
     platform.expect(403, "ann", "GET /connect/connectors/file/config?secret=t0ken");
     platform.expect(403, "ann", "DROP STREAM orders;");
-    platform.expect(401, "unknown", "GET /registry/subjects");
+    platform.expect(401, "t0ken", "GET /registry/subjects");
     platform.allow("ann", "--operation All --cluster");
     assert!(!platform.run("topics delete __headwater_audit --command-config ann", b"").0);
     platform.ok("topics delete mine --command-config ann");
@@ -61,7 +61,8 @@ fn changes_denials_and_sign_ins_are_recorded_without_secrets_or_traffic() {
         "|TOPIC orders|retention.ms=600000|",
         "ssl.key.password=[hidden]",
         "registry|User:admin|success|POST|/subjects/a-value/versions|",
-        "registry|User:unknown|failure|Authenticate|",
+        "unknown user [hidden])",
+        "registry||failure|Authenticate|",
         "sql|User:admin|success|CREATE|STREAM ORDERS|",
         "sql|User:ann|denied|DROP|STREAM ORDERS|",
         "connect|User:admin|success|PUT|/connectors/file/config|created file|",
