@@ -113,7 +113,11 @@ pub(crate) fn config_exception(error: &Error) -> Thrown {
 }
 
 /// Creates an admin client. If the tool stalls, the cause is printed on standard error until the runtime ends.
-pub fn admin(runtime: &Runtime, config: ClientConfig) -> Admin {
+pub fn admin(runtime: &Runtime, mut config: ClientConfig) -> Admin {
+    if config.client_id.is_empty() {
+        // Java's default, by which the audit log distinguishes an offset reset from a consumer's commit.
+        "adminclient-1".clone_into(&mut config.client_id);
+    }
     let watchdog = Watchdog::new(runtime, &config, Topics::All);
     runtime.spawn_detached("diagnosis", async move {
         // `ConnectionLog` reports an unreachable broker.

@@ -12,6 +12,7 @@ mod buffer;
 mod changes;
 mod event;
 mod requests;
+mod tools;
 
 pub use buffer::{Buffer, Totals};
 pub use changes::Changes;

@@ -77,12 +77,12 @@ pub(crate) fn reader(api: ApiKey) -> Option<ReadRequest> {
     })
 }
 
-fn change(resource: String, detail: String) -> Change {
+pub(crate) fn change(resource: String, detail: String) -> Change {
     Change { key: resource.clone(), resource, detail }
 }
 
 /// A change of a group's offsets. The id is cut, because it is repeated for each partition.
-fn of_group(group: &str, key: String, suffix: &str) -> Change {
+pub(crate) fn of_group(group: &str, key: String, suffix: &str) -> Change {
     Change { resource: format!("GROUP {group:.255}"), detail: format!("{key}{suffix}"), key }
 }
 
@@ -95,7 +95,7 @@ fn topic(name: &str) -> String {
 }
 
 /// The resource name of a partition. Only topic names that are too long to be valid are truncated.
-fn partition(topic: &str, index: i32) -> String {
+pub(crate) fn partition(topic: &str, index: i32) -> String {
     format!("TOPIC {topic:.255} partition {index}")
 }
 

@@ -23,10 +23,13 @@ impl AuditedRequest {
         server: &SharedServer,
         peer: &Rc<Peer>,
         request: ResponseEncoder,
+        client_id: Option<&str>,
         body: &[u8],
     ) -> Option<Self> {
         let log = server.audit.as_ref().filter(|_| !peer.is_forwarded)?;
-        let changes = Changes::of_request(request.key, request.version, body)?;
+        let changes = Changes::of_request(request.key, request.version, body).or_else(|| {
+            Changes::of_tool_request(request.key, request.version, client_id.unwrap_or_default(), body)
+        })?;
         Some(Self { log: Arc::clone(log), peer: Rc::clone(peer), changes: Some(changes) })
     }
 

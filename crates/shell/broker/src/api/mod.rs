@@ -389,7 +389,7 @@ pub fn dispatch(
         return Err(Close(format!("{name} v{version} is not served, only v{min} to v{max}")));
     }
     let shared = server.shared();
-    let audited = audit::AuditedRequest::begin(shared, peer, answerer, body);
+    let audited = audit::AuditedRequest::begin(shared, peer, answerer, client_id.as_deref(), body);
     let reply = match (row.decides, server) {
         (ApiHandler::Broker(handle) | ApiHandler::Each { broker: handle, .. }, Server::Broker(broker)) => {
             handle(&Request { server: shared, broker, peer, version, client_id, answerer }, body)

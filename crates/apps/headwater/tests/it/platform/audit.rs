@@ -93,3 +93,21 @@ fn requests_succeed_while_events_cannot_be_written_and_the_excess_is_counted() {
             == 1_002
     });
 }
+
+#[test]
+fn offset_resets_and_transaction_aborts_by_tools_are_recorded() {
+    let platform = Platform::start("--topic orders");
+    platform.ok_with("produce orders", "a\n");
+    platform.ok("consume orders --group ordinary");
+    platform.ok("kafka-consumer-groups --group g --topic orders --reset-offsets --to-earliest --execute");
+    let abort = format!(
+        "kafka-transactions --bootstrap-server {} abort --topic orders --partition 0 --producer-id 7777 --producer-epoch 0 --coordinator-epoch 0",
+        platform.broker
+    );
+    assert!(platform.home.headwater(&abort).output().unwrap().status.success());
+    let log = platform.audit_log_with(&[
+        "User:admin|success|OffsetCommit|GROUP g|TOPIC orders partition 0 to offset 0|",
+        "User:admin|success|WriteTxnMarkers|TOPIC orders partition 0|abort the transaction of producer 7777|",
+    ]);
+    assert!(!log.contains("ordinary"), "{log}");
+}
