@@ -9,7 +9,7 @@ use crate::cluster::{Session, balance, can_stop, grow, remove};
 use crate::commands::recover::{self, RecoverArguments};
 use crate::commands::status::{self, StatusArguments};
 use crate::failure::Failure;
-use crate::remote::platform::ServicesOption;
+use crate::remote::platform::{ServicesOption, Sources};
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
@@ -106,8 +106,11 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
         ClusterCommand::CanStop { node, wait, allow_unreplicated, services, ref urls, format } => {
             let wait = Duration::from_secs(wait.into());
             ask(&arguments.server, async |runtime, given| {
-                let sources =
-                    urls.of_servers(&given["bootstrap.servers"], arguments.server.command_config.as_deref());
+                let file = arguments.server.command_config.as_deref();
+                let mut sources = urls.of_servers(&given["bootstrap.servers"], file);
+                if services && sources.is_empty() {
+                    sources = Sources::at_brokers(&runtime, &given, file).await?;
+                }
                 let services = can_stop::ServicesCheck { sources, is_required: services };
                 can_stop::run(&runtime, &given, node, wait, allow_unreplicated, &services, format).await
             })

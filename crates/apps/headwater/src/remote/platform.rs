@@ -1,8 +1,11 @@
 //! Reads `/platform` from the services of a cluster, and merges the reports.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use headwater_client::config::Properties;
+use headwater_client::{Admin, Runtime};
 use headwater_platform::Report;
 use headwater_serdes::{RegistryClient, block_on};
 
@@ -13,6 +16,8 @@ use crate::settings;
 
 /// Longer than a host waits for its services.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
+/// The default port of the services.
+const DEFAULT_PORT: u16 = 9021;
 
 /// Where the services of other machines are.
 #[derive(Debug, Default, clap::Args)]
@@ -36,6 +41,8 @@ struct Source {
     /// Known for a node of this machine.
     node_id: Option<i32>,
     client_file: Option<PathBuf>,
+    /// The cluster id that the process must report, if its URL was derived from a broker's host.
+    expected_cluster: Option<String>,
 }
 
 /// The services processes of one cluster.
@@ -60,6 +67,7 @@ impl ServicesOption {
             let node: Option<&Running> = local.iter().find(|node| node.services.as_deref() == Some(url));
             Source {
                 url: url.to_owned(),
+                expected_cluster: None,
                 node_id: node.and_then(|node| node.node_id.parse().ok()),
                 client_file: file.map(Path::to_owned).or_else(|| Some(node?.client_config.as_ref()?.into())),
             }
@@ -78,6 +86,29 @@ impl ServicesOption {
 }
 
 impl Sources {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The default port on the host of each broker. `given` are the Kafka client's properties, and `file` is `--command-config`.
+    pub async fn at_brokers(
+        runtime: &Runtime,
+        given: &Properties,
+        file: Option<&Path>,
+    ) -> Result<Self, Failure> {
+        let admin = Admin::from_properties(runtime, given)?;
+        let cluster = admin.describe_cluster(false).await?;
+        admin.close();
+        let protocol = given.get("security.protocol").map_or("", String::as_str);
+        let hosts = BTreeSet::from_iter(cluster.brokers.iter().map(|it| it.host.as_str()));
+        Ok(Self(
+            hosts
+                .into_iter()
+                .map(|host| Source::at_broker(host, protocol, &cluster.cluster_id, file))
+                .collect(),
+        ))
+    }
+
     /// Blocks until all processes have responded or timed out.
     pub fn read(&self, timeout: Duration) -> Platform {
         let mut platform = Platform::default();
@@ -91,7 +122,12 @@ impl Sources {
                         platform.report.merge(report);
                     }
                     Err(failure) => {
-                        platform.unknown.push(format!("no report from {}: {failure}", source.url))
+                        let hint = if source.expected_cluster.is_some() {
+                            " (name the services with --services-url)"
+                        } else {
+                            ""
+                        };
+                        platform.unknown.push(format!("no report from {}: {failure}{hint}", source.url))
                     }
                 }
             }
@@ -108,9 +144,26 @@ impl Sources {
 }
 
 impl Source {
+    /// Without TLS the process cannot be verified, so it gets no credentials.
+    fn at_broker(host: &str, protocol: &str, cluster_id: &str, file: Option<&Path>) -> Self {
+        let has_tls = protocol.trim().to_ascii_uppercase().ends_with("SSL");
+        let scheme = if has_tls { "https" } else { "http" };
+        let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+        Self {
+            url: format!("{scheme}://{host}:{DEFAULT_PORT}"),
+            node_id: None,
+            client_file: file.filter(|_| has_tls).map(Path::to_owned),
+            expected_cluster: Some(cluster_id.to_owned()),
+        }
+    }
+
     fn read(&self, timeout: Duration) -> Result<Report, Failure> {
         let mut properties =
             self.client_file.as_deref().map(settings::read_client).transpose()?.unwrap_or_default();
+        if self.expected_cluster.is_some() {
+            // The certificate must have the broker's host name, and a CA that the Kafka client trusts.
+            properties.retain(|name, _| !name.starts_with("schema.registry."));
+        }
         let has_password = properties.get("sasl.jaas.config").is_some_and(|it| it.contains("password"));
         if let Some(file) = self.client_file.as_ref().filter(|_| has_password) {
             registry::inherit_credentials(&mut properties, file)?;
@@ -125,6 +178,12 @@ impl Source {
             .set("http.connect.timeout.ms", &timeout_ms)
             .set("http.read.timeout.ms", &timeout_ms)
             .build_json("services process")?;
+        if let Some(expected) = &self.expected_cluster {
+            let metadata = block_on(client.call("GET", &["registry", "v1", "metadata", "id"], "", None))?;
+            if metadata["scope"]["clusters"]["kafka-cluster"].as_str() != Some(expected.as_str()) {
+                return Err(Failure("it belongs to another cluster".to_owned()));
+            }
+        }
         let body = block_on(client.call("GET", &["platform"], "", None))?;
         serde_json::from_value(body).map_err(|error| Failure::about("the response", error))
     }
@@ -141,7 +200,19 @@ impl Platform {
 
 #[cfg(test)]
 mod tests {
-    use super::require_scheme;
+    use super::{Path, Source, require_scheme};
+
+    #[test]
+    fn the_host_of_a_broker_gets_credentials_only_with_tls() {
+        for (host, protocol, url, has_credentials) in [
+            ("a", "sasl_ssl", "https://a:9021", true),
+            ("a", "SASL_PLAINTEXT", "http://a:9021", false),
+            ("::1", "", "http://[::1]:9021", false),
+        ] {
+            let source = Source::at_broker(host, protocol, "id", Some(Path::new("client.properties")));
+            assert_eq!((source.url.as_str(), source.client_file.is_some()), (url, has_credentials));
+        }
+    }
 
     #[test]
     fn a_url_without_a_scheme_is_rejected() {

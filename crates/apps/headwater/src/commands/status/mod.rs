@@ -32,7 +32,7 @@ use crate::cluster::waiting::missing_majority;
 use crate::failure::Failure;
 use crate::nodes;
 use crate::remote::credentials;
-use crate::remote::platform::ServicesOption;
+use crate::remote::platform::{Platform, ServicesOption, Sources};
 use crate::remote::servers::{self, ServerOption};
 use crate::terminal::OutputFormat;
 use health::Health;
@@ -126,10 +126,10 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
         }
     };
     // After the scrapes, so that the services' requests do not count as traffic.
-    health.platform = arguments
-        .urls
-        .of_cluster(&health.cluster_id, arguments.command_config.as_deref())
-        .read(arguments.timeout());
+    health.platform = match find_services(arguments, &health.cluster_id) {
+        Ok(sources) => sources.read(arguments.timeout()),
+        Err(failure) => Platform { unknown: vec![failure.to_string()], ..Platform::default() },
+    };
     health.requires_services = arguments.services;
     if arguments.services {
         health.platform.require_instances();
@@ -150,6 +150,17 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
         _ => {}
     }
     Ok(if health.is_healthy() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn find_services(arguments: &StatusArguments, cluster_id: &str) -> Result<Sources, Failure> {
+    let file = arguments.command_config.as_deref();
+    let sources = arguments.urls.of_cluster(cluster_id, file);
+    if !arguments.services || !sources.is_empty() {
+        return Ok(sources);
+    }
+    let Some(broker) = arguments.broker(arguments.timeout())? else { return Ok(sources) };
+    let server = ServerOption { server: Some(broker), command_config: arguments.command_config.clone() };
+    servers::ask(&server, async |runtime, given| Sources::at_brokers(&runtime, &given, file).await)
 }
 
 fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
