@@ -1,10 +1,11 @@
 //! Features that a native connector lacks, and for which the Java connector of the same class may run instead; and the
 //! native refusals that also apply on the Java worker.
 
-use headwater_connect_data::{Properties, Support};
+use headwater_connect_data::{Properties, Setting, Support};
 
 use super::{foreign_settings, selects};
 use crate::config::validation::Validation;
+use crate::config::variables;
 use crate::settings::WorkerConfig;
 use crate::task::converters::Part;
 
@@ -63,18 +64,76 @@ const FEATURES: &[&str] = &[
     "xmin.fetch.interval.ms",
 ];
 
-/// The connector's settings that ask for one of the [`FEATURES`].
+/// Settings for which Java may have more choices, none of them about paths, credentials, access or lost data.
+const CHOICES: &[&str] = &[
+    "avro.codec",
+    "capture.mode",
+    "capture.scope",
+    "field.name.adjustment.mode",
+    "http.request.method",
+    "insert.mode",
+    "parquet.codec",
+    "plugin.name",
+    KEY_MODE,
+    "redis.command",
+    "redis.type",
+    "request.method",
+    "s3.compression.type",
+    "schema.name.adjustment.mode",
+    "snapshot.locking.mode",
+    "snapshot.mode",
+    "table.types",
+    "time.precision.mode",
+    "timestamp.granularity",
+];
+const KEY_MODE: &str = "primary.key.mode";
+
+/// JDBC subprotocols of database servers without a native driver. Embedded databases such as H2 must not be listed: their URLs are paths.
+const DATABASES: &[&str] = &[
+    "as400",
+    "clickhouse",
+    "db2",
+    "informix-sqli",
+    "jtds",
+    "oracle",
+    "redshift",
+    "sap",
+    "singlestore",
+    "snowflake",
+    "sqlserver",
+    "sybase",
+    "teradata",
+    "trino",
+    "vertica",
+];
+const URL: &str = "connection.url";
+/// Replaces the URL of such a database, so that the other settings can be validated. It is never connected to.
+const SUBSTITUTE_URL: &str = "jdbc:postgresql://database.invalid/unused";
+
+/// Whether a resolved value names one of the [`DATABASES`], or is not a native choice of one of the [`CHOICES`].
+fn is_lacking_value(setting: &Setting, value: &str) -> bool {
+    if setting.name == URL {
+        let url = value.trim().to_ascii_lowercase();
+        return DATABASES.iter().any(|database| url.starts_with(&format!("jdbc:{database}:")));
+    }
+    CHOICES.contains(&setting.name.as_str()) && setting.check(&setting.name, Some(value)).is_err()
+}
+
+/// The connector's settings that ask for one of the [`FEATURES`], or for a database or choice that it lacks.
 pub(super) fn lacking_features<'a>(worker: &WorkerConfig, config: &'a Properties) -> Vec<&'a str> {
     let Some(plugin) = config.get("connector.class").and_then(|class| worker.plugin(class.trim()).ok())
     else {
         return Vec::new();
     };
     let definition = plugin.connector().config_def();
+    let (resolved, unresolved) = variables::resolve(worker, config);
     let is_lacking = |(name, value): &(&String, &String)| {
         definition.setting(name).is_some_and(|setting| {
-            matches!(setting.support, Support::Refused(_))
+            let is_feature = matches!(setting.support, Support::Refused(_))
                 && FEATURES.contains(&&*setting.name)
-                && setting.check(name, Some(value)).is_err()
+                && setting.check(name, Some(value)).is_err();
+            let is_resolved = unresolved.iter().all(|it| it.setting != **name);
+            is_feature || (is_resolved && is_lacking_value(setting, &resolved[*name]))
         })
     };
     config.iter().filter(is_lacking).map(|(name, _)| name.as_str()).collect()
@@ -106,7 +165,7 @@ pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<
         Err(message) => return vec![message],
     };
     // Such a class can be a credentials provider, without which the check would connect as another user.
-    if classes.is_empty() {
+    if classes.is_empty() && rest.get(URL).is_none_or(|url| url != SUBSTITUTE_URL) {
         validation.check_system(worker).await;
     }
     let errors =
@@ -125,6 +184,12 @@ fn without_features(worker: &WorkerConfig, config: &Properties) -> Properties {
     let lacking = lacking_features(worker, config);
     let mut rest = config.clone();
     rest.retain(|name, _| !lacking.contains(&name.as_str()));
+    // Removing these settings would cause other errors.
+    for (name, substitute) in [(URL, SUBSTITUTE_URL), (KEY_MODE, "record_key")] {
+        if lacking.contains(&name) {
+            rest.insert(name.to_owned(), substitute.to_owned());
+        }
+    }
     // A request can have the name in its path.
     rest.entry("name".to_owned()).or_insert_with(|| "unnamed".to_owned());
     rest

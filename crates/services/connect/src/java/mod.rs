@@ -390,6 +390,11 @@ mod tests {
         fn config_def(&self) -> ConfigDef {
             ConfigDef::new()
                 .define(Setting::class("partitioner").one_of(&["x.Native"]))
+                .define(
+                    Setting::string("connection.url").one_of(&["jdbc:postgresql://database.invalid/unused"]),
+                )
+                .define(Setting::string("parquet.codec").one_of(&["gzip"]))
+                .define(Setting::string("auth.type").one_of(&["basic"]))
                 .refuse(&["acl"], "unsafe")
                 .refuse(&["timestamp.fields.list"], "not implemented")
         }
@@ -435,6 +440,25 @@ mod tests {
                 ("value.converter.serializer.type", format),
             ]);
             assert_eq!(foreign_class(&worker, &config), expected);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_lacking_database_or_choice_is_a_feature_and_hides_no_refusal() {
+        let settings = Settings::parse(ROWS, "", &Properties::new()).expect("defaults");
+        let worker =
+            WorkerConfig::new(Mode::Service, settings, const { &[Plugin::Sink(&Partitioned)] }, None);
+        for (setting, expected) in [
+            (("connection.url", "jdbc:oracle:thin:@db:1521:orcl"), 0),
+            (("connection.url", "jdbc:h2:/data/file"), 1),
+            (("parquet.codec", "brotli"), 0),
+            (("auth.type", "kerberos"), 1),
+        ] {
+            let mut config = properties([("connector.class", "Partitioned"), ("topics", "t"), setting]);
+            assert_eq!(fallback::lacks_only_features(&worker, &config), expected == 0, "{setting:?}");
+            assert_eq!(fallback::refusals(&worker, &config).await.len(), expected, "{setting:?}");
+            config.insert("acl".to_owned(), "on".to_owned());
+            assert_eq!(fallback::refusals(&worker, &config).await.len(), expected + 1, "{setting:?}");
         }
     }
 
