@@ -104,9 +104,10 @@ where
 /// Keeps a configured query within its database: `ATTACH`, `VACUUM INTO` and some pragmas name other files.
 fn authorize(context: AuthContext<'_>) -> Authorization {
     match context.action {
-        AuthAction::Pragma { pragma_name: "table_xinfo" | "index_list" | "index_info", .. } => {
-            Authorization::Allow
-        }
+        AuthAction::Pragma {
+            pragma_name: "table_xinfo" | "index_list" | "index_info" | "foreign_key_list",
+            ..
+        } => Authorization::Allow,
         AuthAction::Attach { .. } | AuthAction::Pragma { .. } | AuthAction::Unknown { .. } => {
             Authorization::Deny
         }

@@ -71,6 +71,21 @@ pub(super) async fn has_independent_rows(connection: &mut Connection, table: &Ta
     Ok(connection.query_cell(&sql).await?.is_true())
 }
 
+/// A warning if a foreign key makes a delete from the table remove or change other rows.
+pub(super) async fn cascade_warning(
+    connection: &mut Connection,
+    table: &TableName,
+) -> Result<Option<String>> {
+    let sql = Queries::new(table, connection.dialect()).cascade();
+    let child = connection.query_cell(&sql).await?;
+    Ok(child.to_text().map(|child| {
+        format!(
+            "A foreign key from {child} to {table} has an ON DELETE action. A delete that is repeated after a crash can remove or change \
+             newer rows of {child}. Drop that foreign key, or run `headwater connectors verify` after a crash."
+        )
+    }))
+}
+
 /// Builds the catalog queries for one table. The text fields are SQL expressions.
 struct Queries {
     dialect: Dialect,
@@ -127,6 +142,25 @@ impl Queries {
             ),
             Dialect::Sqlite => format!(
                 "SELECT 0 FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = {name} COLLATE NOCASE"
+            ),
+        }
+    }
+
+    /// The name of one table that refers to this one with ON DELETE CASCADE, SET NULL or SET DEFAULT; otherwise NULL.
+    fn cascade(&self) -> String {
+        let Self { schema, name, tree, .. } = self;
+        match self.dialect {
+            Dialect::Postgres => format!(
+                "SELECT min(conrelid::regclass::text) FROM pg_constraint WHERE confdeltype IN ('c', 'n', 'd') AND confrelid IN {tree}"
+            ),
+            // Without the condition on `constraint_schema`, MariaDB opens every table of the server.
+            Dialect::MySql => format!(
+                "SELECT MIN(table_name) FROM information_schema.referential_constraints WHERE constraint_schema = {schema}
+                   AND unique_constraint_schema = {schema} AND referenced_table_name = {name} AND delete_rule IN ('CASCADE', 'SET NULL')"
+            ),
+            Dialect::Sqlite => format!(
+                "SELECT min(t.name) FROM sqlite_schema t, pragma_foreign_key_list(t.name) k
+                 WHERE t.type = 'table' AND k.`table` = {name} COLLATE NOCASE AND k.on_delete IN ('CASCADE', 'SET NULL', 'SET DEFAULT')"
             ),
         }
     }

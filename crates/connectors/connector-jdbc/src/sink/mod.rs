@@ -15,7 +15,9 @@ mod values;
 mod verification;
 mod writer;
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
+use std::time::{Duration, Instant};
+
+use headwater_connect_data::{ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue};
 use headwater_connector_api::tables::SinkTables;
 use headwater_connector_api::{Connector, Context, Problem, SinkConnector, SinkTask, async_trait};
 use headwater_database::{Connection, Database};
@@ -23,6 +25,9 @@ use headwater_database::{Connection, Database};
 use crate::connection::URL;
 use settings::{Flavor, Settings};
 use task::Task;
+
+/// How long a validation looks for cascades, so that many topics do not make it time out.
+const CASCADE_CHECK_TIME: Duration = Duration::from_secs(3);
 
 /// Confluent's `JdbcSinkConnector`.
 pub struct JdbcSink;
@@ -100,14 +105,26 @@ sink_connector!(
     "io.debezium.connector.jdbc.JdbcSinkConnectorTask"
 );
 
+/// Returns the first error or warning.
 async fn check(flavor: Flavor, properties: &Properties, context: &Context) -> Result<(), Problem> {
     let settings = Settings::parse(flavor, properties, context)?;
     // A missing SQLite file is not an error, because the task will create it.
     if settings.creates_tables && matches!(&settings.database, Database::Sqlite(path) if !path.exists()) {
         return Ok(());
     }
-    Connection::open(&settings.database)
-        .await
-        .map(drop)
-        .map_err(|error| Problem::error(URL, format!("Check {URL}: {error}")))
+    let problem = |error: headwater_database::Error| Problem::error(URL, format!("Check {URL}: {error}"));
+    let mut connection = Connection::open(&settings.database).await.map_err(problem)?;
+    let Some(topics) = properties.get("topics").filter(|_| settings.deletes) else { return Ok(()) };
+    let started = Instant::now();
+    for topic in topics.split(',') {
+        // A transform may route the records to another table, so errors are left to the task.
+        let record = Record::new(topic.trim(), SchemaAndValue::NULL, SchemaAndValue::NULL);
+        if started.elapsed() < CASCADE_CHECK_TIME
+            && let Ok(table) = event::table_name(&record, &settings)
+            && let Ok(Some(warning)) = catalog::cascade_warning(&mut connection, &table).await
+        {
+            return Err(Problem::warning("delete.enabled", warning));
+        }
+    }
+    Ok(())
 }

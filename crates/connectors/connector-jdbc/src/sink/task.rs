@@ -10,7 +10,7 @@ use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask
 use headwater_database::{Connection, TableName};
 use tracing::info;
 
-use super::catalog::{Definition, has_independent_rows};
+use super::catalog::{Definition, cascade_warning, has_independent_rows};
 use super::event::{Event, SOURCE_FIELD, table_name};
 use super::mapping::{Change, Mapping, fields};
 use super::plan::{may_move, plan};
@@ -86,6 +86,11 @@ impl Task {
             Entry::Vacant(entry) => {
                 let table = table_name(record, settings)?;
                 let definition = Definition::read(connection, &table).await?;
+                if settings.deletes
+                    && let Some(warning) = cascade_warning(connection, &table).await?
+                {
+                    context.warn(warning);
+                }
                 entry.insert(Target { table, definition, batch: *batch, mappings: Vec::new() })
             }
         };

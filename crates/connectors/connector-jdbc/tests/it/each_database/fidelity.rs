@@ -1,7 +1,7 @@
 //! The sink's result is that of applying the records one by one, with the values that they have.
 
 use headwater_connect_data::{Record, Schema, SchemaBuilder, SchemaType, Value};
-use headwater_connector_api::SinkConnector as _;
+use headwater_connector_api::{Connector as _, SinkConnector as _};
 use headwater_connector_jdbc::{DebeziumJdbcSink, JdbcSink};
 use headwater_database::Dialect;
 use headwater_database::testing::TestDatabase;
@@ -30,6 +30,25 @@ async fn a_cascade_does_not_remove_a_row_that_was_moved_before_the_delete() {
         let changes = vec![keyed("tree", 3, Some(row(&[("parent", 1i64.into())]))), keyed("tree", 2, None)];
         put(&mut *start(&JdbcSink, &database, UPSERT).await, [changes, churn("tree")].concat()).await;
         assert_eq!(database.rows("SELECT id FROM tree ORDER BY id").await, ["1", "3", "4", "5"]);
+    }
+}
+
+#[tokio::test]
+async fn validation_and_the_task_warn_of_a_delete_that_cascades() {
+    for (table, action, expected) in [("cascading", "CASCADE", true), ("restricting", "RESTRICT", false)] {
+        for mut database in databases(table).await {
+            let sql = format!(
+                "CREATE TABLE {table} (id BIGINT PRIMARY KEY, parent BIGINT, FOREIGN KEY (parent) REFERENCES {table} (id) ON DELETE {action})"
+            );
+            database.run(&sql).await;
+            let properties = properties(&database, &format!("{UPSERT}; topics={table}"));
+            let context = context();
+            let problems = JdbcSink.check(&properties, &context).await;
+            assert_eq!(problems.iter().any(|it| it.is_warning), expected, "{problems:?}");
+            let mut task = JdbcSink.start(&properties, context.clone()).await.expect("the task starts");
+            put(&mut *task, vec![keyed(table, 1, None)]).await;
+            assert_eq!(context.report().warnings.concat().contains("ON DELETE"), expected);
+        }
     }
 }
 
