@@ -69,7 +69,9 @@ pub fn find(
     let Some(url) = properties.remove(URL_SETTING).or_else(variable).or_else(of_own_node) else {
         return Ok(None);
     };
-    let node = running.iter().find(|node| url_of(node).is_some_and(|own| own == url));
+    // The root of the services serves the registry too.
+    let root = url.trim_end_matches('/').trim_end_matches("/registry");
+    let node = running.iter().find(|node| node.services.as_deref() == Some(root));
     if let Some(file) = node.and_then(|node| node.client_config.as_deref()) {
         inherit_credentials(&mut properties, Path::new(file))?;
     }
