@@ -104,7 +104,8 @@ fn offset_resets_and_transaction_aborts_by_tools_are_recorded() {
         "kafka-transactions --bootstrap-server {} abort --topic orders --partition 0 --producer-id 7777 --producer-epoch 0 --coordinator-epoch 0",
         platform.broker
     );
-    assert!(platform.home.headwater(&abort).output().unwrap().status.success());
+    let output = platform.home.headwater(&abort).current_dir(platform.home.path("")).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
     let log = platform.audit_log_with(&[
         "User:admin|success|OffsetCommit|GROUP g|TOPIC orders partition 0 to offset 0|",
         "User:admin|success|WriteTxnMarkers|TOPIC orders partition 0|abort the transaction of producer 7777|",
