@@ -179,6 +179,13 @@ impl<'a> Restore<'a> {
             settings.get(&it.name).is_some_and(|own| exact::origins(&own.values).nearest() == Some(it.uuid()))
         };
         let copies = BTreeSet::from_iter(topics.iter().filter(is_copy).map(|it| &it.name));
+        // A run that has marked copies has checked all brokers, and its repetition must keep the offsets too.
+        if copies.is_empty()
+            && !names.is_empty()
+            && let Some(cause) = exact::stopped_broker(&self.admin).await?
+        {
+            return Ok(Some(cause));
+        }
         let partitions = names
             .iter()
             .flat_map(|name| partitions_of(name, existing.get(name).map_or(0, |it| it.partitions.len())));

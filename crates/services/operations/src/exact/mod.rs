@@ -70,6 +70,17 @@ pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<
     Ok(denied.map(|(topic, _)| format!("the user lacks ALTER on {topic}")))
 }
 
+/// Why no new copy may be marked now, in a cluster without an [`obstacle`].
+///
+/// The release of a stopped broker is unknown. As a leader, an older one would accept producers at the offsets of the source's records.
+pub(crate) async fn stopped_broker(admin: &Admin) -> Result<Option<String>> {
+    let brokers = admin.describe_cluster(true).await?.brokers;
+    Ok(brokers.iter().find(|it| it.is_fenced).map(|broker| {
+        let id = broker.broker_id;
+        format!("broker {id} is stopped and may not support exact copies. Start it, or run `headwater cluster remove {id}`")
+    }))
+}
+
 /// Marks topics as copies of the topics with these ids. Afterwards no broker accepts their ordinary producers.
 pub async fn mark(runtime: &Runtime, admin: &Admin, topics: &[(String, Uuid)]) -> Result<()> {
     let topics = topics.iter().map(|(name, id)| (name.clone(), TopicOrigins::default().of_copy(*id, &[])));

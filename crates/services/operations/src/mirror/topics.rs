@@ -208,7 +208,12 @@ impl Mirror<'_> {
         }
         let mut created = Vec::new();
         let mut refused = BTreeMap::new();
+        let stopped_broker = exact::stopped_broker(target).await?;
         for name in names {
+            if let Some(cause) = stopped_broker.as_ref().filter(|_| self.topics[&name].copy_id.is_zero()) {
+                refused.insert(name, format!("a copy, because {cause}."));
+                continue;
+            }
             match self.create_copy(&name).await {
                 Err(Error::Refused(cause)) => refused.extend([(name, cause)]),
                 outcome => created.push(outcome.map(|()| (name.clone(), self.topics[&name].source_id))?),

@@ -54,6 +54,26 @@ fn a_switch_over_keeps_offsets_groups_settings_and_acls() {
 }
 
 #[test]
+fn no_copy_is_marked_while_a_broker_is_stopped() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    source.fill("early", 0..1);
+    mirror(&user, 0, "--until-ready");
+    user.ok("start --background --services off --data second --listen HOST:9094 --join HOST:9093");
+    let brokers = "kafka-cluster list-endpoints --include-fenced-brokers --bootstrap-server HOST:9093";
+    user.wait_for_metadata(9093..=9094);
+    user.ok("stop second");
+    user.until(brokers, " fenced");
+    for topic in ["early", "late"] {
+        source.fill(topic, 1..2);
+    }
+    says(&mirror(&user, 1, "--until-ready"), &["Topic late is not mirrored", "broker 2 is stopped"]);
+    assert_eq!(target.values("early"), numbers(0..2));
+    source.ok("backup saved --topic late");
+    says(&target.ok("restore saved"), &["Offsets are translated, because broker 2 is stopped"]);
+}
+
+#[test]
 fn a_share_group_with_a_backlog_repeats_nothing() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
