@@ -53,8 +53,8 @@ impl Mirror<'_> {
     pub(super) async fn read_groups(&mut self) -> Result<Vec<MirroredGroup>> {
         let ends =
             BTreeMap::from_iter(self.partitions.iter().map(|(name, it)| (name.clone(), it.stable_offset)));
-        let (sources, omitted) = self.groups_of(&self.clusters.source, &ends).await?;
-        let (mut targets, _) = self.groups_of(&self.clusters.target, &BTreeMap::new()).await?;
+        let (sources, omitted) = self.groups_of(&self.clusters.source, "source", &ends).await?;
+        let (mut targets, _) = self.groups_of(&self.clusters.target, "target", &BTreeMap::new()).await?;
         let mut mirrored = Vec::new();
         for (group, mut source) in sources.into_iter().filter(|(_, it)| !it.offsets.is_empty()) {
             for (name, it) in &mut source.offsets {
@@ -79,6 +79,7 @@ impl Mirror<'_> {
     async fn groups_of(
         &self,
         admin: &Admin,
+        cluster: &str,
         ends: &BTreeMap<TopicPartition, i64>,
     ) -> Result<(BTreeMap<Group, GroupState>, Vec<String>)> {
         let mut selected = BTreeMap::new();
@@ -92,7 +93,10 @@ impl Mirror<'_> {
             }
             let mut offsets = match group.offsets(admin, ends).await {
                 Err(Error::Client(error)) if !error.retriable() => {
-                    return Err(Error::about(format!("the offsets of group {}", group.id), &error));
+                    return Err(Error::about(
+                        format!("the offsets of group {} in the {cluster}", group.id),
+                        &error,
+                    ));
                 }
                 offsets => offsets?,
             };

@@ -66,11 +66,33 @@ async fn describe(
     Ok((topics, others))
 }
 
+/// Checks why a cluster does not list `_schemas`. Fails if it exists, and returns a note if the user cannot find that out.
+async fn check_unlisted_schemas(admin: &Admin, cluster: &str) -> Result<Option<String>> {
+    match admin.describe_topics(&[SCHEMAS_TOPIC.to_owned()]).await?.pop() {
+        // A protected topic, of which the user may see only the replicas and settings.
+        Some((_, Ok(topic))) if topic.authorized_operations == 0 => Err(Error::Refused(format!(
+            "{SCHEMAS_TOPIC} is protected in the {cluster}, so an ACL on * does not cover it. \
+             Give the user an ACL that names it, or leave it out with --set topics.exclude={SCHEMAS_TOPIC}."
+        ))),
+        Some((_, Err(error))) if error.is(ErrorCode::TopicAuthorizationFailed) => Ok(Some(format!(
+            "No schemas are mirrored, because the user lacks DESCRIBE on {SCHEMAS_TOPIC} in the {cluster}."
+        ))),
+        _ => Ok(None),
+    }
+}
+
 impl Mirror<'_> {
     /// Reads the topics of both clusters, and changes neither.
     pub(super) async fn read_topics(&mut self) -> Result<()> {
         let (sources, mut omitted) = describe(&self.clusters.source, self.options.has_topic).await?;
         let (mut targets, _) = describe(&self.clusters.target, self.options.has_topic).await?;
+        let schemas_note = match [&sources, &targets].map(|topics| topics.contains_key(SCHEMAS_TOPIC)) {
+            [false, _] if (self.options.has_topic)(SCHEMAS_TOPIC) => {
+                check_unlisted_schemas(&self.clusters.source, "source").await?
+            }
+            [true, false] => check_unlisted_schemas(&self.clusters.target, "target").await?,
+            _ => None,
+        };
         self.topics.retain(|name, _| sources.contains_key(name));
         // Each partition must have its topic, even if a request below fails.
         self.partitions.retain(|name, _| sources.contains_key(&name.topic));
@@ -110,6 +132,7 @@ impl Mirror<'_> {
         self.notes = targets
             .keys()
             .map(|name| format!("The source has no topic {name}, so its copy is not promoted."))
+            .chain(schemas_note)
             .collect();
         if !omitted.is_empty() {
             omitted.sort();

@@ -112,6 +112,24 @@ fn schemas_are_added_to_those_of_the_target_unless_they_conflict() {
 }
 
 #[test]
+fn schemas_that_the_user_may_not_read_are_reported() {
+    let user = User::with_own_address();
+    let settings =
+        [AUTHORIZER, "allow.everyone.if.no.acl.found=true", "headwater.acl.protected.topics=_schemas"];
+    let (source, _) = Node::pair(&user, &settings[..2]);
+    for topic in ["orders", "_schemas"] {
+        source.fill(topic, 0..1);
+    }
+    source.ok("kafka-acls --add --allow-principal User:* --topic *");
+    user.ok("stop 9092");
+    Node::start(&user, 9092, &settings);
+    says(&mirror(&user, 1, "--switch --execute"), &["_schemas is protected in the source"]);
+    mirror(&user, 0, "--until-ready --set topics.exclude=_schemas");
+    source.ok("kafka-acls --add --deny-principal User:* --topic _schemas");
+    user.until("mirror --from HOST:9092 --to HOST:9093 --exact --until-ready", "No schemas are mirrored");
+}
+
+#[test]
 fn a_truncated_recreated_or_conflicting_topic_stops_only_itself() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &[]);
