@@ -35,7 +35,7 @@ use first_topics::FirstTopic;
 use port_file::PortFile;
 
 /// The value of `--port-file` that means standard output.
-const STANDARD_OUTPUT: &str = "-";
+pub const STANDARD_OUTPUT: &str = "-";
 
 /// Launch options: how the node was started, and the actions to take once it is ready.
 #[derive(Default)]

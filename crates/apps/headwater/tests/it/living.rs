@@ -247,3 +247,12 @@ fn a_second_node_has_metrics_of_its_own() {
     assert!(code == 0 && status.contains("latency"), "{status}");
     assert_eq!(home.run("stop").0, 0);
 }
+
+#[test]
+fn a_background_start_fails_if_the_port_file_cannot_be_written() {
+    let home = Home::new();
+    let file = home.path("missing/port");
+    let (code, output) =
+        home.run(&format!("start --background --ephemeral --listen 0 --port-file {}", file.display()));
+    assert!(code == 1 && output.contains("missing/port"), "{code}: {output}");
+}

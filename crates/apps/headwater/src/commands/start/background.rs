@@ -11,8 +11,7 @@ use std::time::{Duration, Instant};
 use crate::cluster::waiting::missing_majority;
 use crate::data_directory::{self, LOG_FILE, OLD_LOG_FILE};
 use crate::failure::Failure;
-use crate::launch::banner;
-use crate::launch::hidden_overrides;
+use crate::launch::{STANDARD_OUTPUT, banner, hidden_overrides};
 use crate::nodes::{self, Running};
 
 /// A larger log file is rotated at the next start. One old file is kept.
@@ -25,7 +24,7 @@ pub const INTERVAL: Duration = Duration::from_millis(2);
 const REPORT_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Starts the process and waits until the node is ready, or reports why it is not.
-pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
+pub fn start(directory: &Path, port_file: Option<&Path>, quiet: bool) -> Result<Running, Failure> {
     if let Some(node) = nodes::node_on(directory)? {
         let (port, program) = (node.port().unwrap_or_default(), banner::program());
         let directory = directory.display();
@@ -39,7 +38,10 @@ pub fn start(directory: &Path, quiet: bool) -> Result<Running, Failure> {
     // No timeout: log recovery may take minutes, and Ctrl-C here does not stop the node.
     let (mut next_report, mut reported) = (Instant::now() + REPORT_INTERVAL, None);
     let node = loop {
-        if let Some(node) = process.ready()? {
+        // The node writes its port file after its run file.
+        if let Some(node) = process.ready()?
+            && port_file.is_none_or(|file| file.as_os_str() == STANDARD_OUTPUT || file.exists())
+        {
             break node;
         }
         if Instant::now() >= next_report {

@@ -64,7 +64,7 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         let (member, secured) = (Member::of(&directory, arguments)?, Secured::of(&directory, arguments)?);
         let config = configuration(&directory, &member, arguments, secured.as_ref())?;
         services::plan(&member, arguments, &config, secured.as_ref())?;
-        let node = background::start(&directory, arguments.quiet)?;
+        let node = background::start(&directory, arguments.port_file.as_deref(), arguments.quiet)?;
         if joins(arguments).is_some() {
             join::complete_in_background(&node, arguments.quiet, arguments.balance)?;
         }
