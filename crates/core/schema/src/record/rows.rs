@@ -106,6 +106,28 @@ impl RecordCodec {
         fields.names(root)
     }
 
+    /// Appends the record that one cell is as a whole, such as a key; after an error `out` is unchanged. The cell is read like one of
+    /// a row.
+    pub fn encode_cell(
+        &self,
+        cell: &str,
+        separator: DecimalSeparator,
+        out: &mut Vec<u8>,
+    ) -> Result<(), RecordError> {
+        let of_types = |types: Types| FieldInfo { types, is_required: true, owner: None, time: None };
+        let field = match &self.model {
+            Model::Avro(schema) => schema.field_info(schema.root()),
+            Model::Json(validator) => {
+                let any = Types::BOOLEAN | Types::NUMBER | Types::STRING | Types::ARRAY | Types::OBJECT;
+                of_types(validator.declared_types(vec![validator.root()]).unwrap_or(any))
+            }
+            Model::Protobuf(..) => of_types(Types::OBJECT),
+        };
+        convert(cell, field, separator)
+            .and_then(|value| self.encode(&value, cell.len(), out))
+            .map_err(|stop| stop.finish(self.kind()))
+    }
+
     /// Matches the names of columns with fields. `address.city` names a nested field. If no field has exactly the
     /// name, case, spaces, `_` and `-` are ignored. Columns without a name must stay empty.
     ///

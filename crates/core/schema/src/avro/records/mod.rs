@@ -35,6 +35,29 @@ impl AvroSchema {
     fn alternatives<'a>(&'a self, id: &'a NodeId) -> &'a [NodeId] {
         if let Shape::Union(branches) = &self.nodes[*id].shape { branches } else { std::slice::from_ref(id) }
     }
+
+    /// How a CSV cell is read for a required field of this type.
+    pub(crate) fn field_info(&self, type_id: NodeId) -> FieldInfo {
+        let alternatives = self.alternatives(&type_id);
+        let mut numeric = alternatives
+            .iter()
+            .map(|id| &self.nodes[*id])
+            .filter(|node| node.cell_types().intersects(Types::NUMBER));
+        let time = numeric.next().and_then(Logical::of).and_then(|logical| match logical {
+            Logical::Date => Some(TimeField::Date),
+            Logical::Time { .. } => Some(TimeField::Time),
+            Logical::Timestamp { unit, .. } => Some(TimeField::Timestamp { unit }),
+            Logical::Decimal { .. } => None,
+        });
+        FieldInfo {
+            types: alternatives
+                .iter()
+                .fold(Types::default(), |types, id| types | self.nodes[*id].cell_types()),
+            is_required: true,
+            time,
+            owner: alternatives.iter().copied().find(|id| matches!(self.nodes[*id].shape, Shape::Record(_))),
+        }
+    }
 }
 
 impl Node {
@@ -63,24 +86,6 @@ impl Fields for AvroSchema {
     fn field(&self, owner: NodeId, name: &str) -> Option<FieldInfo> {
         let Shape::Record(record) = &self.nodes[owner].shape else { return None };
         let field = record.field(name)?;
-        let alternatives = self.alternatives(&field.node);
-        let mut numeric = alternatives
-            .iter()
-            .map(|id| &self.nodes[*id])
-            .filter(|node| node.cell_types().intersects(Types::NUMBER));
-        let time = numeric.next().and_then(Logical::of).and_then(|logical| match logical {
-            Logical::Date => Some(TimeField::Date),
-            Logical::Time { .. } => Some(TimeField::Time),
-            Logical::Timestamp { unit, .. } => Some(TimeField::Timestamp { unit }),
-            Logical::Decimal { .. } => None,
-        });
-        Some(FieldInfo {
-            types: alternatives
-                .iter()
-                .fold(Types::default(), |types, id| types | self.nodes[*id].cell_types()),
-            is_required: field.default.is_none(),
-            time,
-            owner: alternatives.iter().copied().find(|id| matches!(self.nodes[*id].shape, Shape::Record(_))),
-        })
+        Some(FieldInfo { is_required: field.default.is_none(), ..self.field_info(field.node) })
     }
 }

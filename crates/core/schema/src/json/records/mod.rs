@@ -191,6 +191,16 @@ impl Validator {
         rules
     }
 
+    /// The JSON types that some subschemas allow; `None` if they name none.
+    pub(crate) fn declared_types(&self, schemas: Vec<NodeId>) -> Option<Types> {
+        let declared = self.rules_from(schemas).into_iter().filter_map(|rule| match rule {
+            Rule::Type(types) => Some(*types),
+            Rule::Values(values) => Some(values.types),
+            _ => None,
+        });
+        declared.reduce(|a, b| a | b)
+    }
+
     fn properties(&self, owner: NodeId) -> impl Iterator<Item = &Properties> {
         let rules = self.rules_from(vec![owner]).into_iter();
         rules.filter_map(|rule| if let Rule::Properties(it) = rule { Some(&**it) } else { None })
@@ -218,14 +228,9 @@ impl Fields for Validator {
                 schemas.extend(matching.map(|(_, id)| *id).or(properties.additional));
             }
         }
-        let declared = self.rules_from(schemas.clone()).into_iter().filter_map(|rule| match rule {
-            Rule::Type(types) => Some(*types),
-            Rule::Values(values) => Some(values.types),
-            _ => None,
-        });
         let is_required = |rule: &&Rule| matches!(rule, Rule::Required { when: None, names } if names.iter().any(|it| it == name));
         Some(FieldInfo {
-            types: declared.reduce(|a, b| a | b).unwrap_or(Types::STRING),
+            types: self.declared_types(schemas.clone()).unwrap_or(Types::STRING),
             is_required: self.rules_from(vec![owner]).iter().any(is_required),
             owner: schemas.first().copied(),
             time: None,
