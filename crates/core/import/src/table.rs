@@ -19,6 +19,7 @@ pub(crate) struct Table {
     encoder: Option<(Vec<u8>, RowEncoder)>,
     /// Whether an ambiguous number such as `2.500` is read with a decimal point, after a warning.
     may_assume_point: bool,
+    separator: DecimalSeparator,
 }
 
 impl Table {
@@ -47,7 +48,8 @@ impl Table {
         let by_delimiter =
             if delimiter == b',' { DecimalSeparator::AssumedPoint } else { DecimalSeparator::Unknown };
         let may_assume_point = options.decimal_separator.is_none() && !matches!(delimiter, b',' | b';');
-        let mut table = Self { names, skipped, key_column, encoder: None, may_assume_point };
+        let separator = options.decimal_separator.unwrap_or(by_delimiter);
+        let mut table = Self { names, skipped, key_column, encoder: None, may_assume_point, separator };
         let Some(schema) = &options.value_schema else { return table.check_unique().map(|()| table) };
         let mut rows = schema.codec.rows(&table.names);
         // The key's column need not be a field of the value schema, so retry without it.
@@ -57,7 +59,7 @@ impl Table {
             rows = schema.codec.rows(&table.names);
         }
         let mut rows = rows.map_err(ErrorKind::Header)?;
-        rows.set_decimal_separator(options.decimal_separator.unwrap_or(by_delimiter));
+        rows.set_decimal_separator(separator);
         Ok(Self { encoder: Some((schema.codec.prefix(schema.id), rows)), ..table })
     }
 
@@ -82,7 +84,7 @@ impl Table {
             cells.resize(self.names.len(), String::new());
         }
         let key = self.key_column.map(|column| &cells[column]).filter(|cell| !cell.is_empty());
-        let key = key.map(|cell| options.encode_key(cell)).transpose()?;
+        let key = key.map(|cell| self.encode_key(cell, options)).transpose()?;
         self.skipped.iter().for_each(|column| cells[*column].clear());
         let Some((prefix, rows)) = &mut self.encoder else {
             match self
@@ -113,6 +115,13 @@ impl Table {
             warnings.add(line, Warning::AssumedDecimalPoint);
         }
         Ok(Record { line, key, value: Some(value), ..Record::default() })
+    }
+
+    fn encode_key(&self, cell: &str, options: &Options) -> Result<Vec<u8>, ErrorKind> {
+        let Some(schema) = &options.key_schema else { return Ok(cell.into()) };
+        let mut key = schema.codec.prefix(schema.id);
+        schema.codec.encode_cell(cell, self.separator, &mut key).map_err(ErrorKind::Key)?;
+        Ok(key)
     }
 
     fn object(&self, cells: Vec<String>) -> String {

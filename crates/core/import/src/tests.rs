@@ -125,6 +125,39 @@ fn columns_can_be_skipped_and_keys_encoded() {
 }
 
 #[test]
+fn the_cell_of_a_key_is_read_like_that_of_a_field() {
+    let import = |kind: SchemaType, text: &str, decimal_separator: Option<DecimalSeparator>, cell: &str| {
+        let codec = Schema::parse(kind, text, &[]).and_then(|schema| schema.codec()).expect("valid");
+        let key_schema = Some(RegisteredSchema { id: SchemaId::Id(1), codec: codec.clone() });
+        let options = Options { key_schema, decimal_separator, ..keyed() };
+        match Importer::of_file(options, format!("city;n\n{cell};1").as_bytes()).next_record() {
+            Ok(record) => {
+                let key = record.and_then(|record| record.key).expect("a key");
+                let mut json = String::new();
+                codec.to_json(&key[5..], &mut json).expect("valid");
+                json
+            }
+            Err(error) => error.to_string(),
+        }
+    };
+    let (long, date) = (r#""long""#, r#"{"type":"int","logicalType":"date"}"#);
+    for (text, cell, cause) in [
+        (long, "15.000", "15000 with a decimal comma"),
+        (long, "1.23457E+15", "rounded"),
+        (r#""double""#, "2.500", "2500 with a decimal comma"),
+        (date, "45355", "2024-03-04 in a spreadsheet"),
+    ] {
+        let error = import(SchemaType::Avro, text, None, cell);
+        assert!(error.starts_with("line 2: in the key") && error.contains(cause), "{cell}: {error}");
+    }
+    assert_eq!(import(SchemaType::Avro, long, Some(DecimalSeparator::Comma), "15.000"), "15000");
+    assert_eq!(import(SchemaType::Avro, date, None, "2024-03-04"), r#""2024-03-04""#);
+    assert_eq!(import(SchemaType::Avro, r#"["null","string"]"#, None, "null"), r#""null""#);
+    assert!(import(SchemaType::Json, r#"{"type":"integer"}"#, None, "15.000").contains("decimal comma"));
+    assert_eq!(import(SchemaType::Json, "{}", None, r#"{"a":1}"#), r#"{"a":1}"#);
+}
+
+#[test]
 fn a_download_is_sorted_and_the_output_of_consume_is_not() {
     let line = |offset: i64, rest: &str| {
         format!(

@@ -43,7 +43,7 @@ pub struct SchemaArguments {
     #[arg(long, requires = "structured", value_name = "NAME")]
     pub skip_column: Vec<String>,
     /// The decimal separator of the numbers in CSV. The other sign may then separate thousands.
-    #[arg(long, value_enum, requires = "schema", value_name = "SIGN")]
+    #[arg(long, value_enum, requires = "structured", value_name = "SIGN")]
     pub decimal_separator: Option<Sign>,
     /// For an export: choose partitions by the keys instead of keeping them.
     #[arg(long, requires = "input_format")]
