@@ -113,8 +113,9 @@ impl Export {
             headers,
             partition: Some(line.partition),
             timestamp: Some(line.timestamp).filter(|timestamp| *timestamp >= 0),
+            topic: line.topic,
         };
-        if line.topic.is_some() {
+        if record.topic.is_some() {
             return Ok(Some(record));
         }
         self.held_bytes += text.len() + size_of::<Record>();

@@ -43,4 +43,6 @@ pub struct Record {
     pub headers: Vec<(String, Option<Vec<u8>>)>,
     pub partition: Option<i32>,
     pub timestamp: Option<i64>,
+    /// The topic that was exported. Only the output of `consume` names it.
+    pub topic: Option<String>,
 }

@@ -1,5 +1,6 @@
 //! `headwater produce TOPIC`: each line of standard input is a record.
 
+mod contexts;
 mod mistakes;
 mod schema;
 
@@ -22,6 +23,7 @@ use crate::remote::registry::{self, RegistryOption};
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::OutputFormat;
+use contexts::ContextCheck;
 use mistakes::Mistakes;
 use schema::SchemaArguments;
 
@@ -143,6 +145,7 @@ async fn import(
 ) -> Result<(), Failure> {
     let mut has_ended = false;
     let mut oldest_ms: Option<i64> = None;
+    let mut contexts = ContextCheck::new(arguments);
     loop {
         let next = importer.next_record();
         for (line, warning) in importer.take_warnings() {
@@ -151,6 +154,7 @@ async fn import(
         match next {
             Ok(Some(imported)) => {
                 oldest_ms = oldest_ms.into_iter().chain(imported.timestamp).min();
+                contexts.check(arguments.topic.name(), &imported);
                 writer.send(imported.line, imported_record(arguments, imported)).await?;
             }
             Err(error) if matches!(error.kind, headwater_import::ErrorKind::Header(_)) => {

@@ -85,6 +85,21 @@ fn topics_groups_and_subjects_are_configured_and_deleted() {
 }
 
 #[test]
+fn an_import_warns_if_a_schema_id_means_another_schema_in_its_topic() {
+    let platform = Platform::start("--topic refunds --topic copy");
+    // Ids count from 1 in each context.
+    platform.expect(200, "admin", &register("stock-value", "\"long\""));
+    platform.expect(200, "admin", &register(":.eu:refunds-value", "\"int\""));
+    platform.ok_with("produce refunds --schema :.eu:refunds-value", "7\n8\n");
+    let export = platform.ok("consume refunds --format json");
+    let import = || platform.ok_with("produce copy --input-format export", &export);
+    let output = import();
+    assert_eq!(output.matches("schema id 1, which means another schema").count(), 1, "{output}");
+    platform.expect(200, "admin", &register(":.eu:copy-value", "\"int\""));
+    assert_eq!(import(), "");
+}
+
+#[test]
 fn a_protected_group_does_not_fail_the_listing() {
     let platform = Platform::start("--topic t");
     platform.add_user("ann", &[]);

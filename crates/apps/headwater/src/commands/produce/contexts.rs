@@ -1,0 +1,67 @@
+//! `produce --input-format export`: records keep their schema ids, but readers look an id up in the schema context of the topic. So in
+//! another topic, the same id can mean another schema.
+
+use std::collections::BTreeSet;
+
+use headwater_import::Record;
+use headwater_serdes::{Frame, Part, RegistryClient, SchemaId, block_on, id_header, topic_subject};
+
+use super::ProduceArguments;
+use super::schema::InputFormat;
+
+/// The most ids that are looked up. Binary data that begins with a zero looks like a new schema id in every record.
+const MAX_CHECKED_IDS: usize = 200;
+
+pub struct ContextCheck {
+    /// `None` after a failure of the registry, which an import does not need.
+    registry: Option<RegistryClient>,
+    /// The subjects of the exported topics, each with an id.
+    checked: BTreeSet<(String, SchemaId)>,
+}
+
+impl ContextCheck {
+    pub fn new(arguments: &ProduceArguments) -> Self {
+        let registry = match arguments.schema.input_format {
+            Some(InputFormat::Export) => arguments.registry.find(&arguments.server).unwrap_or_default(),
+            _ => None,
+        };
+        Self { registry, checked: BTreeSet::new() }
+    }
+
+    /// Warns once for each schema id that means another schema in `topic` than in the exported topic.
+    pub fn check(&mut self, topic: &str, record: &Record) {
+        let Some(source) = record.topic.as_deref().filter(|source| *source != topic) else { return };
+        // A dead letter is read in the context of the topic that its headers name.
+        let headers = record.headers.iter().map(|(name, value)| (name.as_bytes(), value.as_deref()));
+        if headwater_redrive::source_topic(headers).is_some() {
+            return;
+        }
+        for (part, bytes) in [(Part::Key, record.key.as_deref()), (Part::Value, record.value.as_deref())] {
+            let (Some(registry), Some(bytes)) = (&self.registry, bytes) else { continue };
+            let Ok(frame) = Frame::read(id_header(part, &record.headers), bytes) else { continue };
+            let (old, new) = (topic_subject(source, part), topic_subject(topic, part));
+            if self.checked.len() >= MAX_CHECKED_IDS || !self.checked.insert((old.clone(), frame.id)) {
+                continue;
+            }
+            let outcome = differs(registry, &old, &new, frame.id);
+            match outcome {
+                Ok(true) => eprintln!(
+                    "Warning: line {} has the schema id {}, which means another schema in the topic {topic}, or none. Register the \
+                     schema of {old} under {new} in the same context.",
+                    record.line, frame.id
+                ),
+                Err(error) if !error.is_bad_data() => self.registry = None,
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Whether an id means another schema for the subject `new` than for `old`. Fails if it means none for `old`.
+fn differs(registry: &RegistryClient, old: &str, new: &str, id: SchemaId) -> headwater_serdes::Result<bool> {
+    let exported = block_on(registry.schema_in(old, id))?;
+    match block_on(registry.schema_in(new, id)) {
+        Err(error) if error.is_not_found() => Ok(true),
+        found => Ok(!found?.is_same(&exported)),
+    }
+}
