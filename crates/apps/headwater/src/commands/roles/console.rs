@@ -2,7 +2,7 @@
 
 use headwater_client::config::Properties;
 
-use super::settings_after;
+use super::{settings_after, system_properties};
 use crate::commands::kafka::registry_start::listen;
 use crate::failure::Failure;
 use crate::remote::servers;
@@ -47,9 +47,25 @@ fn refuse_restrictions(variables: &Properties) -> Result<(), Failure> {
     Ok(())
 }
 
-pub(super) fn kafbat_settings(variables: &Properties) -> Result<Properties, Failure> {
-    refuse_restrictions(variables)?;
-    let mut given = settings_after("KAFKA_CLUSTERS_0_", variables)?;
+/// Spring also reads system properties, which take precedence, and variables with names such as `kafka.clusters[0].read-only`.
+/// Returns all of them with the usual names of variables.
+fn spring_variables(environment: &Properties) -> Result<Properties, Failure> {
+    let [tool_options, options] =
+        ["JAVA_TOOL_OPTIONS", "JAVA_OPTS"].map(|name| system_properties(environment, name));
+    let mut variables = Properties::new();
+    for source in [environment, &tool_options, &options] {
+        refuse_restrictions(source)?;
+        for (name, value) in source {
+            let usual_name = name.to_ascii_uppercase().replace(['.', '['], "_").replace(['-', ']'], "");
+            variables.insert(usual_name, value.clone());
+        }
+    }
+    Ok(variables)
+}
+
+pub(super) fn kafbat_settings(environment: &Properties) -> Result<Properties, Failure> {
+    let variables = spring_variables(environment)?;
+    let mut given = settings_after("KAFKA_CLUSTERS_0_", &variables)?;
     let mut settings = Properties::new();
     if let (Some(user), Some(password)) =
         (given.remove("schemaregistryauth.username"), given.remove("schemaregistryauth.password"))
@@ -132,6 +148,20 @@ mod tests {
             ["AUTH_TYPE", "auth.type", "KAFKA_CLUSTERS_0_MASKING_0_TYPE", "SPRING_CONFIG_ADDITIONAL-LOCATION"]
         {
             assert!(kafbat_settings(&variables(&format!("{name}=x"))).expect_err(name).0.contains(name));
+        }
+    }
+
+    #[test]
+    fn springs_other_spellings_apply_too() {
+        for text in [
+            "kafka.clusters.0.readOnly=true",
+            "kafka.clusters[0].read-only=true",
+            "KAFKA_CLUSTERS_0_READONLY=false JAVA_OPTS=-Dkafka.clusters.0.readOnly=true",
+        ] {
+            assert_eq!(kafbat_settings(&variables(text)).expect(text), variables("read.only=true"));
+        }
+        for text in ["JAVA_OPTS=-Dauth.type=LOGIN_FORM", "JAVA_TOOL_OPTIONS=-Dauth.type=LDAP"] {
+            assert!(kafbat_settings(&variables(text)).expect_err(text).0.contains("auth.type"));
         }
     }
 }

@@ -42,7 +42,7 @@ const ROLES: &[Role] = &[
     },
     Role {
         selectors: &["KSQL_BOOTSTRAP_SERVERS", "KSQL_KSQL_STREAMS_BOOTSTRAP_SERVERS"],
-        settings: |variables| settings_after("KSQL_", variables),
+        settings: ksql_settings,
         default_port: 8088,
         health_path: "/healthcheck",
         run: |settings| ksql_start::run(providers::resolve_for_client(settings)?, "KSQL_*"),
@@ -101,7 +101,13 @@ const SERVICE_VARIABLES: &[(&[&str], &str)] = &[
     (&["KSQL_LISTENERS", "KSQL_KSQL_"], ROLES[2].selectors[0]),
     (&["KAFKA_REST_ZOOKEEPER_", "KAFKA_REST_HOST_NAME", "KAFKA_REST_LISTENERS"], ROLES[3].selectors[0]),
     (
-        &["KAFKA_CLUSTERS_", "DYNAMIC_CONFIG_ENABLED", "KAFKA_BROKERCONNECT", "AKHQ_CONFIGURATION"],
+        &[
+            "KAFKA_CLUSTERS_",
+            "kafka.clusters",
+            "DYNAMIC_CONFIG_ENABLED",
+            "KAFKA_BROKERCONNECT",
+            "AKHQ_CONFIGURATION",
+        ],
         ROLES[4].selectors[0],
     ),
 ];
@@ -165,6 +171,20 @@ fn settings_after(prefix: &str, variables: &Properties) -> Result<Properties, Fa
     Ok(settings)
 }
 
+/// The `-DNAME=VALUE` options in the variable `name`, which has JVM options.
+fn system_properties(variables: &Properties, name: &str) -> Properties {
+    let options = variables.get(name).map_or("", String::as_str).split_whitespace();
+    let pairs = options.filter_map(|option| option.strip_prefix("-D")?.split_once('='));
+    pairs.map(|(key, value)| (key.to_owned(), value.to_owned())).collect()
+}
+
+/// In ksqlDB, system properties override the other settings.
+fn ksql_settings(variables: &Properties) -> Result<Properties, Failure> {
+    let mut settings = settings_after("KSQL_", variables)?;
+    settings.extend(system_properties(variables, "KSQL_OPTS"));
+    Ok(settings)
+}
+
 fn connect_settings(variables: &Properties) -> Result<Properties, Failure> {
     let mut settings = settings_after("CONNECT_", variables)?;
     for (variable, setting, default) in
@@ -200,6 +220,18 @@ mod tests {
         assert_eq!(port("KAFKA_REST_BOOTSTRAP_SERVERS=b"), Some(Some(8082)));
         assert_eq!(port("KSQL_BOOTSTRAP_SERVERS=b CONNECT_BOOTSTRAP_SERVERS=b"), None);
         assert_eq!(port("SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL=zookeeper"), None);
+        assert_eq!(port("kafka.clusters.0.bootstrapServers=b"), None);
+    }
+
+    #[test]
+    fn system_properties_in_ksql_opts_are_settings() {
+        let mut given = variables("KSQL_BOOTSTRAP_SERVERS=b KSQL_KSQL_SERVICE_ID=old");
+        let options = "-Xmx1G -Dksql.service.id=new -Dauthentication.method=BASIC";
+        given.insert("KSQL_OPTS".to_owned(), options.to_owned());
+        assert_eq!(
+            ksql_settings(&given).expect("valid"),
+            variables("bootstrap.servers=b ksql.service.id=new authentication.method=BASIC")
+        );
     }
 
     #[test]
