@@ -6,6 +6,8 @@ use std::path::Path;
 use super::Texts;
 
 const VOLUME: &str = "var/lib/kafka/data";
+/// Bitnami's image also accepts variables without `CFG_`, so its Compose files may be recognizable only by their volume.
+const BITNAMI_DATA: &str = "bitnami/kafka/data";
 
 /// Sets `log.dirs` if the user has not. `root` is the root of the file system.
 pub(super) fn choose(texts: &mut Texts, has_roles: bool, root: &Path) {
@@ -15,10 +17,14 @@ pub(super) fn choose(texts: &mut Texts, has_roles: bool, root: &Path) {
     // The default of apache/kafka and of release 0.1.
     let temporary = root.join(if has_roles { "tmp/kafka-logs" } else { "tmp/kraft-combined-logs" });
     let volume = root.join(VOLUME);
+    let bitnami = root.join(BITNAMI_DATA);
+    let is_bitnami_mounted = bitnami.ancestors().take_while(|path| *path != root).any(is_mount_point);
     let directory = match texts.get("log.dir") {
         _ if has_data(&temporary) => temporary.clone(),
         Some(named) => named.into(),
-        None if has_data(&volume) || (volume.is_dir() && !is_mount_point(&temporary)) => volume,
+        None if has_data(&volume) => volume,
+        None if is_bitnami_mounted || has_data(&bitnami) => bitnami,
+        None if volume.is_dir() && !is_mount_point(&temporary) => volume,
         None => temporary.clone(),
     };
     if directory == temporary && !is_mount_point(&temporary) {
@@ -64,6 +70,27 @@ mod tests {
             std::fs::write(root.join(earlier).join("meta.properties"), "").expect("written");
             assert_eq!(chosen(&[]), root.join(earlier));
             assert_eq!(chosen(&[("log.dirs", "/own")]), Path::new("/own"));
+        }
+    }
+
+    #[test]
+    fn data_goes_to_bitnamis_volume_if_it_is_mounted_or_has_data() {
+        let root = TempDir::new("bitnami-directory");
+        let chosen = || {
+            let mut texts = Texts::new();
+            choose(&mut texts, true, &root);
+            root.join(&texts["log.dirs"])
+        };
+        std::fs::create_dir_all(root.join(VOLUME)).expect("created");
+        // The link's target is a mount point, and nothing is written there.
+        std::os::unix::fs::symlink("/dev", root.join("bitnami")).expect("linked");
+        assert_eq!(chosen(), root.join(BITNAMI_DATA));
+        std::fs::remove_file(root.join("bitnami")).expect("removed");
+        std::fs::create_dir_all(root.join(BITNAMI_DATA)).expect("created");
+        assert_eq!(chosen(), root.join(VOLUME), "the image has the empty directory");
+        for directory in [BITNAMI_DATA, VOLUME] {
+            std::fs::write(root.join(directory).join("meta.properties"), "").expect("written");
+            assert_eq!(chosen(), root.join(directory));
         }
     }
 }
