@@ -93,6 +93,7 @@ def scenario(engine: Engine, checks: Checks) -> None:
         ("registry", "SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC", "authentication.method"),
         ("connect", "CONNECT_REST_EXTENSION_CLASSES=x", "rest.extension.classes"),
         ("sql", "KSQL_SSL_CLIENT_AUTH=true", "ssl.client.auth"),
+        ("sql", "KSQL_OPTS=-Dauthentication.method=BASIC", "authentication.method"),
         ("rest", "KAFKA_REST_AUTHENTICATION_METHOD=BASIC", "authentication.method"),
         ("ui", "AUTH_TYPE=LOGIN_FORM", "AUTH_TYPE"),
     ]:
