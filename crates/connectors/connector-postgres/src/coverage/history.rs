@@ -18,6 +18,8 @@ const MAX_ABSENT_TABLES: usize = 32;
 const INTERRUPTED: u64 = 0;
 /// Stored in place of a table's identity hash if no change has been delivered since the table was created.
 const NEVER_DELIVERED: u64 = 1;
+/// Stored in place of a table's identity hash, which has 32 bits, while no captured table has the name.
+const ABSENT: u64 = 1 << 32;
 
 /// Why a table's topic may lack changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,7 +110,10 @@ impl History {
             };
             gaps.push((table, gap));
         }
-        self.identities.extend(previous.into_iter().take(MAX_ABSENT_TABLES));
+        // A table that was renamed or left out of the lists can return with the same identity, but its changes were skipped.
+        for (name, identity) in previous.into_iter().take(MAX_ABSENT_TABLES) {
+            self.identities.insert(name, if identity > NEVER_DELIVERED { ABSENT } else { identity });
+        }
         self.newest_table = setup.tables.iter().map(|table| table.id.oid).max().unwrap_or(1);
         gaps
     }

@@ -78,6 +78,23 @@ async fn a_recreated_table_is_published_and_read_again() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL"]
+async fn a_table_that_was_left_out_of_the_lists_for_a_time_is_read_again() {
+    let schema = format!("{ITEMS} CREATE TABLE other (id int PRIMARY KEY)");
+    let mut database = Database::create("left_out", &schema, &[]).await;
+    database.start().await.catch_up(&mut database).await;
+    database.set("table.include.list", "public.other");
+    database.sql("INSERT INTO items VALUES (1, 0, 'skipped')").await;
+    assert_eq!(database.start().await.catch_up(&mut database).await, []);
+
+    database.set("table.include.list", "public.other,public.items");
+    let mut task = database.start().await;
+    assert!(task.warnings().contains("Changes of public.items may be missing"), "{}", task.warnings());
+    let records = task.read(&mut database, 1).await;
+    assert_eq!(replica(&records, "items"), database.rows("items").await);
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
 async fn a_gap_that_no_snapshot_may_fill_fails_the_task_once() {
     let mut database = Database::create("unfilled", ITEMS, &[FILTERED, ("snapshot.mode", "no_data")]).await;
     database.start().await.catch_up(&mut database).await;
