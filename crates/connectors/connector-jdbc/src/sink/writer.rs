@@ -21,6 +21,8 @@ const MAX_BYTES: usize = 2 << 20;
 ///
 /// The halves are those of the original order. So the record before a key's bad record is written, and so are two keys that only
 /// the database takes for equal. Returns the number of groups that were written.
+///
+/// An error acknowledges the halves that were committed before it, so that a restarted task does not insert their rows again.
 pub(super) async fn write(
     connection: &mut Connection,
     changes: &[Change],
@@ -38,10 +40,16 @@ pub(super) async fn write(
                 groups += written;
                 continue;
             }
-            Err(error) if error.kind() != ErrorKind::BadRow => return Err(error.into()),
+            Err(error) if error.kind() != ErrorKind::BadRow => {
+                bad.acknowledge(part[0].index);
+                return Err(error.into());
+            }
             Err(error) => match part {
                 [_] if !has_failed => pending.push(part),
-                [change] => bad.report(change.index, error.to_string())?,
+                [change] => {
+                    let verdict = bad.report(change.index, error.to_string());
+                    verdict.inspect_err(|_| bad.acknowledge(change.index))?;
+                }
                 _ => {
                     let (first, second) = part.split_at(part.len() / 2);
                     pending.extend([second, first]);

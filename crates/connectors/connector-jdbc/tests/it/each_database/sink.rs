@@ -45,15 +45,19 @@ pub async fn start(
     connector.start(&properties(database, settings), context()).await.expect("the task starts")
 }
 
-/// The bad records.
-async fn try_put(task: &mut dyn SinkTask, records: Vec<Record>) -> Result<Vec<(usize, String)>> {
+fn with_offsets(records: Vec<Record>) -> Vec<SinkRecord> {
     let with_offset = |(record, offset): (Record, i64)| SinkRecord {
         partition: Partition { topic: record.topic.clone(), index: 2 },
         record,
         offset,
     };
+    records.into_iter().zip(0..).map(with_offset).collect()
+}
+
+/// The bad records.
+async fn try_put(task: &mut dyn SinkTask, records: Vec<Record>) -> Result<Vec<(usize, String)>> {
     let mut bad = BadRecords::new(true);
-    task.put(&records.into_iter().zip(0..).map(with_offset).collect::<Vec<_>>(), &mut bad).await?;
+    task.put(&with_offsets(records), &mut bad).await?;
     Ok(bad.iter().map(|(index, message)| (index, message.to_owned())).collect())
 }
 
@@ -126,6 +130,24 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
         assert_eq!(duplicate.len(), 1, "{:?}", database.dialect);
         let with_nul = try_put(&mut *task, vec![name(6, "a\0b")]).await.expect("bad records are tolerated");
         assert_eq!(with_nul.len(), usize::from(database.dialect == Dialect::Postgres));
+    }
+}
+
+#[tokio::test]
+async fn the_rows_that_were_committed_before_a_bad_row_are_acknowledged() {
+    for mut database in databases("halved").await {
+        database.run("CREATE TABLE halved (name TEXT NOT NULL)").await;
+        let mut task = start(&JdbcSink, &database, "insert.mode=insert").await;
+        let records = with_offsets(vec![
+            named("halved", 1, "a"),
+            named("halved", 2, "b"),
+            named("halved", 3, Value::Null),
+            named("halved", 4, "d"),
+        ]);
+        let mut bad = BadRecords::new(false);
+        task.put(&records, &mut bad).await.expect_err("the bad row is not tolerated");
+        assert_eq!(database.rows("SELECT name FROM halved ORDER BY name").await, ["a", "b"]);
+        assert_eq!(bad.acknowledged(), 2);
     }
 }
 
