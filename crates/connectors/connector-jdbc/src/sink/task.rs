@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use headwater_connect_data::{ConnectError, ErrorKind, Result};
-use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask, async_trait};
+use headwater_connector_api::{BadRecords, Context, Durable, SinkRecord, SinkTask, TopicInfo, async_trait};
 use headwater_database::{Connection, TableName};
 use tracing::info;
 
@@ -44,6 +44,8 @@ pub(super) struct Task {
     context: Context,
     connection: Connection,
     targets: HashMap<Route, Target>,
+    /// The partition count of each consumed topic. It is known only with `truncate.enabled`.
+    partition_counts: HashMap<String, i32>,
     /// Counts the calls of `put`.
     batch: u64,
     /// How long the last queries for independence took. On MariaDB they open every table of the server.
@@ -63,6 +65,7 @@ impl Task {
             context,
             connection,
             targets: HashMap::new(),
+            partition_counts: HashMap::new(),
             batch: 0,
             catalog_time: Duration::ZERO,
             statement_time: Duration::ZERO,
@@ -76,7 +79,7 @@ impl Task {
         source: &SinkRecord,
         tables: &mut Tables,
     ) -> Result<Option<Change>> {
-        let Self { settings, context, connection, targets, batch, .. } = self;
+        let Self { settings, context, connection, targets, partition_counts, batch, .. } = self;
         let record = &source.record;
         let Some(event) = Event::of(record, settings)? else { return Ok(None) };
         let row = event.row();
@@ -96,6 +99,15 @@ impl Task {
         };
         if std::mem::replace(&mut target.batch, *batch) != *batch {
             target.refresh(connection, settings, context).await?;
+        }
+        let topic = &*source.partition.topic;
+        if matches!(event, Event::Truncate) && partition_counts.get(topic).is_some_and(|count| *count > 1) {
+            context.warn_of_gap(format!(
+                "A truncate event of {topic} is not ordered with the records of the topic's other partitions, so {} can lack newer rows \
+                 or keep older ones. To find them, run: headwater connectors verify {}",
+                target.table,
+                context.connector_name()
+            ));
         }
         if !matches!(event, Event::Truncate)
             && let Some(mapping) = target.mappings.iter().find(|it| it.fits(record, row, settings))
@@ -168,6 +180,14 @@ impl Target {
 
 #[async_trait]
 impl SinkTask for Task {
+    fn needs_topics(&self) -> bool {
+        self.settings.truncates
+    }
+
+    fn set_topic(&mut self, topic: TopicInfo) {
+        self.partition_counts.insert(topic.name, topic.partitions);
+    }
+
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
         if self.targets.len() > MAX_TARGETS {
             self.targets.clear();

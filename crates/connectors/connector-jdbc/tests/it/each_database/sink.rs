@@ -3,7 +3,7 @@ use headwater_connect_data::{
 };
 use headwater_connector_api::suite::{SinkFixture, check_sink};
 use headwater_connector_api::{
-    BadRecords, Partition, Properties, Result, SinkConnector, SinkRecord, SinkTask,
+    BadRecords, Partition, Properties, Result, SinkConnector, SinkRecord, SinkTask, TopicInfo,
 };
 use headwater_connector_jdbc::{DebeziumJdbcSink, JdbcSink};
 use headwater_database::Dialect;
@@ -294,6 +294,22 @@ async fn change_events_with_unavailable_values() {
             )
             .await;
             assert_eq!(database.rows("SELECT id, name, text FROM cdc_events").await, ["1|b|long"]);
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_truncate_event_in_a_topic_with_several_partitions_is_a_warning() {
+    let settings = format!("{DEBEZIUM}; collection.name.format=truncated");
+    for database in databases("truncated").await {
+        for (partitions, expected) in [(1, false), (3, true)] {
+            let context = context();
+            let properties = properties(&database, &settings);
+            let mut task = DebeziumJdbcSink.start(&properties, context.clone()).await.expect("a task");
+            assert!(task.needs_topics());
+            task.set_topic(TopicInfo { name: "cdc.events".to_owned(), id: String::new(), partitions });
+            put(&mut *task, vec![envelope("c", 1, "a", ""), envelope("t", 0, "", "")]).await;
+            assert_eq!(context.report().warnings.concat().contains("is not ordered"), expected);
         }
     }
 }
