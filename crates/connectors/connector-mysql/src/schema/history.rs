@@ -107,6 +107,28 @@ impl Schemas {
         }
     }
 
+    /// The table names that lose or gain rows by the statement, without row events. Call it before [`Self::apply`].
+    pub fn replaced_by(&self, statement: &Statement) -> Vec<TableId> {
+        let is_known = |id: &TableId| self.definitions.contains_key(id);
+        match statement {
+            Statement::RenameTables(_) => statement.targets(),
+            Statement::AlterTable(id, alterations) if new_name(alterations).is_some_and(|new| new != id) => {
+                statement.targets()
+            }
+            // CREATE of a table that exists is MariaDB's CREATE OR REPLACE.
+            Statement::DropTables(_)
+            | Statement::CreateTable { if_missing: false, .. }
+            | Statement::CreateTableLike { if_missing: false, .. } => {
+                statement.targets().into_iter().filter(is_known).collect()
+            }
+            Statement::DropDatabase(name) => {
+                let tables = self.definitions.keys().filter(|id| *id.database == **name && !id.is_database());
+                tables.cloned().collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
     /// A table whose new definition cannot be derived is forgotten.
     pub fn apply(&mut self, statement: &Statement) -> Vec<TableChange> {
         let database = |charset: &str| {

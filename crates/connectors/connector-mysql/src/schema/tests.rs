@@ -93,6 +93,24 @@ fn statements_change_a_definition_as_the_server_does() {
 }
 
 #[test]
+fn tables_that_lose_or_gain_rows_without_events_are_named() {
+    let session = Session { database: "d", ..Session::default() };
+    for (sql, expected) in [
+        ("RENAME TABLE t TO old, ghost TO t", "d.t d.old d.ghost d.t"),
+        ("ALTER TABLE ghost RENAME TO u", "d.ghost d.u"),
+        ("DROP TABLE IF EXISTS t, missing", "d.t"),
+        ("DROP DATABASE d", "d.t"),
+        ("CREATE OR REPLACE TABLE t (a int)", "d.t"),
+        ("CREATE TABLE IF NOT EXISTS t (a int)", ""),
+        ("CREATE TABLE u LIKE t", ""),
+        ("ALTER TABLE t ADD c int", ""),
+    ] {
+        let tables = started().replaced_by(&Statement::parse(sql, session));
+        assert_eq!(Vec::from_iter(tables.iter().map(ToString::to_string)).join(" "), expected, "{sql}");
+    }
+}
+
+#[test]
 fn the_sql_mode_changes_quotes_and_escapes() {
     let mut schemas = started();
     run(&mut schemas, r#"ALTER TABLE "t" ADD c text DEFAULT '\', DROP "b""#, 1 << 2 | 1 << 20);

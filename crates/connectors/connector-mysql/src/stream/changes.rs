@@ -1,8 +1,9 @@
 //! Turns the events of the log into records.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use headwater_change_events::{Batch, Change, Operation, transaction_block};
+use headwater_change_events::{Batch, Change, Operation, list, transaction_block};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 use mysql_async::binlog::events::Event;
 
@@ -188,6 +189,7 @@ impl Changes {
             }
             _ => {}
         }
+        warn_of_replaced_tables(&schemas.replaced_by(&statement), &session);
         for id in statement.targets() {
             self.tables.forget(&id);
             self.incremental.table_changed(&id);
@@ -278,5 +280,18 @@ impl Changes {
             transaction_block(id, counts.values().sum(), order)
         });
         self.session.events.push(table, change, &self.source, block.into(), &mut batch.records);
+    }
+}
+
+fn warn_of_replaced_tables(tables: &[TableId], session: &Session) {
+    let captured = tables.iter().filter(|id| session.settings.captures(id));
+    let names: BTreeSet<_> = captured.map(ToString::to_string).collect();
+    if !names.is_empty() {
+        session.context.warn_of_gap(format!(
+            "Rows that were removed or added by dropping, renaming or replacing these tables have no events: {}. \
+             To find them, run: headwater connectors verify {}",
+            list(&Vec::from_iter(names)),
+            session.context.connector_name()
+        ));
     }
 }

@@ -301,6 +301,18 @@ async fn only_statements_about_captured_tables_give_warnings() {
 
 #[tokio::test]
 #[ignore = "needs a server"]
+async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
+    let mut database = streaming("renamed").await;
+    database.run("CREATE TABLE ghost LIKE t; INSERT INTO ghost VALUES (7)").await;
+    database.run("RENAME TABLE t TO old, ghost TO t").await;
+    database.append(1..2).await;
+    assert_eq!(database.read(&[("table.include.list", "renamed.t")], 1).await, rows(&["id=1"]));
+    let warnings = database.context.report().warnings.concat();
+    assert!(warnings.contains("these tables have no events: renamed.t. "), "{warnings}");
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
 async fn a_file_position_of_another_server_is_refused() {
     let mut database = streaming("other_server").await;
     let key = partition("other_server");
