@@ -184,7 +184,10 @@ impl Changes {
             {
                 session.context.warn_of_gap(format!("A tablespace or partition of {id} was truncated, dropped or exchanged. Its rows have no events."));
             }
-            Statement::ChangeRows if session.settings.captures(&TableId::of_database(&query.database)) => {
+            Statement::ChangeRows
+                if session.settings.captures(&TableId::of_database(&query.database))
+                    || names_captured_table(&sql, schemas, &session) =>
+            {
                 session.context.warn_of_gap("A session whose binlog_format is not ROW has changed rows. Those changes have no events.");
             }
             _ => {}
@@ -281,6 +284,16 @@ impl Changes {
         });
         self.session.events.push(table, change, &self.source, block.into(), &mut batch.records);
     }
+}
+
+/// Whether the statement has the qualified name of a captured table, which does not depend on the session's default database.
+fn names_captured_table(sql: &str, schemas: &Schemas, session: &Session) -> bool {
+    let unquoted = sql.replace(['`', '"'], "");
+    unquoted
+        .split(|character: char| !character.is_alphanumeric() && !"_$-.".contains(character))
+        .filter_map(|word| word.split_once('.'))
+        .map(|(database, name)| session.server.table_id(database, name))
+        .any(|id| schemas.get(&id).is_some() && session.settings.captures(&id))
 }
 
 fn warn_of_replaced_tables(tables: &[TableId], session: &Session) {

@@ -313,6 +313,20 @@ async fn a_table_that_is_swapped_during_the_stream_is_named_in_a_warning() {
 
 #[tokio::test]
 #[ignore = "needs a server"]
+async fn a_logged_statement_from_another_database_gives_a_warning() {
+    let mut database = streaming("qualified").await;
+    database.run("CREATE DATABASE unqualified; USE unqualified; SET binlog_format = STATEMENT").await;
+    // InnoDB refuses to log statements under READ COMMITTED.
+    database.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await;
+    database.run("INSERT INTO `qualified`.t VALUES (7); SET binlog_format = ROW; USE qualified").await;
+    database.append(1..2).await;
+    assert_eq!(database.read(&[], 1).await, rows(&["id=1"]));
+    let warnings = database.context.report().warnings.concat();
+    assert!(warnings.contains("binlog_format is not ROW"), "{warnings}");
+}
+
+#[tokio::test]
+#[ignore = "needs a server"]
 async fn a_file_position_of_another_server_is_refused() {
     let mut database = streaming("other_server").await;
     let key = partition("other_server");
