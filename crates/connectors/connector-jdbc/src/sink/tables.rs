@@ -92,6 +92,11 @@ impl Tables {
                     "The new column {:?} of {name} is zero or empty in existing rows. If its default is computed at the source, snapshot the table again.",
                     field.name
                 ));
+            } else if has_unwritten_column(&table, fields) {
+                self.context.warn(format!(
+                    "The new column {:?} of {name} has no source values in existing rows. If it is a renamed column, snapshot the source table again.",
+                    field.name
+                ));
             }
         }
         Ok(table)
@@ -141,6 +146,14 @@ impl Tables {
             }
         }
     }
+}
+
+/// Whether the table has a column without a field. Together with a new field, that is all that events show of a renamed column.
+fn has_unwritten_column(table: &Table, fields: &[Field]) -> bool {
+    let is_written = |name: &str| {
+        fields.iter().filter_map(|field| table.column(&field.name)).any(|column| column.name == name)
+    };
+    table.columns.iter().any(|column| !column.is_generated && !is_written(&column.name))
 }
 
 /// The DDL of a column: its name, type and default.

@@ -148,6 +148,21 @@ async fn existing_rows_get_the_default_of_a_new_column_unless_it_is_computed() {
 }
 
 #[tokio::test]
+async fn a_new_column_that_may_be_a_renamed_one_is_a_warning() {
+    for database in databases("relabeled").await {
+        let context = context();
+        let mut task =
+            DebeziumJdbcSink.start(&properties(&database, DEBEZIUM), context.clone()).await.expect("a task");
+        let record =
+            |second: &str| keyed("relabeled", 1, Some(row(&[("name", "a".into()), (second, "b".into())])));
+        put(&mut *task, vec![named("relabeled", 1, "a"), record("note")]).await;
+        assert!(!context.report().warnings.concat().contains("renamed column"));
+        put(&mut *task, vec![record("remark")]).await;
+        assert!(context.report().warnings.concat().contains("renamed column"));
+    }
+}
+
+#[tokio::test]
 async fn each_form_of_an_unavailable_value_leaves_its_column_unchanged() {
     for mut database in databases("toast").await {
         let record = |pairs: &str, id: &str| {
