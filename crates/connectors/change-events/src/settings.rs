@@ -133,9 +133,10 @@ pub fn filter(config: &Config, subject: &str) -> Result<Filter, Problem> {
 
 fn snapshot_queries(config: &Config) -> Result<BTreeMap<String, String>, Problem> {
     const NAME: &str = "snapshot.select.statement.overrides";
-    let query = |table: &str| match config.optional_string(&format!("{NAME}.{table}")) {
-        Some(query) => Ok((table.replace('"', ""), query.to_owned())),
-        None => Err(invalid(NAME, format_args!("The setting {NAME}.{table} is missing"))),
+    // The user chooses these names, and MongoDB's connector has no definition for them.
+    let query = |table: &str| match config.external(&format!("{NAME}.{table}")) {
+        Some(query) if !query.is_empty() => Ok((table.replace('"', ""), query.to_owned())),
+        _ => Err(invalid(NAME, format_args!("The setting {NAME}.{table} is missing"))),
     };
     config.list(NAME).into_iter().map(query).collect()
 }
@@ -152,4 +153,19 @@ fn key_columns(config: &Config) -> Result<Vec<Patterns>, Problem> {
         }
     }
     Ok(patterns)
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_connect_data::{ConfigDef, Properties};
+
+    use super::*;
+
+    #[test]
+    fn a_missing_snapshot_query_is_an_error_even_if_the_setting_is_not_defined() {
+        let given = Properties::from([("snapshot.select.statement.overrides".to_owned(), "a.b".to_owned())]);
+        let config = ConfigDef::new().parse(&given).expect("no definition can be violated");
+        let problem = snapshot_queries(&config).expect_err("the table has no query");
+        assert!(problem.message.contains("overrides.a.b is missing"), "{}", problem.message);
+    }
 }
