@@ -22,9 +22,11 @@ use crate::{CONNECT, group, java, rest};
 /// How long the start looks for Java workers in the group. Without a response the worker starts, and finds them when it joins.
 const GROUP_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Starts of the names of settings that restrict access, each with the value that turns it off.
-const RESTRICTIONS: [(&str, &str); 4] = [
+/// The settings that restrict access, each with the value that turns it off.
+const RESTRICTIONS: [(&str, &str); 5] = [
     ("rest.extension.classes", ""),
+    // Confluent's worker installs the authentication of its REST API with this setting.
+    ("rest.servlet.initializor.classes", ""),
     ("ssl.client.auth", "none"),
     ("listeners.https.ssl.client.auth", "none"),
     ("admin.listeners", "\0"),
@@ -251,6 +253,7 @@ mod tests {
     fn restrictions_that_we_lack_are_refused_by_name() {
         for line in [
             "rest.extension.classes=a.B",
+            "rest.servlet.initializor.classes=a.B",
             "listeners.https.ssl.client.auth=required",
             "admin.listeners=",
             "listeners=https://a:1",
