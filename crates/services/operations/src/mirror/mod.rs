@@ -186,6 +186,13 @@ impl<'a> Mirror<'a> {
         };
         status.failures.extend(self.schemas.as_ref().and_then(|it| it.failure.clone()));
         status.notes.extend(self.topics.values().flat_map(|topic| &topic.refused_settings).cloned());
+        let unchecked = self.topics.iter().filter(|(_, it)| it.is_promoted && !it.has_promotion_offsets());
+        status.notes.extend(unchecked.map(|(name, _)| {
+            format!(
+                "Topic {name} was promoted without a switch-over, so it may lack records of the source, and its groups are not set. \
+                 --verify compares the records."
+            )
+        }));
         for (name, mirrored) in &self.partitions {
             status.total += mirrored.source.end - mirrored.source.start;
             status.lag += mirrored.lag();

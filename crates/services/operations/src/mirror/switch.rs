@@ -189,12 +189,10 @@ impl Mirror<'_> {
         let mut comparison = Comparison::default();
         for (name, mirrored) in &self.partitions {
             let topic = &self.topics[&name.topic];
-            let was_promoted = topic.origins.end_offset(topic.source_id, 0).is_some();
-            if topic.is_copying()
-                && (verifies_all
-                    || was_promoted
-                    || mirrored.checkpoint.is_none_or(|it| it.needs_verification))
-            {
+            let was_promoted = topic.has_promotion_offsets();
+            let is_doubtful = was_promoted || mirrored.checkpoint.is_none_or(|it| it.needs_verification);
+            // After a manual promotion, the target's own records can have the offsets of records that were not copied.
+            if (topic.is_promoted && !was_promoted) || (topic.is_copying() && (verifies_all || is_doubtful)) {
                 self.compare_records(name, &mut comparison).await;
             }
         }

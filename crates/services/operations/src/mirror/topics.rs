@@ -40,6 +40,11 @@ impl MirroredTopic {
         self.failure.is_none() && !self.is_promoted && !self.copy_id.is_zero()
     }
 
+    /// Whether a switch-over has promoted the copy, now or earlier. Only then are its end offsets at the promotion known.
+    pub(super) fn has_promotion_offsets(&self) -> bool {
+        self.origins.end_offset(self.source_id, 0).is_some()
+    }
+
     fn stop(&mut self, cause: &str) {
         self.failure = Some(format!("Topic {} is not mirrored: {cause}", self.saved.name));
     }

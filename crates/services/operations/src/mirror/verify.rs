@@ -62,12 +62,17 @@ impl Mirror<'_> {
         let topic = &self.topics[&name.topic];
         let is_compacted = topic.saved.tombstone_lifetime_ms().is_some();
         let unit = if is_compacted { "keys" } else { "records" };
+        let remedy = if topic.is_promoted {
+            "The topic is promoted and may have its own records, so send the missing ones to the target yourself."
+        } else {
+            COPY_AGAIN
+        };
         match digests(self.clusters.logs(name, topic), self.partitions[name].copy.end, is_compacted).await {
             Ok([source, copy]) if source == copy => {
                 comparison.results.push(format!("{name}: {} {unit} are equal.", source.records))
             }
             Ok([source, copy]) => comparison.failures.push(format!(
-                "{name}: the checksums differ. The source has {} {unit}, and the target {}. {COPY_AGAIN}",
+                "{name}: the checksums differ. The source has {} {unit}, and the target {}. {remedy}",
                 source.records, copy.records
             )),
             Err(error) => comparison.failures.push(format!("{name} was not compared: {error}")),

@@ -178,3 +178,20 @@ fn a_copy_that_missed_a_tombstone_is_not_promoted() {
     mirror(&user, 0, "--until-ready");
     says(&mirror(&user, 1, "--switch --execute"), &["No topic was promoted", "has 2 keys, and the target 3"]);
 }
+
+#[test]
+fn a_copy_that_was_promoted_manually_is_compared_at_the_switch_over() {
+    let user = User::with_own_address();
+    let (source, target) = Node::pair(&user, &[]);
+    source.fill("orders", 0..5);
+    mirror(&user, 0, "--until-ready");
+    source.fill("orders", 5..8);
+    target.ok("kafka-configs --alter --topic orders --delete-config headwater.copy");
+    // A broker can acknowledge the change before its partition has the setting.
+    user.ok("stop 9093");
+    Node::start(&user, 9093, &[]);
+    target.fill("orders", 100..105);
+    let output = mirror(&user, 1, "--switch --execute");
+    says(&output, &["orders was promoted without a switch-over", "orders-0: the checksums differ"]);
+    assert!(!output.contains("delete it in the target"), "{output}");
+}
