@@ -19,6 +19,7 @@ const ENTRIES_PER_REQUEST: usize = 1_000;
 const GROUP_SOURCE: i8 = 8;
 const ENTITY_TYPES: [(QuotaEntityType, &str); 3] =
     [(QuotaEntityType::User, "user"), (QuotaEntityType::ClientId, "client-id"), (QuotaEntityType::Ip, "ip")];
+const HIDDEN_GROUPS: &str = "Groups may be missing: without DESCRIBE on the cluster, only those that the user may describe are listed.";
 
 /// Returns a sentence for each part that could not be read. The manifest keeps that part of the previous run.
 pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> {
@@ -30,9 +31,13 @@ pub(crate) async fn save(admin: &Admin, manifest: &mut Manifest) -> Vec<String> 
             all_group_settings(admin).await.map(|settings| manifest.group_settings = settings),
         ),
     ];
+    // DescribeAcls needs DESCRIBE on the cluster. Without that permission, ListGroups omits groups and returns no error.
+    let hides_groups =
+        matches!(&outcomes[0].1, Err(Error::Client(it)) if it.is(ErrorCode::ClusterAuthorizationFailed));
     outcomes
         .into_iter()
         .filter_map(|(part, outcome)| Some(format!("The {part} were not copied: {}", outcome.err()?)))
+        .chain(hides_groups.then(|| HIDDEN_GROUPS.to_owned()))
         .collect()
 }
 

@@ -195,3 +195,15 @@ fn a_copy_that_was_promoted_manually_is_compared_at_the_switch_over() {
     says(&output, &["orders was promoted without a switch-over", "orders-0: the checksums differ"]);
     assert!(!output.contains("delete it in the target"), "{output}");
 }
+
+#[test]
+fn a_user_who_cannot_list_all_groups_is_told_that_some_may_be_missing() {
+    let user = User::with_own_address();
+    let (source, _) = Node::pair(&user, &[AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
+    source.fill("orders", 0..1);
+    source.commit("billing", "orders", 1);
+    source.ok("kafka-acls --add --allow-principal User:ann --group billing");
+    source.ok("kafka-acls --add --allow-principal User:* --operation ClusterAction --cluster");
+    user.until("backup saved --topic orders -b HOST:9092", "Groups may be missing");
+    says(&mirror(&user, 0, "--switch"), &["Set 0 groups.", "Groups may be missing"]);
+}
