@@ -206,6 +206,7 @@ impl Monitor {
             status
                 .notes
                 .extend(topics.values().filter_map(|topic| partition_mismatch(&self.flow, topic, &copies)));
+            status.notes.extend(replication_notes(&self.flow, topics, &copies));
         }
         self.previous = sources;
         Ok(partitions)
@@ -261,6 +262,28 @@ impl Monitor {
         let location = self.syncs.locate(partition, upstream);
         self.locator.is_present(&self.flow, partition, location, target.start).await
     }
+}
+
+/// Names the copies that have fewer replicas than their source topics.
+fn replication_notes(
+    flow: &Flow,
+    topics: &BTreeMap<String, Topic>,
+    copies: &BTreeMap<String, Topic>,
+) -> Vec<String> {
+    let mut names = BTreeMap::<(usize, usize), Vec<&str>>::new();
+    for topic in topics.values() {
+        if let Some(copy) = copies.get(&flow.naming.remote(&topic.name))
+            && copy.replication_factor < topic.replication_factor
+        {
+            let factors = (topic.replication_factor, copy.replication_factor);
+            names.entry(factors).or_default().push(copy.name.as_str());
+        }
+    }
+    let notes = names.into_iter().map(|((source, target), names)| {
+        let names = names.join(", ");
+        format!("The replication factor is {source} in the source and {target} in the target for {names}.")
+    });
+    notes.collect()
 }
 
 /// Reports the discontinuities that tasks have met.

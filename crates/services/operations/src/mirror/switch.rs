@@ -211,6 +211,8 @@ impl Mirror<'_> {
             refuse_if_any(NOT_SWITCHED, schemas.failure.clone())?;
         }
         let mut omissions = Vec::from_iter(self.topics.values().flat_map(|it| &it.refused_settings).cloned());
+        // The plan has no notes on the copies that this run has created.
+        omissions.extend(self.notes.difference(&plan.notes).cloned());
         let target = self.clusters.target.clone();
         omissions.extend(cluster_state::restore_group_settings(&target, &plan.state, None).await?);
         for group in &groups {

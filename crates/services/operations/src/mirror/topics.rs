@@ -71,6 +71,37 @@ async fn describe(
     Ok((topics, others))
 }
 
+/// Notes on copies that are less durable than their source topics, because they have the target's defaults.
+fn durability_notes(
+    sources: &BTreeMap<String, Described>,
+    targets: &BTreeMap<String, Described>,
+) -> Vec<String> {
+    let replicas = |topic: &TopicDescription| topic.partitions.iter().map(|it| it.replicas.len()).min();
+    let mut differences = BTreeMap::<String, Vec<&str>>::new();
+    for (name, (source, settings)) in sources {
+        let Some((target, target_settings)) = targets.get(name) else { continue };
+        // A value of the topic itself is copied.
+        let inherited = settings.as_ref().filter(|it| !it.overridden.contains("min.insync.replicas"));
+        let min_in_sync = inherited
+            .map(TopicSettings::min_in_sync)
+            .zip(target_settings.as_ref().map(TopicSettings::min_in_sync));
+        let compared = [
+            ("The replication factor", replicas(source).zip(replicas(target))),
+            ("min.insync.replicas", min_in_sync),
+        ];
+        for (subject, values) in compared {
+            if let Some((original, copy)) = values.filter(|(original, copy)| original > copy) {
+                let difference = format!("{subject} is {original} in the source and {copy} in the target");
+                differences.entry(difference).or_default().push(name.as_str());
+            }
+        }
+    }
+    differences
+        .into_iter()
+        .map(|(difference, names)| format!("{difference} for {}.", names.join(", ")))
+        .collect()
+}
+
 /// Checks why a cluster does not list `_schemas`. Fails if it exists, and returns a note if the user cannot find that out.
 async fn check_unlisted_schemas(admin: &Admin, cluster: &str) -> Result<Option<String>> {
     match admin.describe_topics(&[SCHEMAS_TOPIC.to_owned()]).await?.pop() {
@@ -98,6 +129,7 @@ impl Mirror<'_> {
             [true, false] => check_unlisted_schemas(&self.clusters.target, "target").await?,
             _ => None,
         };
+        let durability = durability_notes(&sources, &targets);
         self.topics.retain(|name, _| sources.contains_key(name));
         // Each partition must have its topic, even if a request below fails.
         self.partitions.retain(|name, _| sources.contains_key(&name.topic));
@@ -138,6 +170,7 @@ impl Mirror<'_> {
             .keys()
             .map(|name| format!("The source has no topic {name}, so its copy is not promoted."))
             .chain(schemas_note)
+            .chain(durability)
             .collect();
         if !omitted.is_empty() {
             omitted.sort();

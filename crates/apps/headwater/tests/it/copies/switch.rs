@@ -207,3 +207,28 @@ fn a_user_who_cannot_list_all_groups_is_told_that_some_may_be_missing() {
     user.until("backup saved --topic orders -b HOST:9092", "Groups may be missing");
     says(&mirror(&user, 0, "--switch"), &["Set 0 groups.", "Groups may be missing"]);
 }
+
+#[test]
+fn both_modes_name_the_copies_that_have_fewer_replicas() {
+    let user = User::with_own_address();
+    user.ok("start --cluster 3 --listen HOST:9092 --background --services off");
+    let source = Node { user: &user, port: 9092 };
+    Node::start(&user, 9095, &[]);
+    for topic in ["exact", "translated"] {
+        source.create(topic, &[]);
+        source.fill(topic, 0..1);
+    }
+    user.wait_for_metadata(9092..=9094);
+    let command = "mirror --from HOST:9092 --to HOST:9095";
+    says(
+        &exits(&user, 0, &format!("{command} --topic exact --exact --switch --execute")),
+        &[
+            "The replication factor is 3 in the source and 1 in the target for exact.",
+            "min.insync.replicas is 2 in the source and 1 in the target for exact.",
+        ],
+    );
+    says(
+        &exits(&user, 0, &format!("{command} --topic translated --until-ready")),
+        &["The replication factor is 3 in the source and 1 in the target for translated."],
+    );
+}
