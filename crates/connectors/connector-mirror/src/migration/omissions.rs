@@ -11,7 +11,7 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
     let mut notes = Vec::new();
     let topics = admins.source.list_topics().await.map_err(|error| Cluster::Source.error(error))?;
     let mut omitted = Vec::from_iter(topics.into_iter().map(|topic| topic.name));
-    omitted.retain(|name| !flow.mirrors(name) && !name.starts_with("__"));
+    omitted.retain(|name| !flow.mirrors(name));
     omitted.sort();
     if !omitted.is_empty() {
         notes.push(format!("These topics are not mirrored: {}.", omitted.join(", ")));

@@ -58,9 +58,9 @@ async fn describe(
     admin: &Admin,
     is_selected: &dyn Fn(&str) -> bool,
 ) -> Result<(BTreeMap<String, Described>, Vec<String>)> {
-    let names =
-        admin.list_topics(false).await?.into_iter().map(|it| it.name).filter(|name| !name.starts_with("__"));
-    let (selected, others): (Vec<_>, _) = names.partition(|name| is_selected(name));
+    let names = admin.list_topics(false).await?.into_iter().map(|it| it.name);
+    let (selected, others): (Vec<_>, _) =
+        names.partition(|name| !name.starts_with("__") && is_selected(name));
     let mut topics = BTreeMap::new();
     if !selected.is_empty() {
         let mut settings = TopicSettings::of_readable(admin, &selected, None).await?;

@@ -232,3 +232,21 @@ fn both_modes_name_the_copies_that_have_fewer_replicas() {
         &["The replication factor is 3 in the source and 1 in the target for translated."],
     );
 }
+
+#[test]
+fn both_modes_name_the_topics_that_begin_with_two_underscores() {
+    let user = User::with_own_address();
+    let (source, _) = Node::pair(&user, &[]);
+    for topic in ["exact", "translated", "__connect_offsets"] {
+        source.fill(topic, 0..1);
+    }
+    source.commit("billing", "exact", 1);
+    says(
+        &mirror(&user, 0, "--until-ready --topic exact"),
+        &["These topics are not mirrored: __connect_offsets, translated."],
+    );
+    says(
+        &user.ok("mirror --from HOST:9092 --to HOST:9093 --until-ready --topic translated"),
+        &["These topics are not mirrored: __connect_offsets, exact."],
+    );
+}
