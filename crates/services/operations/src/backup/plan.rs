@@ -79,6 +79,9 @@ impl Selection {
         if topics.is_empty() && !notes.is_empty() {
             return Err(Error::Refused(format!("The backup has only deleted topics.\n{}", notes.join("\n"))));
         }
+        if let Some(until_ms) = options.until_ms {
+            notes.extend(topics.iter().filter_map(|topic| point_in_time_note(manifest, topic, until_ms)));
+        }
         Ok(Self {
             topics: topics.into_iter().cloned().collect(),
             is_partial,
@@ -182,6 +185,22 @@ impl Selection {
     }
 }
 
+/// Why the restored topic may lack records that it had at the chosen time.
+fn point_in_time_note(manifest: &Manifest, topic: &Topic, until_ms: i64) -> Option<String> {
+    let name = &topic.name;
+    if let Some(next) = manifest.topics.iter().find(|it| it.id == topic.id && it.version > topic.version) {
+        return Some(format!(
+            "{name} may lack its last records before that time, because the run after them began a new version. That version is {}",
+            next.selector()
+        ));
+    }
+    (topic.tombstone_lifetime_ms().is_some() && until_ms < topic.last_seen_ms).then(|| {
+        format!(
+            "{name} is compacted. A key that was written again after that time may be missing or have an older value."
+        )
+    })
+}
+
 fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
     let name = &topic.name;
     if topic.setting("cleanup.policy") == Some("compact") {
@@ -277,5 +296,30 @@ mod tests {
         assert_eq!(ids(&[], Some(250)), ["new", "gone"]);
         assert_eq!(ids(&[], Some(150)), ["old", "gone"]);
         assert_eq!(ids(&["b"], None), ["gone"]);
+    }
+
+    fn notes(manifest: &Manifest, until_ms: Option<i64>) -> String {
+        let options = RestoreOptions { until_ms, ..RestoreOptions::default() };
+        Selection::new(manifest, &options).expect("a topic is selected").plan(manifest, 1).notes.join("\n")
+    }
+
+    #[test]
+    fn the_plan_names_the_topics_that_may_lack_records_of_the_chosen_time() {
+        let settings = [("cleanup.policy", "compact"), ("delete.retention.ms", "1")];
+        let first = Topic {
+            name: "users".to_owned(),
+            id: "id".to_owned(),
+            settings: settings.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
+            last_seen_ms: 200,
+            missing_since_ms: Some(200),
+            ..Topic::default()
+        };
+        let second = Topic { version: 1, last_seen_ms: 300, missing_since_ms: None, ..first.clone() };
+        let manifest = Manifest { time_ms: 300, topics: vec![first, second], ..Manifest::default() };
+        assert!(notes(&manifest, Some(150)).contains("That version is users@id.1"));
+        assert!(notes(&manifest, Some(250)).contains("users is compacted."));
+        for until_ms in [Some(350), None] {
+            assert!(!notes(&manifest, until_ms).contains("may"));
+        }
     }
 }
