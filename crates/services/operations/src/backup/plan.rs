@@ -154,6 +154,18 @@ impl Selection {
                 .iter()
                 .map(|name| format!("An earlier run has completed {name}, so it is not changed.")),
         );
+        // Format 1 does not store when a topic was last copied.
+        let older = self
+            .topics
+            .iter()
+            .filter(|it| it.missing_since_ms.is_none() && (1..manifest.time_ms).contains(&it.last_seen_ms));
+        let older = Vec::from_iter(older.map(|it| it.name.as_str()));
+        if !older.is_empty() {
+            notes.push(format!(
+                "The last run did not copy these topics, so they are older and not consistent with the others: {}.",
+                older.join(", ")
+            ));
+        }
         notes.extend(self.topics.iter().flat_map(Topic::gaps));
         notes.extend(
             self.renumbering_cause.iter().map(|cause| format!("Offsets are translated, because {cause}.")),
@@ -301,6 +313,17 @@ mod tests {
     fn notes(manifest: &Manifest, until_ms: Option<i64>) -> String {
         let options = RestoreOptions { until_ms, ..RestoreOptions::default() };
         Selection::new(manifest, &options).expect("a topic is selected").plan(manifest, 1).notes.join("\n")
+    }
+
+    #[test]
+    fn the_plan_names_the_topics_that_the_last_run_did_not_copy() {
+        let topics = [("format-1", 0), ("input", 100), ("output", 200)].map(|(name, last_seen_ms)| Topic {
+            name: name.to_owned(),
+            last_seen_ms,
+            ..Topic::default()
+        });
+        let manifest = Manifest { time_ms: 200, topics: topics.into(), ..Manifest::default() };
+        assert!(notes(&manifest, None).contains("not consistent with the others: input."));
     }
 
     #[test]
