@@ -288,7 +288,10 @@ fn a_backup_of_format_1_is_restored() {
     user.ok(&format!(
         "start --listen HOST:9092 --background --override {authorizer} --override super.users=User:ANONYMOUS"
     ));
-    says(&user.ok("restore saved --execute"), &["Restored 1 topic with 4 records."]);
+    says(
+        &user.ok("restore saved --execute"),
+        &["it has no share groups", "Restored 1 topic with 4 records."],
+    );
     let shown =
         ["timestamp", "headers", "key"].map(|it| format!("--formatter-property print.{it}=true")).join(" ");
     let read = format!("--topic kept --partition 0 --offset 2 --max-messages 2 {shown}");

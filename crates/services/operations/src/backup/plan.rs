@@ -11,6 +11,9 @@ use super::directory::{BackupDirectory, file_path};
 use super::manifest::{Manifest, Partition, Topic};
 use crate::error::{Error, Result};
 
+const OMITTED_BY_FORMAT_1: &str = "The backup has format 1, so it may have parts of transactions, and it has no share groups, group settings \
+     or quotas. A share group skips the restored records, unless you set its offsets or share.auto.offset.reset before its consumers start.";
+
 #[derive(Clone, Debug, Default)]
 pub struct RestoreOptions {
     /// Names, or `NAME@ID` for one of several topics with that name. Empty for all.
@@ -155,6 +158,9 @@ impl Selection {
                 .map(|name| format!("An earlier run has completed {name}, so it is not changed.")),
         );
         // Format 1 does not store when a topic was last copied.
+        if manifest.topics.iter().all(|it| it.last_seen_ms == 0) {
+            notes.push(OMITTED_BY_FORMAT_1.to_owned());
+        }
         let older = self
             .topics
             .iter()
