@@ -22,6 +22,8 @@ const FETCH_BYTES: i32 = 1024 * 1024;
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a request is retried.
 pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
+/// A leader that has listed a topic's offsets knows its id, so this error soon means that the topic was deleted.
+const UNKNOWN_TOPIC_ID_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_MARKER_BYTES: usize = 1024;
 
@@ -102,6 +104,11 @@ pub(crate) fn check_code(code: i16, message: Option<String>) -> headwater_client
 /// A retriable error for a response without data, as that of a throttled request.
 pub(crate) fn no_data() -> ClientError {
     ClientError::api(ErrorCode::RequestTimedOut, Some("its leader returns no data.".to_owned()))
+}
+
+/// How long a read is retried after this error. A mirror's other partitions wait meanwhile.
+fn retry_timeout(error: &ClientError) -> Duration {
+    if error.is(ErrorCode::UnknownTopicId) { UNKNOWN_TOPIC_ID_TIMEOUT } else { RETRY_TIMEOUT }
 }
 
 pub(crate) fn truncated(offset: i64) -> Error {
@@ -206,14 +213,26 @@ impl PartitionLog<'_> {
         request: &R,
         read: impl Fn(R::Response) -> headwater_client::Result<T>,
     ) -> Result<T> {
-        let deadline = self.runtime.now() + RETRY_TIMEOUT;
+        let start = self.runtime.now();
         loop {
             match self.admin.call_once(&self.leader(), request, REQUEST_TIMEOUT).await.and_then(&read) {
-                Err(error) if error.retriable() && self.runtime.now() < deadline => {
+                Err(error) if error.retriable() && self.runtime.now() < start + retry_timeout(&error) => {
                     self.runtime.sleep(RETRY_INTERVAL).await
                 }
                 outcome => return Ok(outcome?),
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_read_of_a_deleted_topic_is_retried_only_briefly() {
+        let timeouts = [ErrorCode::UnknownTopicId, ErrorCode::NotLeaderOrFollower]
+            .map(|code| retry_timeout(&ClientError::api(code, None)).as_secs());
+        assert_eq!(timeouts, [5, 60]);
     }
 }
