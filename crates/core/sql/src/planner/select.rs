@@ -10,7 +10,7 @@ use crate::catalog::{Source, SourceKind};
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, WINDOWSTART};
 use crate::functions::{self, Body};
-use crate::plan::{Pipeline, Step};
+use crate::plan::{JoinMethod, Pipeline, Step};
 use crate::types::{Field, Type};
 
 /// The plan of a SELECT, which a [`Run`](crate::Run) carries out. `Display` explains it.
@@ -63,6 +63,15 @@ impl Select {
     #[must_use]
     pub fn provisional(&self) -> Select {
         Select { is_provisional: true, ..self.clone() }
+    }
+
+    /// Whether the query has windows that a later record closes, so that its result depends on the order of its partitions' records.
+    pub fn closes_windows(&self) -> bool {
+        self.pipeline.steps.iter().any(|step| match step {
+            Step::Aggregate(aggregate) => aggregate.window.is_some(),
+            Step::Join(join) => matches!(join.method, JoinMethod::Streams(_)),
+            _ => false,
+        })
     }
 }
 

@@ -20,6 +20,8 @@ use crate::server::Call;
 /// How long the cache holds updates back while the query lags; ksqlDB's commit interval.
 const FLUSH_INTERVAL: Duration = Duration::from_secs(2);
 const WARNING_INTERVAL: Duration = Duration::from_secs(10);
+/// The default of `watermark.idle.timeout.ms`. It is shorter than a persistent query's, because it delays every row.
+const IDLE_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(super) struct Push {
     select: Box<Select>,
@@ -27,6 +29,7 @@ pub(super) struct Push {
     /// The rows of joined tables that are older than the query, if its streams start at their end.
     preloaded: Vec<Range>,
     followed: Vec<Range>,
+    idle_timeout: Option<Duration>,
 }
 
 impl Push {
@@ -60,7 +63,11 @@ impl Push {
             .unwrap_or(0);
         let max_bytes = call.server.context.settings().size("query.max.bytes");
         let run = block_in_place(|| Run::new(&select, &host.as_host(), max_bytes))?;
-        Ok(Push { select, run, preloaded, followed })
+        let idle_ms: Option<u64> =
+            properties.get("ksql.streams.watermark.idle.timeout.ms").and_then(|it| it.parse().ok());
+        let idle_timeout =
+            select.closes_windows().then_some(idle_ms.map_or(IDLE_TIMEOUT, Duration::from_millis));
+        Ok(Push { select, run, preloaded, followed, idle_timeout })
     }
 
     pub(super) async fn run(mut self, call: &Call, host: &QueryHost, output: &mut Output) -> Result<()> {
@@ -72,6 +79,7 @@ impl Push {
         }
         let mut scan = Scan::open(call, std::mem::take(&mut self.followed), true).await?;
         scan.topics.extend(self.select.inputs.iter().map(|input| input.source.topic.clone()));
+        scan.idle_timeout = self.idle_timeout;
         self.pump(scan, host, output).await
     }
 

@@ -42,11 +42,22 @@ struct Part {
     /// Each record with its [`size`].
     queue: VecDeque<(SharedRecord, usize)>,
     is_paused: bool,
+    /// The records before this offset no longer wait for partitions without records.
+    released_end: i64,
+    /// The value of `released_end` after the current wait.
+    waiting_end: i64,
 }
 
 impl Part {
     fn new(range: Range) -> Part {
-        Part { position: range.start, range, queue: VecDeque::new(), is_paused: false }
+        Part {
+            position: range.start,
+            released_end: range.end,
+            waiting_end: range.end,
+            range,
+            queue: VecDeque::new(),
+            is_paused: false,
+        }
     }
 
     fn lags(&self) -> bool {
@@ -56,6 +67,11 @@ impl Part {
     /// Whether the scan must wait for this partition, whose next record is not fetched yet and may be the earliest of all.
     fn blocks(&self) -> bool {
         self.lags() && self.queue.is_empty()
+    }
+
+    /// Whether the next record has not yet waited for the partitions without records.
+    fn is_unreleased(&self) -> bool {
+        self.queue.front().is_some_and(|(record, _)| record.offset() >= self.released_end)
     }
 }
 
@@ -73,6 +89,12 @@ pub(super) struct Scan {
     stalled: Duration,
     /// Offsets that the last fetch found deleted.
     gap: Option<Discontinuity>,
+    /// How long a record after the end offsets waits for partitions without records, which may still get an earlier one.
+    pub idle_timeout: Option<Duration>,
+    /// Whether the last merge stopped at such a record.
+    is_waiting: bool,
+    /// The end of the current wait.
+    release_at: Option<Instant>,
 }
 
 fn size(record: &SharedRecord) -> usize {
@@ -111,6 +133,9 @@ impl Scan {
             buffered_bytes: 0,
             stalled: Duration::ZERO,
             gap: None,
+            idle_timeout: None,
+            is_waiting: false,
+            release_at: None,
         })
     }
 
@@ -147,6 +172,32 @@ impl Scan {
         Ok(())
     }
 
+    /// Starts a wait for the records that are known now, or ends it. They are then merged with all that were written until its end.
+    async fn advance_wait(&mut self, timeout: Duration) {
+        let Some(release_at) = self.release_at else {
+            self.release_at = Some(Instant::now() + timeout);
+            for part in self.parts.values_mut() {
+                part.waiting_end = part.position.max(part.range.end);
+            }
+            return;
+        };
+        if Instant::now() < release_at {
+            return;
+        }
+        self.release_at = None;
+        for topic in &self.topics {
+            // A topic whose offsets cannot be listed, for example because it was deleted, must not delay the others.
+            for range in offsets::ranges(&self.admin, topic).await.unwrap_or_default() {
+                if let Some(part) = self.parts.get_mut(&range.partition) {
+                    part.range.end = range.end;
+                }
+            }
+        }
+        for part in self.parts.values_mut() {
+            part.released_end = part.waiting_end;
+        }
+    }
+
     /// A result that has an end must not mix the records of two logs.
     async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
         if discontinuity.kind != DiscontinuityKind::RecordsDeleted {
@@ -177,12 +228,18 @@ impl Scan {
         if self.follows && Instant::now() >= self.discover_at {
             self.discover().await?;
         }
+        if self.is_waiting
+            && let Some(timeout) = self.idle_timeout
+        {
+            self.advance_wait(timeout).await;
+        }
         if self.buffered_bytes <= MAX_BUFFERED_BYTES {
             match (self.parts.values().any(Part::lags), self.follows) {
                 (false, false) if self.buffered_bytes == 0 => return Ok(false),
                 (false, true) if self.parts.is_empty() => tokio::time::sleep(FOLLOW_TIMEOUT).await,
                 (false, true) if self.buffered_bytes == 0 => self.fetch(FOLLOW_TIMEOUT).await?,
                 (true, _) if self.parts.values().any(Part::blocks) => self.fetch(POLL_TIMEOUT).await?,
+                _ if self.is_waiting && self.release_at.is_some() => self.fetch(POLL_TIMEOUT).await?,
                 _ => {}
             }
         }
@@ -246,6 +303,8 @@ impl Scan {
         let mut heads: BinaryHeap<_> =
             parts.iter().enumerate().filter_map(|(index, part)| head(index, part)).collect();
         let mut is_blocked = parts.iter().any(|part| part.blocks());
+        let mut has_empty_part = parts.iter().any(|part| part.queue.is_empty());
+        self.is_waiting = false;
         let mut records =
             Vec::with_capacity(POLL_RECORDS.min(parts.iter().map(|part| part.queue.len()).sum()));
         let until_bytes = self.buffered_bytes.saturating_sub(MAX_MERGED_BYTES);
@@ -254,11 +313,20 @@ impl Scan {
             && records.len() < POLL_RECORDS
             && self.buffered_bytes > until_bytes
             && let Some(Reverse((_, index))) = first
-            && let Some((record, bytes)) = parts[index].queue.pop_front()
         {
+            if has_empty_part
+                && self.idle_timeout.is_some()
+                && self.buffered_bytes <= MAX_BUFFERED_BYTES
+                && parts[index].is_unreleased()
+            {
+                self.is_waiting = true;
+                break;
+            }
+            let Some((record, bytes)) = parts[index].queue.pop_front() else { break };
             self.buffered_bytes -= bytes;
             records.push(record);
             is_blocked |= parts[index].blocks();
+            has_empty_part |= parts[index].queue.is_empty();
             first = head(index, parts[index]);
             // The heap is not changed while one partition stays the earliest.
             if first.as_ref() < heads.peek() {

@@ -6,6 +6,8 @@ use crate::support::*;
 
 const VIEWS: &str =
     "CREATE STREAM s (page STRING, t BIGINT) WITH (kafka_topic='s', value_format='JSON', timestamp='t');";
+const FIRST_WINDOW: &str =
+    "SELECT page, COUNT(*) FROM s WINDOW TUMBLING (SIZE 1 MINUTE) GROUP BY page EMIT FINAL LIMIT 1;";
 const MINUTE: i64 = 60_000;
 
 #[test]
@@ -90,6 +92,33 @@ fn a_push_query_coalesces_the_updates_of_a_backlog() {
     it.produce((0..31).map(|_| record("s", 0, json!({"k": 1}))));
     assert_eq!(it.rows("SELECT k, COUNT(*) FROM s GROUP BY k EMIT CHANGES LIMIT 1;"), "[1,31]");
     assert_eq!(it.rows("SELECT SUM(k) FROM s EMIT CHANGES LIMIT 1;"), "[31]");
+}
+
+#[test]
+fn a_live_push_query_waits_for_a_partition_that_is_behind() {
+    let it = Fixture::with_settings(
+        &[("s", 2)],
+        &[("headwater.sql.streams.watermark.idle.timeout.ms", "3600000")],
+    );
+    let start = recent_ms();
+    it.run(VIEWS);
+    let mut push = it.server.client().post("/query-stream", FIRST_WINDOW);
+    push.line();
+    for partition in 0..2 {
+        it.produce([0, 5].map(|n| record("s", partition, json!({"page": "a", "t": start + n * MINUTE}))));
+    }
+    assert_eq!(push.text(), r#"["a",2]"#);
+}
+
+#[test]
+fn a_live_push_query_continues_although_a_partition_is_empty() {
+    let it = Fixture::start(&[("s", 2)]);
+    let start = recent_ms();
+    it.run(VIEWS);
+    let mut push = it.server.client().post("/query-stream", FIRST_WINDOW);
+    push.line();
+    it.produce([0, 5].map(|n| record("s", 0, json!({"page": "a", "t": start + n * MINUTE}))));
+    assert_eq!(push.text(), r#"["a",1]"#);
 }
 
 #[test]
