@@ -80,8 +80,8 @@ pub trait Host: Send + Sync {
     /// Adds a warning to the response of the statement.
     fn warn(&self, _message: String) {}
 
-    /// Whether an expression warns if standard SQL's rules for NULL would give another result.
-    fn warns_of_null_rules(&self) -> bool {
+    /// Whether an expression warns if standard SQL's rules for NULL or for integer overflow would give another result.
+    fn warns_of_nonstandard_results(&self) -> bool {
         false
     }
 }

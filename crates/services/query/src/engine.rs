@@ -222,8 +222,8 @@ impl Host for QueryHost {
         }
     }
 
-    fn warns_of_null_rules(&self) -> bool {
-        lock(&self.diagnostics).warns_of_null_rules
+    fn warns_of_nonstandard_results(&self) -> bool {
+        lock(&self.diagnostics).warns_of_nonstandard_results
     }
 }
 

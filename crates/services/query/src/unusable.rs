@@ -57,6 +57,6 @@ pub(crate) async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery
 #[derive(Default)]
 pub(crate) struct Diagnostics {
     pub policy: Policy,
-    pub warns_of_null_rules: bool,
+    pub warns_of_nonstandard_results: bool,
     pub warnings: Vec<String>,
 }

@@ -24,6 +24,8 @@ pub(crate) struct Program {
     host: Arc<dyn Host>,
     /// Whether to warn if NULL handling gives another result than standard SQL would. Cleared after the first warning.
     checks_null_rules: AtomicBool,
+    /// Whether to warn if an integer overflows. Cleared after the first warning.
+    checks_overflow: AtomicBool,
 }
 
 struct Node {
@@ -77,6 +79,8 @@ struct Frame {
     failure: Option<String>,
     /// Whether an operator has had an operand for which standard SQL gives NULL.
     has_met_null: bool,
+    /// Whether an operator or a cast has had a result outside the range of its integer type.
+    has_overflowed: bool,
     /// Whether operators follow the NULL rules of standard SQL.
     is_standard: bool,
 }
@@ -90,7 +94,8 @@ impl Program {
             root: compile(expr, host).map_err(Error::new)?,
             text,
             host: host.clone(),
-            checks_null_rules: host.warns_of_null_rules().into(),
+            checks_null_rules: host.warns_of_nonstandard_results().into(),
+            checks_overflow: host.warns_of_nonstandard_results().into(),
         })
     }
 
@@ -124,6 +129,11 @@ impl Program {
         if let Some(failure) = frame.failure {
             log(&*self.host, format!("{} failed: {failure}", self.text));
         }
+        if frame.has_overflowed && self.checks_overflow.swap(false, Ordering::Relaxed) {
+            let remedy = "CAST an operand to BIGINT or DECIMAL";
+            self.host
+                .warn(format!("An integer overflows in {}, so the result is wrong. {remedy}.", self.text));
+        }
         if frame.has_met_null
             && self.checks_null_rules.load(Ordering::Relaxed)
             && !is_same(&value, &self.root.eval(row, &mut Frame { is_standard: true, ..Frame::default() }))
@@ -144,7 +154,8 @@ impl Program {
         let warns = frame.has_met_null
             && self.checks_null_rules.load(Ordering::Relaxed)
             && result != holds(&mut Frame { is_standard: true, ..Frame::default() });
-        (frame.failure.is_none() && !warns).then_some(result)
+        let overflows = frame.has_overflowed && self.checks_overflow.load(Ordering::Relaxed);
+        (frame.failure.is_none() && !warns && !overflows).then_some(result)
     }
 
     pub fn is_true(&self, row: &[Value]) -> bool {
@@ -190,7 +201,7 @@ fn compile(expr: &Expr, host: &Arc<dyn Host>) -> Result<Node, String> {
         let value = node.eval(&[], &mut frame);
         // A large constant is not folded but computed for each row, where it counts against the expression size limit.
         if frame.failure.is_none()
-            && !(frame.has_met_null && host.warns_of_null_rules())
+            && !((frame.has_met_null || frame.has_overflowed) && host.warns_of_nonstandard_results())
             && value.byte_size() <= MAX_STATEMENT_BYTES
         {
             return Ok(Node { kind: Kind::Constant(value), args: Vec::new() });
@@ -355,11 +366,16 @@ impl Node {
                 args[0].get(row, frame).as_slice().map_or(Value::Null, |it| it[*index].clone())
             }
             Kind::Subscript => operators::subscript(&args[0].get(row, frame), &args[1].get(row, frame)),
-            Kind::Negate => operators::negate(&args[0].get(row, frame)),
+            Kind::Negate => {
+                let value = args[0].get(row, frame);
+                frame.has_overflowed |= matches!(*value, Value::Integer(i32::MIN) | Value::BigInt(i64::MIN));
+                operators::negate(&value)
+            }
             Kind::Arithmetic(operator, ty) => {
-                let outcome =
-                    operators::arithmetic(*operator, &args[0].get(row, frame), &args[1].get(row, frame), ty);
-                frame.or_null(outcome)
+                let left = args[0].get(row, frame);
+                let right = args[1].get(row, frame);
+                frame.has_overflowed |= operators::overflows(*operator, &left, &right);
+                frame.or_null(operators::arithmetic(*operator, &left, &right, ty))
             }
             Kind::Compare(operator) => {
                 let left = args[0].get(row, frame);
@@ -367,8 +383,9 @@ impl Node {
                 frame.compare(*operator, &left, &right).into()
             }
             Kind::Cast(from, to) => {
-                let outcome = cast::cast(&args[0].get(row, frame), from, to);
-                frame.or_null(outcome)
+                let value = args[0].get(row, frame);
+                frame.has_overflowed |= operators::cast_overflows(&value, to);
+                frame.or_null(cast::cast(&value, from, to))
             }
             Kind::Call { body, takes_nulls, is_concatenation } => {
                 self.call(body, *takes_nulls, *is_concatenation, row, frame)

@@ -56,6 +56,36 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: 
     })
 }
 
+/// Whether the exact result of [`arithmetic`] is outside the range of its integer type.
+pub(super) fn overflows(operator: Arithmetic, left: &Value, right: &Value) -> bool {
+    macro_rules! integers {
+        ($a:ident, $b:ident) => {
+            match operator {
+                Arithmetic::Add => $a.checked_add(*$b).is_none(),
+                Arithmetic::Subtract => $a.checked_sub(*$b).is_none(),
+                Arithmetic::Multiply => $a.checked_mul(*$b).is_none(),
+                Arithmetic::Divide => *$b != 0 && $a.checked_div(*$b).is_none(),
+                Arithmetic::Remainder => false,
+            }
+        };
+    }
+    match (left, right) {
+        (Value::Integer(a), Value::Integer(b)) => integers!(a, b),
+        (Value::BigInt(a), Value::BigInt(b)) => integers!(a, b),
+        _ => false,
+    }
+}
+
+/// Whether a number that is cast to an integer type is outside its range.
+pub(super) fn cast_overflows(value: &Value, to: &Type) -> bool {
+    let range = match to {
+        Type::Integer => f64::from(i32::MIN)..=f64::from(i32::MAX),
+        Type::BigInt => i64::MIN as f64..=i64::MAX as f64,
+        _ => return false,
+    };
+    value.as_f64().is_some_and(|number| !range.contains(&number.trunc()))
+}
+
 /// The quotient, cut off after `scale` digits.
 fn divide(dividend: &BigDecimal, divisor: &BigDecimal, scale: i64) -> BigDecimal {
     let (divisor, divisor_scale): (BigInt, i64) = divisor.as_bigint_and_exponent();

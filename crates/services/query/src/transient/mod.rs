@@ -77,7 +77,7 @@ impl Query {
         let (work, cost) = if select.is_push {
             (Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)), Cost::Push)
         } else {
-            lock(&host.diagnostics).warns_of_null_rules = true;
+            lock(&host.diagnostics).warns_of_nonstandard_results = true;
             let mut reads = Vec::new();
             for input in &select.inputs {
                 reads.push(Read::choose(call, state, input, &host).await?);

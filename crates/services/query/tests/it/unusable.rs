@@ -94,3 +94,20 @@ fn a_history_query_reports_skipped_records_and_nonstandard_nulls() {
         assert!(response(path, "SELECT COUNT(*) FROM x;").contains("offset 2 of x-0"), "{path}");
     }
 }
+
+#[test]
+fn a_history_query_warns_if_an_integer_overflows() {
+    let it = Fixture::start(&[("x", 1)]);
+    it.produce([record("x", 0, json!({"price": 2_000_000, "count": 3_000}))]);
+    it.run("CREATE STREAM s (price INT, count INT) WITH (kafka_topic='x', value_format='JSON');");
+    for (query, overflows) in [
+        ("SELECT SUM(price * count) FROM s;", true),
+        ("SELECT price FROM s WHERE ROWTIME > UNIX_TIMESTAMP() - 30 * 24 * 60 * 60 * 1000;", true),
+        ("SELECT price FROM s WHERE price * count > 2000000000;", true),
+        ("SELECT CAST(3000000000 AS INT);", true),
+        ("SELECT SUM(CAST(price AS BIGINT) * count), CAST(2147483647.9 AS INT) FROM s;", false),
+    ] {
+        let response = it.server.client().post("/query", query).text();
+        assert_eq!(response.contains("An integer overflows"), overflows, "{query}: {response}");
+    }
+}
