@@ -79,6 +79,8 @@ pub(super) async fn find_lost(
         if admin.describe_topic(&source.topic).await?.id.to_string() == original.id {
             return Ok(missing.pop());
         }
+        // The plan has only the topic's first id, so these offsets may also have been lost after an earlier recreation.
+        report_missing_offsets(server, query, &source.topic);
         admin
             .alter_group_offsets(
                 &server.name(application),

@@ -77,6 +77,24 @@ fn a_recreated_source_is_read_from_its_beginning() {
 }
 
 #[test]
+fn a_start_without_the_offsets_of_a_recreated_source_is_reported() {
+    let it = Fixture::start(&[("s", 1)]);
+    it.run(&format!("{STREAM} {COUNT}"));
+    it.produce(ones(10));
+    it.await_rows("SELECT n FROM t;", "[10]");
+    it.pause();
+    let admin = admin(&it.broker);
+    let group = it.query("T")["consumerGroupId"].clone();
+    eventually(true, || block_on(admin.delete_group(group.as_str().unwrap())).is_ok());
+    block_on(admin.delete_topic("s")).unwrap();
+    block_on(admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new("s") })).unwrap();
+    it.produce(ones(5));
+    it.run("RESUME ALL;");
+    it.await_rows("SELECT n FROM t;", "[15]");
+    it.await_rows("SELECT COUNT(*) > 0 FROM KSQL_PROCESSING_LOG WHERE message->recordProcessingError->errorMessage LIKE '%reads s from the beginning%';", "[true]");
+}
+
+#[test]
 fn a_deleted_changelog_is_an_error() {
     let it = Fixture::start(&[("s", 1)]);
     it.run(&format!("{STREAM} {COUNT}"));
