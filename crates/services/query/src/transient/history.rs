@@ -64,6 +64,11 @@ impl Read {
         });
         if is_stopped && source.window.is_some() {
             host.warn(format!("The query of {} is not running. The rows come from its topic, whose retention may have removed windows.", source.name));
+        } else if is_stopped && query.is_some_and(|it| it.plan.sink.is_some()) {
+            host.warn(format!(
+                "The query of {} is not running, so the rows may be out of date. See SHOW QUERIES.",
+                source.name
+            ));
         }
         let keys =
             input.bounds.keys.as_ref().filter(|_| source.kind == SourceKind::Table).map_or(0, Vec::len);
