@@ -252,6 +252,16 @@ pub(super) const AREAS: &[Area] = &[
         parts: Parts::Named { names: &["headwater", "apache"], run: "conformance/services/sql/run $part" },
     },
     Area {
+        name: "sql-duckdb",
+        what: "1,000 random SQL statements beside DuckDB",
+        build: &[RELEASE],
+        parts: Parts::Counted {
+            total: 20,
+            count: 10,
+            run: "FIRST_SEED=$((from + 1)) SEEDS=$count QUESTIONS=46 conformance/services/sql/run headwater differential",
+        },
+    },
+    Area {
         name: "streams-library",
         what: "instances of the Streams library while they and brokers of either kind are killed",
         build: &[RELEASE, CHECKED],
