@@ -79,6 +79,8 @@ fn open_log(directory: &Path) -> io::Result<(File, u64)> {
 pub struct Detached {
     pub child: Child,
     pub directory: PathBuf,
+    /// Stays open, because an ephemeral node deletes its directory when it fails.
+    log_reader: File,
     log_begin: u64,
 }
 
@@ -86,22 +88,23 @@ impl Detached {
     /// Starts this executable with the arguments `words`.
     pub fn spawn(directory: &Path, words: impl Iterator<Item = OsString>) -> Result<Self, Failure> {
         fs::create_dir_all(directory).map_err(|error| Failure::about(directory.display(), error))?;
-        let (log, log_begin) =
-            open_log(directory).map_err(|error| Failure::about(directory.join(LOG_FILE).display(), error))?;
+        let path = directory.join(LOG_FILE);
+        let (log, log_begin) = open_log(directory).map_err(|error| Failure::about(path.display(), error))?;
+        let log_reader = File::open(&path).map_err(|error| Failure::about(path.display(), error))?;
         let mut command = Command::new(headwater_runtime::os::executable());
         let (words, overrides) = split_overrides(words);
         command.arg0(banner::program()).args(words).arg("--detached-in").arg(directory);
         command.stdout(Stdio::null()).stderr(log);
         let child = hidden_overrides::spawn(&mut command, &overrides)
             .map_err(|error| Failure::about("a process of its own", error))?;
-        Ok(Self { child, directory: directory.to_owned(), log_begin })
+        Ok(Self { child, directory: directory.to_owned(), log_reader, log_begin })
     }
 
     /// Why the node is not ready: voters that are down, or else the first warning in its log.
     fn cause_of_wait(&self) -> Option<String> {
         missing_majority(&self.directory).or_else(|| {
             let log = self.directory.join(LOG_FILE);
-            let warnings = reasons(&tail(&log, self.log_begin));
+            let warnings = reasons(&tail(&self.log_reader, self.log_begin));
             Some(format!("The node is not ready yet. {} says:\n{}", log.display(), warnings.lines().next()?))
         })
     }
@@ -110,7 +113,7 @@ impl Detached {
     pub fn ready(&mut self) -> Result<Option<Running>, Failure> {
         let failed = |error| Failure::about("the node's process", error);
         if self.child.try_wait().map_err(failed)?.is_some() {
-            let said = tail(&self.directory.join(LOG_FILE), self.log_begin);
+            let said = tail(&self.log_reader, self.log_begin);
             return Err(Failure(format!("The node did not start.\n{}", reasons(&said))));
         }
         Ok(nodes::find(&nodes::own_folder().map_err(failed)?, self.child.id()).filter(Running::is_ready))
@@ -145,10 +148,9 @@ fn reasons(said: &str) -> String {
 }
 
 /// Reads at most 64 KiB of a log file, starting at `from`.
-fn tail(path: &Path, from: u64) -> String {
+fn tail(mut file: &File, from: u64) -> String {
     const MOST_BYTES: u64 = 64 << 10;
-    let read = || {
-        let mut file = File::open(path)?;
+    let mut read = || {
         file.seek(SeekFrom::Start(from))?;
         let mut bytes = Vec::new();
         file.take(MOST_BYTES).read_to_end(&mut bytes)?;
