@@ -1,12 +1,21 @@
 //! A consumer group that lags: it reads the flights at half the rate at which they arrive.
 
 use headwater_client::consumer::ResetPolicy;
-use headwater_client::shared::SharedConsumer;
+use headwater_client::shared::{SharedAdmin, SharedConsumer};
+use headwater_client::{PartitionIndex, TopicPartition};
 
 use crate::Result;
-use crate::feed::{FLIGHTS_TOPIC, INTERVAL};
+use crate::feed::{FLIGHTS_PARTITIONS, FLIGHTS_TOPIC, INTERVAL};
 
 pub const GROUP: &str = "billing";
+
+/// Commits offset 0 in every partition. A group has no lag in a partition without a committed offset, and this consumer needs seconds to reach them all.
+pub async fn create_group(admin: &SharedAdmin) -> Result<()> {
+    let partition =
+        |index| TopicPartition { topic: FLIGHTS_TOPIC.to_owned(), partition: PartitionIndex(index) };
+    let offsets = (0..FLIGHTS_PARTITIONS).map(|index| (partition(index), 0.into())).collect();
+    Ok(admin.alter_group_offsets(GROUP, offsets).await?)
+}
 
 pub async fn run(broker: &str) -> Result<()> {
     let mut consumer = SharedConsumer::builder(broker)

@@ -12,6 +12,7 @@ use crate::flights::{self, AVRO_SCHEMA, Flight};
 use crate::{Addresses, Result};
 
 pub const FLIGHTS_TOPIC: &str = "flights";
+pub const FLIGHTS_PARTITIONS: i32 = 3;
 pub const CANCELLATIONS_TOPIC: &str = "cancellations";
 
 /// The number of flights that are produced at the start. They include all of the first day.
@@ -29,7 +30,7 @@ pub struct Feed {
 impl Feed {
     /// Creates the topics and registers the schema.
     pub async fn create(admin: &SharedAdmin, addresses: &Addresses) -> Result<Self> {
-        for (name, partitions) in [(FLIGHTS_TOPIC, 3), (CANCELLATIONS_TOPIC, 1)] {
+        for (name, partitions) in [(FLIGHTS_TOPIC, FLIGHTS_PARTITIONS), (CANCELLATIONS_TOPIC, 1)] {
             let configs =
                 RETENTION.map(|(setting, value)| (setting.to_owned(), Some(value.to_owned()))).into();
             admin

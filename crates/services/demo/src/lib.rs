@@ -91,6 +91,7 @@ async fn run(addresses: &Addresses, set_ready: oneshot::Sender<()>) -> Result<()
     let admin = SharedAdmin::builder(&addresses.broker).build()?;
     let feed = Feed::create(&admin, addresses).await?;
     let first_cancellations = feed.send_backlog().await?;
+    billing::create_group(&admin).await?;
     pipeline::create(&addresses.services).await?;
     let announce = async {
         let started = tokio::time::timeout(START_TIMEOUT, wait_for_commits(&admin, first_cancellations));

@@ -76,6 +76,7 @@ impl Drop for Demo {
 #[test]
 fn all_parts_work_together_and_ctrl_c_leaves_nothing() {
     let mut demo = Demo::start();
+    assert_eq!(demo.json("groups --group billing")[0]["partitions"].as_array().unwrap().len(), 3);
     let flights = demo.records("flights");
     assert!(flights >= 1_196, "{flights}");
     assert_eq!(demo.json("schemas show flights-value")["schemaType"], "AVRO");
