@@ -15,7 +15,7 @@ from harness.results import Checks, Failed, eventually, must
 from harness.services import Services
 from promotion import promote, shut_down
 from source import source_config
-from workload import Workload
+from workload import NARROW, Workload
 
 PATIENCE_S = 240
 CONVERTERS = [JSON_CONVERTER, "io.confluent.connect.avro.AvroConverter", "io.confluent.connect.json.JsonSchemaConverter",
@@ -45,7 +45,7 @@ class RoundTrip:
             options = {".schema.registry.url": registry, ".ignore.default.for.nullables": "true", ".optional.for.nullables": "true"}
         common = {f"{part}.converter{name}": value for part in ("key", "value") for name, value in {"": converter, **options}.items()}
         tables = [f"origin.{table.name}" for table in self.workload.tables] + ["origin.tree"]
-        settings = {**common, "table.include.list": ",".join(tables)}
+        settings = {**common, "table.include.list": ",".join([*tables, "origin.respelled"])}
         if isinstance(database, Postgres):
             source = source_config(database, self.name, {**settings, "publication.name": self.name, "publication.autocreate.mode": "filtered"})
             url = f"jdbc:postgresql://127.0.0.1:{database.port}/postgres?user=postgres"
@@ -56,7 +56,9 @@ class RoundTrip:
                 "topics": ",".join(f"{self.name}.{table}" for table in tables), "collection.name.format": "copy.${source.table}",
                 "primary.key.mode": "record_key", "delete.enabled": "true", "schema.evolution": "basic",
                 "consumer.override.group.instance.id": "sink", "consumer.override.metadata.max.age.ms": "500"}
-        self.connectors = {f"{self.name}-source": source, f"{self.name}-sink": sink}
+        # A changed key is captured as a delete and an insert. Only a sink that ignores deletes gets successive upserts of keys that differ in case.
+        upserts = {**sink, "topics": f"{self.name}.origin.respelled", "delete.enabled": "false"}
+        self.connectors = {f"{self.name}-source": source, f"{self.name}-sink": sink, f"{self.name}-upserts": upserts}
 
     def sql(self, *statements: str) -> list[list[str]]:
         session = "SET synchronous_commit = off" if self.workload.is_postgres else "SET NAMES utf8mb4, time_zone = '+00:00'"
@@ -114,23 +116,28 @@ class RoundTrip:
             # Records that are repeated after a fault can violate a foreign key, so the tree changes only after the last one.
             self.sql(*(workload.grow_tree() for _ in range(20)))
             self.await_equal()
-            paused = self.numbers.choice(list(self.connectors))
+            # The sink writes one row to each table before and after the change of type, so the statements have the same text.
+            self.await_equal()
+            self.sql(*workload.widen_column(NARROW[0]), workload.respell_keys())
+            self.await_equal()
+            paused = self.numbers.choice([f"{self.name}-source", f"{self.name}-sink"])
             self.worker.request("PUT", f"/connectors/{paused}/pause")
-            self.sql(*workload.widen_column(), *workload.changes(80), *(workload.prune_tree() for _ in range(6)))
+            self.sql(*workload.widen_column(NARROW[1]), *workload.changes(80), *(workload.prune_tree() for _ in range(6)), workload.respell_keys())
             self.worker.request("PUT", f"/connectors/{paused}/resume")
             self.await_equal()
             if verifies:
                 self.verify()
 
     def verify(self) -> None:
-        # Records from before the column was widened have its old representation.
+        # Records from before a column was widened have its old representation.
         repaired = verification.verify(self.worker, f"{self.name}-source", "--repair")
-        must(all(it["columns"] == ["narrow"] for it in repaired["differences"]), str(repaired))
+        must(all(it["columns"] and set(it["columns"]) <= set(NARROW) for it in repaired["differences"]), str(repaired))
         self.await_equal()
-        for name in self.connectors:
+        # The source also captures `tree` and `respelled`, and this sink also writes `tree`.
+        for name, others in (f"{self.name}-source", 2), (f"{self.name}-sink", 1):
             report = verification.verify(self.worker, name)
             counts = report["destinations"].values()
-            must(len(counts) == len(self.workload.tables) + 1 and sum(it["equal"] for it in counts) == report["rows_read"], f"{name}: {report}")
+            must(len(counts) == len(self.workload.tables) + others and sum(it["equal"] for it in counts) == report["rows_read"], f"{name}: {report}")
 
 
 def main() -> int:

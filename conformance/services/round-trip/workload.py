@@ -7,6 +7,9 @@ from column_types import BIGINT, DATE, INTEGER, MYSQL, POSTGRESQL, TIMESTAMPS, C
 
 NUMBERS = tuple(map(str, range(12)))
 WORDS = texts("ann", "Ann", "ANN", "bob", "Bob", "eve", "Eve")
+SPELLINGS = [texts(word, word.title(), word.title().swapcase(), word.upper()) for word in ("ann", "bob", "eve")]
+# Columns of `existing`. The first is widened while all connectors run, and the second while one is paused.
+NARROW = ("narrow_running", "narrow_paused")
 
 
 @dataclass
@@ -27,7 +30,7 @@ class Workload:
         creatable = [kind for kind in self.types if kind.is_creatable]
         self.tables = [self.existing, self.table("words", WORDS, self.types),
                        self.table("created", NUMBERS, creatable), self.table("partitioned", NUMBERS, creatable)]
-        self.existing.columns["narrow"] = INTEGER if is_plain else DATE
+        self.existing.columns |= dict.fromkeys(NARROW, INTEGER if is_plain else DATE)
         # The parent of each row of `tree` but its root, 0.
         self.parents: dict[int, int] = {}
 
@@ -40,8 +43,9 @@ class Workload:
                           "CREATE SCHEMA origin", "CREATE SCHEMA copy"]
         else:
             statements = [f"DROP SCHEMA IF EXISTS {schema}; CREATE SCHEMA {schema} CHARSET utf8mb4" for schema in ("origin", "copy")]
+        word = "citext" if self.is_postgres else "varchar(9)"
         for table in self.tables:
-            key = "int" if table.keys == NUMBERS else "citext" if self.is_postgres else "varchar(9)"
+            key = "int" if table.keys == NUMBERS else word
             columns = ", ".join(f"{name} {kind.sql}" for name, kind in table.columns.items())
             # MySQL cannot partition a table with a geometry.
             options = "PARTITION BY HASH (id)" if table.name == "partitioned" and self.is_postgres else ""
@@ -51,13 +55,17 @@ class Workload:
             statements += [f"CREATE TABLE origin.p{n} PARTITION OF origin.partitioned FOR VALUES WITH (MODULUS 2, REMAINDER {n})" for n in range(2)]
         statements += [f"CREATE TABLE {schema}.tree (id int PRIMARY KEY, parent int, FOREIGN KEY (parent) REFERENCES {schema}.tree (id) ON DELETE CASCADE)"
                        for schema in ("origin", "copy")]
+        statements += [f"CREATE TABLE {schema}.respelled (id {word} PRIMARY KEY, version int)" for schema in ("origin", "copy")]
+        statements += [f"INSERT INTO origin.respelled VALUES ({keys[0]}, 0)" for keys in SPELLINGS]
         return [*statements, "INSERT INTO origin.tree VALUES (0, NULL)"]
 
     def value(self, kind: ColumnType) -> str:
         return "NULL" if self.numbers.random() < 0.15 else self.numbers.choice(kind.values)
 
     def insert(self, table: Table, key: str) -> str:
-        return f"INSERT INTO origin.{table.name} VALUES ({key}, {', '.join(map(self.value, table.columns.values()))})"
+        # This column is never NULL in a new row, so the first row after it is widened shows a truncation.
+        values = (self.numbers.choice(kind.values) if name == NARROW[0] else self.value(kind) for name, kind in table.columns.items())
+        return f"INSERT INTO origin.{table.name} VALUES ({key}, {', '.join(values)})"
 
     def markers(self) -> list[str]:
         """A new row in each table, so that a copy is equal only once the sink has written all earlier records."""
@@ -82,10 +90,15 @@ class Workload:
         kind = table.columns[name] = self.numbers.choice([kind for kind in self.types if kind.has_default])
         return f"ALTER TABLE origin.{table.name} ADD {name} {kind.sql}" + ("" if self.is_plain else f" DEFAULT {kind.values[0]}")
 
-    def widen_column(self) -> list[str]:
-        kind = self.existing.columns["narrow"] = BIGINT if self.is_plain else ColumnType("timestamp" if self.is_postgres else "datetime(6)", TIMESTAMPS)
-        clause = "ALTER narrow TYPE" if self.is_postgres else "MODIFY narrow"
+    def widen_column(self, name: str) -> list[str]:
+        kind = self.existing.columns[name] = BIGINT if self.is_plain else ColumnType("timestamp" if self.is_postgres else "datetime(6)", TIMESTAMPS)
+        clause = f"ALTER {name} TYPE" if self.is_postgres else f"MODIFY {name}"
         return [f"ALTER TABLE {schema}.existing {clause} {kind.sql}" for schema in ("copy", "origin")]
+
+    def respell_keys(self) -> str:
+        """One transaction that gives each row of `respelled` several keys that differ only in case."""
+        keys = [key for spellings in SPELLINGS for key in self.numbers.sample(spellings, len(spellings))]
+        return "; ".join(["BEGIN", *(f"UPDATE origin.respelled SET id = {key}, version = {next(self.serial)} WHERE id = {key}" for key in keys), "COMMIT"])
 
     def grow_tree(self) -> str:
         node = next(self.serial)
@@ -102,5 +115,7 @@ class Workload:
     def cells(self, schema: str) -> str:
         """Queries for each cell's place and the text of its value."""
         text = "to_jsonb({})" if self.is_postgres else "HEX(CONCAT({}))"
-        return "".join(f"SELECT '{table.name}.{name} {kind.sql.split('(')[0]}', id, {text.format(name)} FROM {schema}.{table.name};"
-                       for table in [*self.tables, Table("tree", (), {"parent": INTEGER})] for name, kind in table.columns.items())
+        # An upsert keeps the spelling of an existing key.
+        respelled = f"SELECT 'respelled.version int', lower(id), version FROM {schema}.respelled;"
+        return respelled + "".join(f"SELECT '{table.name}.{name} {kind.sql.split('(')[0]}', id, {text.format(name)} FROM {schema}.{table.name};"
+                                   for table in [*self.tables, Table("tree", (), {"parent": INTEGER})] for name, kind in table.columns.items())
