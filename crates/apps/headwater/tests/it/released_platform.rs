@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use headwater_testkit::wait_until;
 use rusqlite::{Connection, OpenFlags};
 
 use crate::living::Home;
@@ -62,6 +63,8 @@ impl Platform {
         producer.args(["--bootstrap-server", BROKER]).stdin(File::open(self.0.path("letters")).unwrap());
         assert!(producer.status().unwrap().success());
         self.run("redrive jobs-dlt --execute");
+        // The marker is written after the commit returns, and `consume` stops at the last stable offset.
+        wait_until("the marker is written", || self.run("consume jobs").lines().any(|job| job == "7"));
     }
 
     /// The rows that the JDBC sink has written.
