@@ -15,11 +15,13 @@ fn a_recreated_table_does_not_have_the_rows_of_the_dropped_one() {
     it.produce(["real", "test"].map(|key| record("a", 0, json!({"v": 1})).with_key(key)));
     it.run(&format!("{TABLE} CREATE TABLE t AS SELECT * FROM a;"));
     it.await_rows("SELECT COUNT(*) FROM t;", "[2]");
+    // ROWOFFSET reads the topic, whose marker can be written after the store has the rows.
+    it.await_rows("SELECT COUNT(ROWOFFSET) FROM t;", "[2]");
     let created = it.run("DROP TABLE t; CREATE TABLE t AS SELECT * FROM a WHERE k <> 'test';");
     it.await_rows("SELECT k FROM t;", r#"["real"]"#);
     assert!(created[1]["warnings"].to_string().contains("already has records"), "{created}");
     it.pause();
-    assert_eq!(it.rows("SELECT k FROM t;"), r#"["real"]"#);
+    it.await_rows("SELECT k FROM t;", r#"["real"]"#);
 }
 
 #[test]
