@@ -77,6 +77,7 @@ fn a_balance_names_a_dead_broker_and_can_be_cancelled() {
         balance.kill().unwrap();
         balance.wait().unwrap();
         user.until("cluster balance --execute", "The reassignments cannot finish: broker 4 is down.");
+        user.wait_for_metadata(9092..=9094);
         says(&user.ok(way_out), &["Cancelled"]);
         user.until(&format!("kafka-reassign-partitions {SERVER} --list"), "No partition reassignments");
         headwater_testkit::wait_until("the throttle is removed", || {
