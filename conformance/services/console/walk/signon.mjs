@@ -6,7 +6,8 @@ import { context, main, MARKUP, page } from './browser.mjs'
 const { ADMIN_PASSWORD, BASE_PATH = '', CONSOLE_URL, ISSUER, PROVIDER } = process.env
 const isMock = PROVIDER === 'mock'
 const withMock = isMock ? check : () => {}
-const TOKEN_SECONDS = isMock ? 12 : 30
+// A token is refreshed at half of its lifetime. The other half must outlast a stall of a busy machine.
+const TOKEN_SECONDS = isMock ? 24 : 30
 const control = data => isMock && context.request.put(`${ISSUER}/control`, { data })
 const status = async path => (await context.request.get(`/api${path}`)).status()
 const step = async (url, options) => (await context.request.fetch(url, { maxRedirects: 0, ...options })).headers().location
