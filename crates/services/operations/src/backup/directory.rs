@@ -4,12 +4,13 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
 use std::fs::{self, DirBuilder, File, Permissions};
-use std::io::{BufRead as _, BufReader, ErrorKind, Write as _};
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::thread::{self, JoinHandle};
 
 use headwater_client::Uuid;
+use headwater_records::crc32c;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use sha2::{Digest as _, Sha256};
@@ -24,7 +25,8 @@ const LOCK: &str = "backup.lock";
 /// Only the owner may read a backup, because it has every record regardless of ACLs.
 const PRIVATE: u32 = 0o700;
 const SYNCS_AT_ONCE: usize = 8;
-const READ_BYTES: usize = 256 * 1024;
+/// A file is verified in blocks of this size.
+const BLOCK_BYTES: usize = 256 * 1024;
 
 #[derive(Serialize, Deserialize)]
 struct Envelope {
@@ -191,28 +193,36 @@ pub(super) fn check_length(partition: &Path, file: &RecordFile) -> Result<()> {
 }
 
 /// The bytes of a file, if they are those that the manifest describes.
+///
+/// After [`check_file`], it compares them with the verified bytes by CRC-32C, which takes far less CPU time than SHA-256.
 pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8>> {
     check_length(partition, file)?;
     let path = file_path(partition, file);
     let bytes = fs::read(&path).map_err(Error::of_file(&path))?;
-    check_hash(&path, file, Sha256::new_with_prefix(&bytes)).map(|()| bytes)
+    let crcs = bytes.chunks(BLOCK_BYTES).map(crc32c);
+    let is_unchanged = file.verified_crcs.get().is_some_and(|verified| crcs.eq(verified.iter().copied()));
+    if !is_unchanged {
+        check_hash(&path, file, Sha256::new_with_prefix(&bytes))?;
+    }
+    Ok(bytes)
 }
 
-/// As [`read_checked`], without keeping the file in memory.
+/// Verifies the SHA-256 of a file without keeping the file in memory, and sets its `verified_crcs`.
 pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
     check_length(partition, file)?;
     let path = file_path(partition, file);
-    let mut reader = BufReader::with_capacity(READ_BYTES, File::open(&path).map_err(Error::of_file(&path))?);
+    let mut reader = File::open(&path).map_err(Error::of_file(&path))?;
+    let mut block = Vec::with_capacity(BLOCK_BYTES);
     let mut hash = Sha256::new();
-    loop {
-        let bytes = reader.fill_buf().map_err(Error::of_file(&path))?;
-        let length = bytes.len();
-        if length == 0 {
-            return check_hash(&path, file, hash);
-        }
-        hash.update(bytes);
-        reader.consume(length);
+    let mut crcs = Vec::new();
+    while (&mut reader).take(BLOCK_BYTES as u64).read_to_end(&mut block).map_err(Error::of_file(&path))? > 0 {
+        hash.update(block.as_slice());
+        crcs.push(crc32c(&block));
+        block.clear();
     }
+    check_hash(&path, file, hash)?;
+    file.verified_crcs.get_or_init(|| crcs);
+    Ok(())
 }
 
 fn check_hash(path: &Path, file: &RecordFile, hash: Sha256) -> Result<()> {
@@ -240,4 +250,35 @@ pub(super) fn hex(hash: Sha256) -> String {
         write!(text, "{byte:02x}").expect("a string takes all");
         text
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_testkit::TempDir;
+
+    use super::*;
+
+    #[test]
+    fn a_file_that_changes_after_its_verification_is_refused() {
+        let partition = TempDir::new("backup-file");
+        let bytes = vec![7_u8; 2 * BLOCK_BYTES + 1];
+        let sha256 = hex(Sha256::new_with_prefix(&bytes));
+        let file = RecordFile { bytes: bytes.len() as u64, sha256, ..RecordFile::default() };
+        let path = file_path(&partition, &file);
+        fs::write(&path, &bytes).expect("the directory is writable");
+        check_file(&partition, &file).expect("the file is intact");
+        assert_eq!(file.verified_crcs.get(), Some(&Vec::from_iter(bytes.chunks(BLOCK_BYTES).map(crc32c))));
+        assert!(read_checked(&partition, &file).is_ok_and(|read| read == bytes));
+
+        for position in [0, BLOCK_BYTES, 2 * BLOCK_BYTES] {
+            let mut changed = bytes.clone();
+            changed[position] ^= 1;
+            fs::write(&path, changed).expect("the directory is writable");
+            assert!(read_checked(&partition, &file).is_err(), "byte {position}");
+
+            let unverified = RecordFile { verified_crcs: Default::default(), ..file.clone() };
+            assert!(check_file(&partition, &unverified).is_err(), "byte {position}");
+            assert!(read_checked(&partition, &unverified).is_err(), "byte {position}");
+        }
+    }
 }

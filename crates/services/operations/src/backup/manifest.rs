@@ -1,6 +1,7 @@
 //! What a backup holds. This is backup format 2. Format 1 lacks the fields that have defaults.
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use headwater_client::Uuid;
 use headwater_client::admin::{
@@ -144,6 +145,9 @@ pub(crate) struct RecordFile {
     pub records: u64,
     pub bytes: u64,
     pub sha256: String,
+    /// The CRC-32C of each block of the file, set when this process has read bytes that match `sha256`.
+    #[serde(skip)]
+    pub verified_crcs: OnceLock<Vec<u32>>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
