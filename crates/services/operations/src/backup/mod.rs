@@ -16,6 +16,7 @@ mod cut;
 mod directory;
 mod exact;
 pub(crate) mod groups;
+mod hashed_file;
 pub(crate) mod manifest;
 mod plan;
 mod reconcile;

@@ -3,7 +3,6 @@
 //! Batches that are compressed or have a log append time are stored as they are, without their producer. The others are *packed*:
 //! merged into large zstd batches without a leader epoch.
 
-use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -14,9 +13,9 @@ use headwater_records::{
     BatchBuilder, BatchHeader, BatchOptions, BatchView, Codec, Compression, Record, RecordsError, Scratch,
     TimestampType, batches,
 };
-use sha2::{Digest as _, Sha256};
 
-use super::directory::{BackupDirectory, create_directories, damaged, file_path, hex, read_checked};
+use super::directory::{BackupDirectory, create_directories, damaged, file_path, read_checked};
+use super::hashed_file::{HashedFile, WRITE_BYTES};
 use super::manifest::RecordFile;
 use crate::error::{Error, Result};
 use crate::partition_log::invalid_batch;
@@ -28,7 +27,6 @@ const PACKING: Compression = Compression { codec: Codec::Zstd, level: Some(1) };
 const UNPACKED_BYTES: usize = 16 * 1024;
 /// A file ends at this size. A restore reads one whole, and an interrupted backup repeats at most one a partition.
 const FILE_BYTES: u64 = 32 * 1024 * 1024;
-const WRITE_BYTES: usize = 256 * 1024;
 
 /// Builds batches of records that keep their offsets.
 struct Batcher {
@@ -96,8 +94,7 @@ pub(super) struct RecordWriter {
 
 struct OpenFile {
     path: PathBuf,
-    file: BufWriter<File>,
-    hash: Sha256,
+    file: BufWriter<HashedFile>,
     entry: RecordFile,
 }
 
@@ -156,10 +153,11 @@ impl RecordWriter {
     pub(super) fn end_file(&mut self, backup: &BackupDirectory) -> Result<Option<RecordFile>> {
         let Some(mut open) = self.file.take() else { return Ok(None) };
         open.write(&self.packer.end())?;
-        let OpenFile { path, file, hash, entry } = open;
+        let OpenFile { path, file, entry } = open;
         let file = file.into_inner().map_err(|error| Error::File(path.clone(), error.into_error()))?;
+        let (file, sha256) = file.finish();
         backup.start_sync(path, file)?;
-        Ok(Some(RecordFile { sha256: hex(hash), ..entry }))
+        Ok(Some(RecordFile { sha256, ..entry }))
     }
 }
 
@@ -168,12 +166,11 @@ impl OpenFile {
     fn create(directory: &Path, entry: RecordFile) -> Result<Self> {
         create_directories(directory)?;
         let path = file_path(directory, &entry);
-        let file = File::create(&path).map_err(Error::of_file(&path))?;
-        Ok(Self { path, file: BufWriter::with_capacity(WRITE_BYTES, file), hash: Sha256::new(), entry })
+        let file = HashedFile::create(&path).map_err(Error::of_file(&path))?;
+        Ok(Self { path, file: BufWriter::with_capacity(WRITE_BYTES, file), entry })
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<()> {
-        self.hash.update(bytes);
         self.entry.bytes += bytes.len() as u64;
         self.file.write_all(bytes).map_err(Error::of_file(&self.path))
     }
