@@ -11,9 +11,9 @@ use std::thread::{self, JoinHandle};
 
 use headwater_client::Uuid;
 use headwater_records::crc32c;
+use ring::digest::{Context, SHA256};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use sha2::{Digest as _, Sha256};
 
 use super::manifest::{FORMAT, Manifest, RecordFile, Topic};
 use crate::error::{Error, Result};
@@ -107,8 +107,7 @@ impl BackupDirectory {
     pub(super) fn save_progress(&self, manifest: &Manifest) -> Result<()> {
         self.wait_for_syncs(0)?;
         let backup = serde_json::value::to_raw_value(manifest).expect("a manifest has only strings as keys");
-        let envelope =
-            Envelope { format: FORMAT, sha256: hex(Sha256::new_with_prefix(backup.get())), backup };
+        let envelope = Envelope { format: FORMAT, sha256: hex(hash_of(backup.get())), backup };
         let temporary = self.root.join("progress.tmp");
         let mut file = File::create(&temporary).map_err(Error::of_file(&temporary))?;
         let text = serde_json::to_vec(&envelope).expect("it is JSON already");
@@ -140,7 +139,7 @@ impl BackupDirectory {
                 "{path} has backup format {format}; this release reads formats 1 to {FORMAT}."
             )));
         }
-        if hex(Sha256::new_with_prefix(envelope.backup.get())) != envelope.sha256 {
+        if hex(hash_of(envelope.backup.get())) != envelope.sha256 {
             return Err(damaged(&path, "its checksum is wrong"));
         }
         let mut manifest: Manifest =
@@ -202,7 +201,7 @@ pub(super) fn read_checked(partition: &Path, file: &RecordFile) -> Result<Vec<u8
     let crcs = bytes.chunks(BLOCK_BYTES).map(crc32c);
     let is_unchanged = file.verified_crcs.get().is_some_and(|verified| crcs.eq(verified.iter().copied()));
     if !is_unchanged {
-        check_hash(&path, file, Sha256::new_with_prefix(&bytes))?;
+        check_hash(&path, file, hash_of(&bytes))?;
     }
     Ok(bytes)
 }
@@ -213,7 +212,7 @@ pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
     let path = file_path(partition, file);
     let mut reader = File::open(&path).map_err(Error::of_file(&path))?;
     let mut block = Vec::with_capacity(BLOCK_BYTES);
-    let mut hash = Sha256::new();
+    let mut hash = Context::new(&SHA256);
     let mut crcs = Vec::new();
     while (&mut reader).take(BLOCK_BYTES as u64).read_to_end(&mut block).map_err(Error::of_file(&path))? > 0 {
         hash.update(block.as_slice());
@@ -225,7 +224,7 @@ pub(super) fn check_file(partition: &Path, file: &RecordFile) -> Result<()> {
     Ok(())
 }
 
-fn check_hash(path: &Path, file: &RecordFile, hash: Sha256) -> Result<()> {
+fn check_hash(path: &Path, file: &RecordFile, hash: Context) -> Result<()> {
     if hex(hash) == file.sha256 { Ok(()) } else { Err(damaged(path, "its checksum is wrong")) }
 }
 
@@ -245,8 +244,14 @@ pub(super) fn damaged(path: &Path, why: impl std::fmt::Display) -> Error {
     Error::Refused(format!("{} is damaged: {why}.", path.display()))
 }
 
-pub(super) fn hex(hash: Sha256) -> String {
-    hash.finalize().iter().fold(String::new(), |mut text, byte| {
+pub(super) fn hash_of(bytes: impl AsRef<[u8]>) -> Context {
+    let mut hash = Context::new(&SHA256);
+    hash.update(bytes.as_ref());
+    hash
+}
+
+pub(super) fn hex(hash: Context) -> String {
+    hash.finish().as_ref().iter().fold(String::new(), |mut text, byte| {
         write!(text, "{byte:02x}").expect("a string takes all");
         text
     })
@@ -262,7 +267,7 @@ mod tests {
     fn a_file_that_changes_after_its_verification_is_refused() {
         let partition = TempDir::new("backup-file");
         let bytes = vec![7_u8; 2 * BLOCK_BYTES + 1];
-        let sha256 = hex(Sha256::new_with_prefix(&bytes));
+        let sha256 = hex(hash_of(&bytes));
         let file = RecordFile { bytes: bytes.len() as u64, sha256, ..RecordFile::default() };
         let path = file_path(&partition, &file);
         fs::write(&path, &bytes).expect("the directory is writable");

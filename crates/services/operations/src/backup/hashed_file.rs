@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::mpsc::{self, SyncSender};
 use std::thread::{self, JoinHandle};
 
-use sha2::{Digest as _, Sha256};
+use ring::digest::{Context, SHA256};
 
 use super::directory::hex;
 
@@ -27,9 +27,9 @@ impl HashedFile {
         let file = File::create(path)?;
         let (written, queue) = mpsc::sync_channel::<Vec<u8>>(QUEUED_WRITES);
         let hasher = thread::Builder::new().spawn(move || {
-            let mut hash = Sha256::new();
+            let mut hash = Context::new(&SHA256);
             for bytes in queue {
-                hash.update(bytes);
+                hash.update(&bytes);
             }
             hex(hash)
         })?;
@@ -61,6 +61,7 @@ mod tests {
     use headwater_testkit::TempDir;
 
     use super::*;
+    use crate::backup::directory::hash_of;
 
     #[test]
     fn the_hash_covers_a_write_that_is_larger_than_the_queue() {
@@ -69,7 +70,7 @@ mod tests {
         let bytes = Vec::from_iter((0..2 * QUEUED_WRITES * WRITE_BYTES + 1).map(|index| (index % 251) as u8));
         let mut file = HashedFile::create(&path).expect("the directory is writable");
         file.write_all(&bytes).expect("the file is writable");
-        assert_eq!(file.finish().1, hex(Sha256::new_with_prefix(&bytes)));
+        assert_eq!(file.finish().1, hex(hash_of(&bytes)));
         assert!(std::fs::read(path).is_ok_and(|read| read == bytes));
     }
 }
