@@ -106,8 +106,9 @@ fn d5_a_failed_read_takes_the_directory_offline() {
     let mut client = it.node.client();
     assert_eq!(produce(&mut client, in_b, "first"), 0);
     it.shim.fail(&[("read", EIO, 0, &format!("/b/t-{in_b}/"))]);
-    // A read from the page cache does not touch the disk.
-    assert_eq!(client.fetch("t", in_b, 0).error_code, 0);
+    // Linux's calls read the page cache without `pread`. The portable ones use it for every read, so they get the error at once.
+    let is_portable = std::env::var_os("HEADWATER_TEST_PORTABLE").is_some();
+    assert_eq!(client.fetch("t", in_b, 0).error_code, if is_portable { STORAGE_ERROR } else { 0 });
     let disk = RealDisk::open(&it.folder.path().join(format!("b/t-{in_b}"))).unwrap();
     let log = disk.open("00000000000000000000.log", OpenMode::Existing).unwrap();
     let log = log.as_any().downcast_ref::<RealFile>().unwrap();
