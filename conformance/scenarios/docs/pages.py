@@ -213,7 +213,7 @@ def run_page(page):
             folder = ROOT
         else:
             (tools / "headwater").symlink_to(BINARY)
-        kept = {name: value for name, value in os.environ.items() if not re.match("HEADWATER|KAFKA|XDG_|LOG_DIR", name)}
+        kept = {name: value for name, value in os.environ.items() if not re.match("HEADWATER|KAFKA(?!_CONNECT_URL)|XDG_|LOG_DIR", name)}
         environment = {**kept, "HOME": str(home), "TMPDIR": str(work), "PATH": f"{home}/.cargo/bin:{tools}:{kept['PATH']}", "HEADWATER_RUN_DIR": str(work / "run"), "LC_ALL": "C.UTF-8", "NO_COLOR": "1"}
         fenced = [block for block in blocks((ROOT / page).read_text()) if block[0]]
         if not any(STARTS_NODE.search(line) for words, lines in fenced if words[0] in ("sh", "console") for line in lines):
