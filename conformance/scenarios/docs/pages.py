@@ -160,7 +160,7 @@ class Terminal:
     def type(self, command, expected):
         """Runs a command; None, or what is wrong."""
         self.begin = len(self.pieces)
-        node = re.search(r"(headwater|--) (start|server|demo) ", command + " ") and not command.rstrip().endswith("&")
+        node = re.search(r"(headwater|--) (start|server|demo) ", command + " ") and not re.search(r"&\s*$|--background", command)
         negation = "! " if command.endswith("# fails") else ""
         self.shell.stdin.write(f"{negation}{{ {command}\n}} </dev/null\nprintf '\\n{MARK} %s\\n' $?\n".encode())
         self.shell.stdin.flush()
