@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use headwater_base::acl::{AclOperation, AclPermissionType, AclResourceType, PatternType};
 use headwater_base::config;
+use headwater_base::extensions::accepted_loss_end;
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::add_raft_voter_request::AddRaftVoterRequest;
 use headwater_protocol::messages::alter_client_quotas_request::AlterClientQuotasRequest;
@@ -208,7 +209,11 @@ impl Audited for DeleteRecordsRequest {
             self.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it)));
         partitions
             .map(|(topic, it)| {
-                change(partition(&topic.name, it.partition_index), format!("before offset {}", it.offset))
+                let detail = match accepted_loss_end(it.offset) {
+                    Some(end) => format!("the damaged range before offset {end}"),
+                    None => format!("before offset {}", it.offset),
+                };
+                change(partition(&topic.name, it.partition_index), detail)
             })
             .collect()
     }

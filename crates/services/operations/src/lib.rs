@@ -3,6 +3,7 @@
 //! - [`balance`] plans and carries out moves of replicas and leaders.
 //! - [`placement`] chooses the brokers for new replicas.
 //! - [`stop_check`] tells what the stop of one node would break.
+//! - [`loss`] gives up records that no replica has.
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`backup`] copies a running cluster to a directory, and restores it.
 //! - [`mirror`] copies another cluster with its offsets, and switches over.
@@ -19,6 +20,7 @@ pub mod doctor;
 mod error;
 pub mod exact;
 mod inventory;
+pub mod loss;
 pub mod mirror;
 mod partition_log;
 pub mod placement;

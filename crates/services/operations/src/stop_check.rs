@@ -7,7 +7,7 @@ use std::time::Duration;
 use headwater_client::{Admin, PartitionIndex, Runtime, TopicPartition};
 use headwater_health::unknown::{PROBE_TIMEOUT, Unknown, hidden_topics, probed_view};
 use headwater_health::words::{nodes, things};
-use headwater_health::{Placed, View};
+use headwater_health::{IntegrityReport, PartitionRange, Placed, View};
 
 use crate::error::{Error, Result};
 use crate::inventory::{TopicSettings, log_directories};
@@ -50,11 +50,13 @@ impl fmt::Display for Breakage {
     }
 }
 
-/// Whether a node can stop: it can if `breakages` and `unknown` are empty.
+/// Whether a node can stop: it can if `breakages`, `last_copies` and `unknown` are empty.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Verdict {
     pub breakages: Vec<Breakage>,
+    /// Ranges that the other in-sync replicas have yet to repair from this node.
+    pub last_copies: Vec<PartitionRange>,
     /// Missing information, because of which stopping the node may break more than is reported.
     pub unknown: Vec<Unknown>,
     /// The partitions whose only replica is on the node. Waiting does not help them.
@@ -84,17 +86,23 @@ impl Verdict {
             view.partitions.retain(|it| it.replicas != [node]);
         }
         let breakages = check_view(admin, &view, node).await?;
-        Ok(Self { breakages, unknown: Unknown::list(silent, hidden), unreplicated })
+        let mut responding = view.brokers();
+        responding.retain(|id| !silent.contains(id));
+        let last_copies = IntegrityReport::of(admin, &responding, &[]).await?.readable_only_on(&view, node);
+        Ok(Self { breakages, last_copies, unknown: Unknown::list(silent, hidden), unreplicated })
     }
 
     pub fn can_stop(&self) -> bool {
-        self.breakages.is_empty() && self.unknown.is_empty()
+        self.breakages.is_empty() && self.last_copies.is_empty() && self.unknown.is_empty()
     }
 
     /// A sentence for each reason against the stop.
     pub fn reasons(&self) -> Vec<String> {
         let unknown = self.unknown.iter().map(|it| format!("The effect of the stop is unknown: {it}."));
-        self.breakages.iter().map(Breakage::to_string).chain(unknown).collect()
+        let last_copy = self.last_copies.first().map(|range| {
+            format!("The other in-sync replicas are damaged, and need this node to repair {range}.")
+        });
+        self.breakages.iter().map(Breakage::to_string).chain(last_copy).chain(unknown).collect()
     }
 }
 

@@ -7,8 +7,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use headwater_runtime::Tick;
 
-/// The state filter with which a ListTransactions request pauses commits for `duration_filter` milliseconds.
-pub(crate) const STATE_FILTER: &str = "HeadwaterPauseCommits";
 const MAX_PAUSE_MS: i64 = 2_000;
 
 #[derive(Default)]

@@ -1,10 +1,11 @@
 //! A cluster's health as a client sees it, for `headwater status`, `headwater cluster` and the console: its nodes and partitions
 //! ([`View`]), what such a view lacks ([`unknown`]), why a partition has no leader, when a log directory needs attention,
-//! and the text of a node's metrics.
+//! which replicas are damaged, and the text of a node's metrics.
 //!
 //! **It does not know** how its findings are shown, or how the metrics are fetched.
 
 mod directory;
+mod integrity;
 mod leaderless;
 mod samples;
 pub mod unknown;
@@ -12,6 +13,7 @@ mod view;
 pub mod words;
 
 pub use directory::Directory;
+pub use integrity::{IntegrityReport, PartitionRange};
 pub use leaderless::LeaderlessCause;
 pub use samples::Samples;
 pub use view::{Member, Placed, View, address};

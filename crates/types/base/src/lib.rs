@@ -12,6 +12,7 @@ pub mod acl;
 pub mod backoff;
 pub mod config;
 pub mod error_code;
+pub mod extensions;
 pub mod ids;
 pub mod planted;
 pub mod properties;

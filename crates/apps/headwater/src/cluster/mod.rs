@@ -3,6 +3,7 @@
 //! All operations act as a client, with Kafka's admin requests. Each step reads the cluster's state and does only what is missing, so
 //! an interrupted command can be run again.
 
+pub mod accept_loss;
 pub mod balance;
 pub mod can_stop;
 mod defaults;

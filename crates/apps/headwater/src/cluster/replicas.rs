@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use headwater_client::admin::{ElectionType, TransactionFilter};
 use headwater_client::{ErrorCode, TopicPartition};
+use headwater_operations::loss::check_copyable;
 use headwater_operations::placement::plan;
 
 use super::session::Session;
@@ -72,7 +73,12 @@ async fn reassign(
             partition.replicas.clone_from(&ongoing.replicas);
             partition.replicas.retain(|id| !ongoing.removing_replicas.contains(id));
         }
-        for moves in plan(&view, leaving, &wanted).chunks(AT_ONCE) {
+        let planned = plan(&view, leaving, &wanted);
+        if !planned.is_empty() {
+            let names: BTreeSet<_> = planned.iter().map(|(name, _)| name).collect();
+            check_copyable(admin, &|name| names.contains(name)).await?;
+        }
+        for moves in planned.chunks(AT_ONCE) {
             let moves = moves.iter().map(|(name, replicas)| (name.clone(), Some(replicas.clone())));
             for (partition, outcome) in admin.alter_partition_reassignments(moves.collect(), true).await? {
                 match outcome {
@@ -107,6 +113,9 @@ async fn wait_for(session: &Session, awaited: &BTreeSet<TopicPartition>) -> Resu
         let Some((example, _)) = left.first() else { return Ok(()) };
         if session.runtime.now().since(told) >= PROGRESS {
             told = session.runtime.now();
+            // A copy can be the first read of a corrupt range.
+            let names: BTreeSet<_> = left.iter().map(|(name, _)| name).collect();
+            check_copyable(&session.admin, &|name| names.contains(name)).await?;
             let mut down = session.view().await?.those(|it| !it.is_up);
             down.retain(|id| left.iter().any(|(_, it)| it.adding_replicas.contains(id)));
             let cause = if down.is_empty() {

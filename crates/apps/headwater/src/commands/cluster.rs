@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use headwater_operations::balance::{DEFAULT_THROTTLE, Plan};
 
-use crate::cluster::{Session, balance, can_stop, grow, remove};
+use crate::cluster::{Session, accept_loss, balance, can_stop, grow, remove};
 use crate::commands::recover::{self, RecoverArguments};
 use crate::commands::status::{self, StatusArguments};
 use crate::failure::Failure;
@@ -78,6 +78,17 @@ pub enum ClusterCommand {
         #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
         format: OutputFormat,
     },
+    /// Show the records of a topic that are missing or corrupt on every replica, and continue without them.
+    AcceptLoss {
+        /// The topic.
+        topic: String,
+        /// Give the records up, so that their partitions can be read, compacted and moved again.
+        #[arg(long)]
+        execute: bool,
+        /// The output format.
+        #[arg(long, value_enum, default_value_t = OutputFormat::Text)]
+        format: OutputFormat,
+    },
     /// On a stopped node: show a plan that rebuilds a lost quorum from its metadata log, and what may be lost.
     Recover(RecoverArguments),
     /// Show the cluster and its nodes, as `headwater status` does.
@@ -114,6 +125,9 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
                 let services = can_stop::ServicesCheck { sources, is_required: services };
                 can_stop::run(&runtime, &given, node, wait, allow_unreplicated, &services, format).await
             })
+        }
+        ClusterCommand::AcceptLoss { ref topic, execute, format } => {
+            change(&arguments.server, async |session| accept_loss::run(session, topic, execute, format).await)
         }
         ClusterCommand::Recover(ref arguments) => recover::run(arguments),
         ClusterCommand::Status { format } => status::run(&StatusArguments::of(&arguments.server, format)),

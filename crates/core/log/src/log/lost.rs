@@ -1,12 +1,16 @@
-//! How the only replica of a partition continues without records that it has lost.
+//! How a partition continues without records that no replica has.
 
-use headwater_base::{LeaderEpoch, Offset};
+use std::ops::Range;
+
+use headwater_base::{LeaderEpoch, Offset, ProducerId};
 use headwater_records::control::TransactionMarker;
 use headwater_records::{BatchBuilder, BatchHeader, BatchOptions, empty_batch};
 
 use super::{AppendError, Log, OpenContext};
+use crate::damage::Damage;
 use crate::error::LogError;
 use crate::manifest::{Entry, Size};
+use crate::producer::entry::ProducerEntry;
 
 impl Log {
     /// Records the offsets from the log end up to `end` as missing, so that they are not assigned again.
@@ -57,15 +61,7 @@ impl Log {
             if aborted.last_offset == missing.start
                 && let Some(producer) = producers.get(aborted.producer_id)
             {
-                let marker =
-                    TransactionMarker { commit: false, coordinator_epoch: producer.coordinator_epoch };
-                let epoch = self.epoch_for_offset(missing.start).unwrap_or(LeaderEpoch::NONE);
-                markers.extend(marker.batch(
-                    missing.start,
-                    epoch,
-                    (aborted.producer_id, producer.epoch),
-                    now_ms,
-                ));
+                markers.extend(self.abort_marker(missing.start, aborted.producer_id, producer, now_ms));
                 missing.start = aborted.last_offset + 1;
             }
         }
@@ -76,19 +72,66 @@ impl Log {
         segment.set_missing(missing)
     }
 
+    fn abort_marker(&self, offset: Offset, id: ProducerId, producer: &ProducerEntry, now_ms: i64) -> Vec<u8> {
+        let marker = TransactionMarker { commit: false, coordinator_epoch: producer.coordinator_epoch };
+        let epoch = self.epoch_for_offset(offset).unwrap_or(LeaderEpoch::NONE);
+        marker.batch(offset, epoch, (id, producer.epoch), now_ms)
+    }
+
+    /// The batches that take the place of the damaged offsets before `end` when an operator accepts their loss: an abort marker for
+    /// each transaction whose marker may be lost, then an empty batch. The leader writes them as a [repair](super::Repair::run), and
+    /// the followers repair their logs with them.
+    ///
+    /// Returns `None` if those transactions cannot be aborted: the range has too few offsets, or it is corrupt instead of missing,
+    /// so that their markers may follow in the segment.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn batches_for_loss(&self, damage: &Damage, end: Offset) -> Result<Option<Vec<u8>>, LogError> {
+        let index = self.segment_for(damage.offsets.start);
+        let before = self.load_producers(damage.offsets.start, i64::MIN)?;
+        let after = match self.segments.get(index + 1) {
+            Some(next) => self.snapshot_at(next.base())?.unwrap_or_default(),
+            None => self.producers.clone(),
+        };
+        let mut offset = damage.offsets.start.max(self.log_start_offset);
+        let mut batches = Vec::new();
+        for (_, id) in
+            before.open_transactions().filter(|it| after.open_transactions().all(|open| open != *it))
+        {
+            let Some(producer) = before.get(id).filter(|_| damage.is_missing() && offset < end) else {
+                return Ok(None);
+            };
+            // The current time would misdirect searches by timestamp.
+            batches.extend(self.abort_marker(offset, id, producer, producer.last_timestamp));
+            offset = offset + 1;
+        }
+        if offset < end {
+            let epoch = self.epoch_for_offset(offset).unwrap_or(LeaderEpoch::NONE);
+            // Without a timestamp, retention would count the age of the segment from now.
+            batches.extend(empty_batch_for(offset..end, epoch, 0));
+        }
+        Ok(Some(batches))
+    }
+
     /// A consumer's position passes a gap only when it reads a later batch. Without one, it would never reach the log end.
     fn append_empty_batch(&mut self, now_ms: i64) -> Result<(), LogError> {
-        let mut builder = BatchBuilder::new(BatchOptions {
-            base_offset: self.log_end_offset,
-            leader_epoch: self.latest_epoch().unwrap_or(LeaderEpoch(0)),
-            ..BatchOptions::default()
-        });
-        builder.append(now_ms, None, None, &[]);
-        let header = BatchHeader::parse(&builder.build()).expect("the batch was just built");
-        match self.append_as_follower(&empty_batch(&header), now_ms) {
+        let offsets = self.log_end_offset..self.log_end_offset + 1;
+        let batch = empty_batch_for(offsets, self.latest_epoch().unwrap_or(LeaderEpoch(0)), now_ms);
+        match self.append_as_follower(&batch, now_ms) {
             Ok(_) => Ok(()),
             Err(AppendError::Log(error)) => Err(error),
             Err(error) => unreachable!("an empty batch at the log end was rejected: {error}"),
         }
     }
+}
+
+/// A batch without records that covers offsets of one segment.
+fn empty_batch_for(offsets: Range<Offset>, leader_epoch: LeaderEpoch, max_timestamp: i64) -> Vec<u8> {
+    let options = BatchOptions { base_offset: offsets.start, leader_epoch, ..BatchOptions::default() };
+    let mut builder = BatchBuilder::new(options);
+    builder.append(0, None, None, &[]);
+    let header = BatchHeader::parse(&builder.build()).expect("the batch was just built");
+    let last_offset_delta = i32::try_from(offsets.end - offsets.start - 1).unwrap_or(i32::MAX);
+    empty_batch(&BatchHeader { last_offset_delta, max_timestamp, ..header })
 }

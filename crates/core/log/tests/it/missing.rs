@@ -252,3 +252,43 @@ fn the_only_replica_does_not_reuse_lost_offsets() {
     log.accept_losses(NOW).unwrap();
     assert_eq!((read_committed(&log).1, log.log_end_offset()), (offsets.end + 1, offsets.end + 1));
 }
+
+fn accept_loss(log: &mut Log, end: Offset) {
+    let repair = log.plan_repair(end + -1).unwrap();
+    let batches = log.batches_for_loss(repair.damage(), end).unwrap().unwrap();
+    let repaired = repair.run(&batches, &mut |change| change(log)).unwrap();
+    assert!(!matches!(repaired, Repaired::Not(_)), "{repaired:?}");
+}
+
+#[test]
+fn an_accepted_loss_reaches_the_followers_and_commits_no_aborted_transaction() {
+    for (is_clean, index) in [(true, 0), (true, 1), (false, 1)] {
+        for keep in (0..1_200).step_by(100) {
+            let (disk, healthy, context) = stopped(is_clean);
+            let (committed, end) = read_committed(&healthy);
+            let offsets = offsets_of(&healthy, index);
+            lose(&disk, offsets.start, Some(keep));
+            let (mut follower, _) = open(&disk.fork(), config(), context);
+            let (mut leader, _) = open(&disk, config(), context);
+            accept_loss(&mut leader, offsets.end);
+            repair(&mut follower, &leader).unwrap();
+            assert_same(&follower, &leader);
+
+            let (delivered, position) = read_committed(&leader);
+            assert_eq!(position, end);
+            assert!(delivered.iter().all(|offset| committed.contains(offset)), "{is_clean} {keep}");
+            assert!(committed.iter().filter(|it| **it >= offsets.end).all(|it| delivered.contains(it)));
+            assert!(leader.plan_time_search().offset_for_timestamp(0).unwrap().is_some());
+
+            // A new replica derives its transaction indexes from the batches alone.
+            let mut added = create(&MemDisk::new(), config());
+            for batch in batches(&read_all(&leader)) {
+                added.append_as_follower(batch.unwrap().bytes(), NOW).unwrap();
+            }
+            assert_eq!(read_committed(&added), (delivered.clone(), end));
+            disk.power_loss(keep);
+            let (reopened, _) = open(&disk, config(), OpenContext::unclean(Offset(0), true, NOW));
+            assert_eq!((reopened.damage(), read_committed(&reopened).0), (Vec::new(), delivered));
+        }
+    }
+}

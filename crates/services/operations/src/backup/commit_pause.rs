@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use headwater_base::extensions::PAUSE_COMMITS_FILTER;
 use headwater_client::messages::list_transactions_request::ListTransactionsRequest;
 use headwater_client::{Admin, Runtime, Target};
 
-/// The transaction state filter that asks a broker to pause commits. Apache Kafka reports it as an unknown filter.
-const STATE_FILTER: &str = "HeadwaterPauseCommits";
 /// Brokers end a pause by themselves after this time.
 const PAUSE_MS: u64 = 2_000;
 /// Producers run at least this long before each pause.
@@ -40,7 +39,7 @@ impl<'a> CommitPause<'a> {
     /// Failures are ignored, because the proof of a cut does not depend on the pause.
     async fn send(&mut self, duration_ms: u64) {
         let request = ListTransactionsRequest {
-            state_filters: vec![STATE_FILTER.to_owned()],
+            state_filters: vec![PAUSE_COMMITS_FILTER.to_owned()],
             duration_filter: duration_ms.cast_signed(),
             ..ListTransactionsRequest::default()
         };

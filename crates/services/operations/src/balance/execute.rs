@@ -3,7 +3,7 @@
 //! All state is in the cluster. Moves that have begun go on, throttled, if the command is interrupted; the next run waits for them,
 //! plans what is left, and removes the throttles.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ElectionType, ResourceType};
@@ -16,6 +16,7 @@ use super::{DirectoryMove, Plan, Reassignment, stall};
 use crate::Observer;
 use crate::error::{Error, Result};
 use crate::inventory::{Inventory, TopicSettings, topic_names};
+use crate::loss::check_copyable;
 
 /// Bytes a second that each broker sends, receives or copies for the moves.
 pub const DEFAULT_THROTTLE: u64 = 50 * 1024 * 1024;
@@ -75,6 +76,9 @@ pub async fn execute_with(
     let brokers = inventory.view.brokers();
     show(&plan, mover.observer);
     if plan.copies().0 > 0 {
+        let copied = plan.reassignments.iter().filter(|it| it.added().next().is_some());
+        let copied: BTreeSet<_> = copied.map(|it| &it.partition).collect();
+        check_copyable(admin, &|name| copied.contains(name)).await?;
         mover.set_rates(&brokers, Some(throttle)).await?;
     }
     let total = plan.reassignments.len() as u64;
@@ -172,7 +176,11 @@ impl Mover<'_> {
                 let (inventory, _) = Inventory::survey(self.admin).await?;
                 checked_at = self.runtime.now();
                 match (stall::cause(&inventory, &moves), stalled_since) {
-                    (None, _) => stalled_since = None,
+                    (None, _) => {
+                        stalled_since = None;
+                        // A copy can be the first read of a corrupt range.
+                        check_copyable(self.admin, &|name| moves.iter().any(|(it, _)| it == name)).await?;
+                    }
                     (Some(cause), None) => {
                         self.observer.say(&format!("The reassignments are blocked: {cause}."));
                         stalled_since = Some(checked_at);

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use headwater_client::TopicPartition;
 use headwater_client::admin::AclBinding;
-use headwater_health::Placed;
 use headwater_health::unknown::Unknown;
+use headwater_health::{IntegrityReport, Placed};
 
 use crate::inventory::{Inventory, TopicSettings};
 
@@ -18,6 +18,7 @@ pub struct Facts {
     pub(super) interval_ms: i64,
     pub(super) inventory: Inventory,
     pub(super) unknown: Vec<Unknown>,
+    pub(super) integrity: IntegrityReport,
     pub(super) settings: BTreeMap<String, TopicSettings>,
     /// The logs of the partitions that have a leader.
     pub(super) logs: BTreeMap<TopicPartition, Log>,

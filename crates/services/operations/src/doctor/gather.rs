@@ -10,6 +10,7 @@ use headwater_client::admin::{
 use headwater_client::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_client::shared::ConsumerGroupDescription;
 use headwater_client::{Admin, ErrorCode, Target, TopicPartition};
+use headwater_health::IntegrityReport;
 use headwater_health::unknown::{Unknown, silent_brokers};
 use headwater_protocol::Records;
 
@@ -83,6 +84,12 @@ impl Examination {
             share_groups: reader.share_groups(&first, &second).await,
             transactions: reader.transactions(&second.ends).await?,
             access: access(admin, &inventory).await?,
+            integrity: IntegrityReport::of(
+                admin,
+                &Vec::from_iter(inventory.directories.keys().copied()),
+                &[],
+            )
+            .await?,
             inventory,
             unknown,
             settings,

@@ -7,6 +7,7 @@ mod clients;
 mod durability;
 mod facts;
 mod gather;
+mod integrity;
 mod queues;
 #[cfg(test)]
 mod tests;
@@ -33,10 +34,13 @@ pub struct Finding {
 }
 
 /// The diagnostic rules, the most urgent first.
-const RULES: [fn(&Facts) -> Vec<Finding>; 19] = [
+const RULES: [fn(&Facts) -> Vec<Finding>; 22] = [
     durability::unknown,
     durability::nodes_down,
     durability::leaderless_partitions,
+    integrity::unreadable_records,
+    integrity::truncated_records,
+    integrity::damaged_replicas,
     queues::refused_dead_letters,
     queues::stalled_share_groups,
     durability::expiring_certificates,

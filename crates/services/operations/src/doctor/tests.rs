@@ -89,6 +89,13 @@ fn a_healthy_cluster_has_no_finding() {
 #[test]
 fn durability() {
     found("nodes-down", |facts| facts.inventory.view.mark_down(2));
+    found("damaged-replicas", |facts| {
+        facts.integrity.damaged = [(partition("t", 0), vec![(1, 5..9), (2, 5..9)])].into();
+    });
+    found("unreadable-records", |facts| {
+        facts.integrity.damaged = [(partition("t", 0), vec![(1, 5..9), (2, 5..9), (3, 0..7)])].into();
+    });
+    found("truncated-records", |facts| facts.integrity.truncated.push((partition("t", 0), 2, 512)));
     found("leaderless-partitions", |facts| facts.inventory.view.partitions[0].leader = -1);
     found("certificate-expiry", |facts| facts.certificates[0].until_ms = 1_010 * DAY_MS);
     found("replication-factor", |facts| facts.inventory.view.partitions[0].replicas = vec![1, 2]);

@@ -7,6 +7,9 @@
 //!
 //! Followers learn the new log start offset in their next fetch and confirm it in the one after. The response waits for all followers
 //! on live brokers, up to the request timeout.
+//!
+//! Extension: an offset from `accept_loss_offset` deletes only a damaged range, also in a compacted or internal topic. The response does
+//! not wait for the followers.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -14,6 +17,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
+use headwater_base::extensions::accepted_loss_end;
 use headwater_base::{AclOperation, LeaderEpoch, Offset};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::delete_records_request::DeleteRecordsRequest;
@@ -74,6 +78,11 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 outcomes.insert((topic, index), ErrorCode::TopicAuthorizationFailed.into());
                 continue;
             }
+            if let Some(end) = accepted_loss_end(offset.0) {
+                let outcome = accept_loss(&broker, &topic, index, end).await;
+                outcomes.insert((topic, index), outcome.unwrap_or_else(Outcome::from));
+                continue;
+            }
             match delete(&broker, &topic, index, offset) {
                 Ok(deletion) => deletions.push(deletion),
                 Err(error) => drop(outcomes.insert((topic, index), error.into())),
@@ -98,6 +107,13 @@ fn delete(broker: &Broker, topic: &str, index: i32, offset: Offset) -> Result<De
     let partition = partition?;
     let start = partition.delete_records(offset)?;
     Ok(Deletion { partition, start })
+}
+
+async fn accept_loss(broker: &Broker, topic: &str, index: i32, end: Offset) -> Result<Outcome, ErrorCode> {
+    let partition = broker.partition(topic, index)?;
+    let (low_watermark, _) = partition.extent();
+    partition.directory().background.run(move || partition.accept_loss(end)).await?;
+    Ok(Outcome { low_watermark, error: ErrorCode::None })
 }
 
 impl Deletion {

@@ -3,12 +3,15 @@
 //! v2 flexible · v3 top-level error · v4 total and usable bytes (KIP-827) · v5 cordoned directories (KIP-1066).
 //!
 //! The sizes of idle logs are read from disk, so the work runs on the directories' background threads.
+//!
+//! Extension: a reserved topic name requests the broker's integrity report instead (`integrity_report.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
+use headwater_base::extensions::integrity_report::TOPIC as REPORT_TOPIC;
 use headwater_base::{AclOperation, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::describe_log_dirs_request::{
@@ -21,7 +24,7 @@ use headwater_storage::log_directory::LogDirectory;
 use headwater_storage::moves::Move;
 use headwater_storage::partition::Partition;
 
-use super::{ApiHandler, Close, Reply, Request, Row};
+use super::{ApiHandler, Close, Reply, Request, Row, integrity_report};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 
@@ -33,6 +36,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         let error_code = ErrorCode::ClusterAuthorizationFailed.code();
         let answer = DescribeLogDirsResponse { error_code, ..DescribeLogDirsResponse::default() };
         return Ok(request.answerer.now(&answer));
+    }
+    if message.topics.iter().flatten().any(|it| it.topic == REPORT_TOPIC) {
+        let results = integrity_report::sections(request.broker, &partitions(request.broker, message.topics));
+        return Ok(request.answerer.now(&DescribeLogDirsResponse { results, ..Default::default() }));
     }
     let broker = Arc::clone(request.broker);
     Ok(request.answerer.later(async move {

@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
+use headwater_base::extensions::PAUSE_COMMITS_FILTER;
 use headwater_base::{AclOperation, ProducerId, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::list_transactions_request::ListTransactionsRequest;
@@ -17,7 +18,6 @@ use headwater_protocol::messages::list_transactions_response::{
 use headwater_transaction::{ListTransactions, ListedTransaction, TransactionState};
 
 use super::{ApiHandler, Close, Reply, Request, Row};
-use crate::commit_pause;
 
 pub const ROW: Row = Row { key: ApiKey::ListTransactions, decides: ApiHandler::Broker(handle) };
 
@@ -25,7 +25,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let message: ListTransactionsRequest = request.decode(body)?;
     let refused =
         |error: ErrorCode| ListTransactionsResponse { error_code: error.code(), ..Default::default() };
-    if message.state_filters == [commit_pause::STATE_FILTER] {
+    if message.state_filters == [PAUSE_COMMITS_FILTER] {
         if !request.allows(AclOperation::Alter, Resource::Cluster) {
             return Ok(request.answerer.now(&refused(ErrorCode::ClusterAuthorizationFailed)));
         }

@@ -60,6 +60,7 @@ mod forwarding;
 mod heartbeat;
 mod incremental_alter_configs;
 mod init_producer_id;
+mod integrity_report;
 mod join_group;
 mod leave_group;
 mod list_config_resources;

@@ -34,6 +34,8 @@ use super::{
 const RETRY_MS: i64 = 1_000;
 /// The retry delay for an effect's outcome that could not be written.
 const OUTCOME_RETRY: Duration = Duration::from_millis(100);
+/// How often a coordinator that failed to load checks whether its partition is still damaged.
+const DAMAGE_POLL: Duration = Duration::from_secs(1);
 
 /// A batch of independent records ends at this size: a quarter of the default of `max.message.bytes`.
 const BATCH_BYTES: usize = 256 * 1024;
@@ -76,6 +78,39 @@ struct Driver<S: CoordinatorService> {
     lines: LineLimit,
 }
 
+/// Loads the partition. If damage prevents that, it tries again after an operator has accepted the loss.
+async fn load<S: CoordinatorService>(
+    runtime: &Runtime,
+    start: &Start<S>,
+    messages: &mut mpsc::Receiver<Message<S::Machine>>,
+) -> Option<S::Machine> {
+    let Start { service, partition, status, relocations, .. } = start;
+    loop {
+        let loading = Loading { runtime, service: &**service, partition, status, messages };
+        let error = match relocations.load(loading).await {
+            Ok(machine) => return Some(machine),
+            Err(error) => error,
+        };
+        status.set_failed();
+        let LoadError::Failed(error) = error else {
+            tracing::debug!(partition = %partition.name, "not led any more before it was loaded");
+            return None;
+        };
+        tracing::error!(partition = %partition.name, error, "cannot load {}", S::CONTENT);
+        let damage = partition.damage();
+        if damage.is_empty() {
+            return None;
+        }
+        while partition.damage() == damage {
+            // A dropped message fails with NOT_COORDINATOR. The queue closes when the leadership ends.
+            if let Ok(message) = runtime.timeout(DAMAGE_POLL, messages.recv()).await {
+                drop(message?);
+                status.queued.fetch_sub(1, Ordering::Relaxed);
+            }
+        }
+    }
+}
+
 /// Loads the partition, then serves requests until the queue closes or the leadership is lost.
 pub(super) async fn run<S: CoordinatorService>(
     runtime: Runtime,
@@ -84,24 +119,7 @@ pub(super) async fn run<S: CoordinatorService>(
 ) {
     let (partition, status) = (Arc::clone(&start.partition), Arc::clone(&start.status));
     let began = runtime.now();
-    let loading = Loading {
-        runtime: &runtime,
-        service: &*start.service,
-        partition: &partition,
-        status: &status,
-        messages: &mut messages,
-    };
-    let machine = match start.relocations.load(loading).await {
-        Ok(machine) => machine,
-        Err(LoadError::Resigned) => {
-            status.set_failed();
-            return tracing::debug!(partition = %partition.name, "not led any more before it was loaded");
-        }
-        Err(LoadError::Failed(error)) => {
-            status.set_failed();
-            return tracing::error!(partition = %partition.name, error, "cannot load {}", S::CONTENT);
-        }
-    };
+    let Some(machine) = load(&runtime, &start, &mut messages).await else { return };
     let took = runtime.now().since(began);
     status.load_ms.store(took.as_millis() as u64, Ordering::Relaxed);
     start.service.loaded(&partition, &machine, took);

@@ -67,6 +67,7 @@ impl Status {
     /// Marks the partition as loaded.
     pub(super) fn set_loaded(&self) {
         self.loaded.store(true, Ordering::Release);
+        self.failed.store(false, Ordering::Release);
         self.settled.notify_waiters();
     }
 

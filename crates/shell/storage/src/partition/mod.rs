@@ -18,6 +18,7 @@ mod handover;
 mod integrity;
 mod leader;
 mod lifecycle;
+mod loss;
 mod moving;
 mod read;
 mod refetch;

@@ -381,7 +381,7 @@ impl Partition {
         Ok(look(state.log.producers()))
     }
 
-    fn read_failed(&self, error: &ReadError) -> ErrorCode {
+    pub(super) fn read_failed(&self, error: &ReadError) -> ErrorCode {
         match error {
             ReadError::OffsetOutOfRange { .. } => ErrorCode::OffsetOutOfRange,
             // The damage was already logged when it was found.

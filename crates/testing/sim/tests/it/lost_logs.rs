@@ -15,14 +15,14 @@ use headwater_sim::server::{Phase, Roles, Server, Shape};
 
 use crate::three::{TOPIC, Three, start};
 
-const RECORDS: i64 = 20;
+pub const RECORDS: i64 = 20;
 const LEVELS: [i16; 2] = [0, 1];
 /// Longer than a session, and than the interval of the periodic elections.
 const LONG: Duration = Duration::from_secs(12);
 const MODE: &str = "headwater.acks.all";
 
-struct Cluster {
-    three: Three,
+pub struct Cluster {
+    pub three: Three,
     roles: Roles,
 }
 
@@ -68,7 +68,7 @@ impl Cluster {
     }
 
     /// Writes [`RECORDS`] with acks=all. Returns how long that took.
-    fn write(&self, topic: &'static str) -> Duration {
+    pub fn write(&self, topic: &'static str) -> Duration {
         let (runtime, config, began) =
             (self.three.clients.clone(), self.three.client(), self.three.sim.elapsed());
         self.three.sim.run_until(async move {
@@ -80,7 +80,7 @@ impl Cluster {
         self.three.sim.elapsed() - began
     }
 
-    fn administer(&self, task: impl AsyncFnOnce(&Admin) + 'static) {
+    pub fn administer(&self, task: impl AsyncFnOnce(&Admin) + 'static) {
         let (runtime, config) = (self.three.clients.clone(), self.three.client());
         self.three.sim.run_until(async move {
             let admin = Admin::from_properties(&runtime, &config).unwrap();
@@ -107,33 +107,33 @@ impl Cluster {
         });
     }
 
-    fn node(&self, id: i32) -> &Server {
+    pub fn node(&self, id: i32) -> &Server {
         &self.three.nodes[id as usize - 1]
     }
 
-    fn start(&self, ids: &[i32]) {
+    pub fn start(&self, ids: &[i32]) {
         ids.iter().for_each(|id| start(self.node(*id)));
         self.three.until(|_| ids.iter().all(|id| self.node(*id).phase() == Phase::Serving));
     }
 
     /// Stops the nodes one after the other. Node 3 is the last member of the ISR then.
-    fn stop_in_order(&self) {
+    pub fn stop_in_order(&self) {
         (1..=3).for_each(|id| self.stop(id));
     }
 
-    fn stop(&self, id: i32) {
+    pub fn stop(&self, id: i32) {
         let node = self.node(id);
         node.stop();
         self.three.until(|_| node.phase() == Phase::Stopped);
         node.kill();
     }
 
-    fn replica(&self, id: i32, topic: &str) -> Arc<headwater_storage::partition::Partition> {
+    pub fn replica(&self, id: i32, topic: &str) -> Arc<headwater_storage::partition::Partition> {
         let name = TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(0) };
         self.node(id).broker().unwrap().partitions.partition(&name).unwrap()
     }
 
-    fn segments(&self, id: i32, topic: &str) -> Vec<String> {
+    pub fn segments(&self, id: i32, topic: &str) -> Vec<String> {
         let files = self.node(id).disks()[0].list(&format!("{topic}-0")).unwrap();
         files
             .iter()
@@ -142,12 +142,12 @@ impl Cluster {
             .collect()
     }
 
-    fn delete_segment(&self, id: i32, topic: &str, index: usize) {
+    pub fn delete_segment(&self, id: i32, topic: &str, index: usize) {
         self.node(id).disks()[0].remove_file(&self.segments(id, topic)[index]).unwrap();
     }
 
     /// The number of records in a replica's files.
-    fn stored_records(&self, id: i32, topic: &str) -> i64 {
+    pub fn stored_records(&self, id: i32, topic: &str) -> i64 {
         let count = |path: &String| {
             let bytes = read_whole(&self.node(id).disks()[0], path, u64::MAX).unwrap().unwrap();
             headwater_records::batches(&bytes)
@@ -174,7 +174,7 @@ impl Cluster {
 
     /// Waits until the ISR consists of these nodes, which run. Returns the number of records that the leader has.
     #[track_caller]
-    fn records_with(&self, topic: &str, isr: &[i32]) -> i64 {
+    pub fn records_with(&self, topic: &str, isr: &[i32]) -> i64 {
         let leader_end = || {
             let partition = self.partition(topic).filter(Partition::has_leader)?;
             let is_complete =
@@ -438,7 +438,7 @@ fn a_rolled_back_replica_truncates_no_other() {
 }
 
 /// A topic `many` with a segment for every few records.
-fn with_segments(replicas: &[i32], planted: PlantedBug) -> Cluster {
+pub fn with_segments(replicas: &[i32], planted: PlantedBug) -> Cluster {
     let cluster = Cluster::new(Setup { min_isr: 1, planted, ..USUAL });
     cluster.create("many", replicas, &[("segment.ms", "20")]);
     cluster

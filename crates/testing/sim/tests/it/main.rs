@@ -1,6 +1,7 @@
 //! Seeded simulation tests of whole nodes.
 #![allow(clippy::unwrap_used, clippy::print_stdout)]
 
+mod accepted_losses;
 mod clock;
 mod clusters;
 mod combined_faults;

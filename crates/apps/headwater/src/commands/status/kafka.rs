@@ -9,11 +9,11 @@ use headwater_client::messages::describe_log_dirs_request::DescribeLogDirsReques
 use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
-use headwater_client::{Admin, ErrorKind, Request, Target};
+use headwater_client::{Admin, ErrorCode, ErrorKind, Request, Target};
 use headwater_health::unknown::{Unknown, broker_ids, fetches_metadata, hidden_topics, silent_brokers};
-use headwater_health::{Directory, address};
+use headwater_health::{Directory, IntegrityReport, address};
 
-use super::health::Health;
+use super::health::{Health, Severity};
 use super::rows::cluster::Cluster;
 use super::rows::quorum::Quorum;
 use crate::cluster::View;
@@ -107,8 +107,10 @@ impl Broker<'_> {
         let mut directories = self.directories(&own.map_or(Target::Any, Target::Node)).await?;
         health.directories = directories.iter().map(Directory::from).collect();
         let mut view = View::of_brokers(&self.admin, &metadata).await?;
+        brokers.retain(|id| !silent.contains(id));
+        self.read_integrity(&mut health, &brokers).await;
         if view.members.len() > 1 {
-            brokers.retain(|id| !silent.contains(id) && Some(*id) != own);
+            brokers.retain(|id| Some(*id) != own);
             let described = self.admin.describe_log_dirs(&brokers, None).await;
             directories.extend(described.into_iter().filter_map(|(_, all)| all.ok()).flatten());
             health.cluster.fenced = Some(view.those(|it| !it.is_up && it.broker.is_some()).len() as u64);
@@ -121,6 +123,23 @@ impl Broker<'_> {
         health.quorum = self.quorum(&mut view, &mut silent).await;
         health.nodes.view = view;
         Ok((health, silent))
+    }
+
+    /// Adds the integrity reports of the brokers that respond.
+    async fn read_integrity(&self, health: &mut Health, brokers: &[i32]) {
+        let report = match *brokers {
+            // The advertised address may be unreachable from here, as in a container's health check.
+            [id] if health.cluster.brokers == 1 => IntegrityReport::of_sole_broker(&self.admin, id).await,
+            _ => IntegrityReport::of(&self.admin, brokers, &[]).await,
+        };
+        match report {
+            Ok(report) => health.integrity.of_cluster = report,
+            // Such a user sees no log directories either.
+            Err(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => {}
+            Err(error) => health
+                .findings
+                .push((Severity::Warning, format!("the replicas were not checked for damage: {error}"))),
+        }
     }
 
     /// The partitions without a leader, with their eligible leader replicas, which the Metadata response lacks.

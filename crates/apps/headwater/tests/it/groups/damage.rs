@@ -1,6 +1,7 @@
 //! Corruption in `__consumer_offsets` that log recovery did not check for, because the shutdown was clean.
 
 use std::path::PathBuf;
+use std::process::Command;
 
 use headwater_base::ErrorCode;
 use headwater_protocol::ApiKey;
@@ -32,7 +33,8 @@ fn starts(bytes: &[u8]) -> Vec<usize> {
     found
 }
 
-/// The coordinator must not serve the offsets from before the damage, which would silently revert commits. Other groups keep working.
+/// The coordinator must not serve the offsets from before the damage, which would silently revert commits. Other groups keep working,
+/// and the group continues when an operator accepts the loss.
 fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
     let folder = Folder::new();
     // Old segments are not checked at startup.
@@ -65,6 +67,30 @@ fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
     let log = log_of(&folder);
     let line = log.lines().find(|line| line.contains("cannot load groups")).unwrap();
     assert!(line.contains("__consumer_offsets-3") && line.contains(said), "{line}");
+
+    let run = |arguments: &[&str]| {
+        let output = Command::new(env!("CARGO_BIN_EXE_headwater"))
+            .args(arguments)
+            .args(["--bootstrap-server", &node.address.to_string()])
+            .output()
+            .unwrap();
+        (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+    };
+    let (code, text) = run(&["status"]);
+    assert!(code == Some(1) && text.contains("offsets 300 to 399 of __consumer_offsets-3"), "{text}");
+    let (code, text) = run(&["cluster", "accept-loss", "__consumer_offsets"]);
+    assert!(code == Some(0) && text.contains("Nothing was changed"), "{text}");
+    assert_eq!(member.commit(1, 11, ""), ErrorCode::NotCoordinator);
+    let (code, text) = run(&["cluster", "accept-loss", "__consumer_offsets", "--execute"]);
+    assert_eq!(
+        (code, &*text),
+        (Some(0), "Accepted the loss of offsets 300 to 399 of __consumer_offsets-3.\n")
+    );
+    headwater_testkit::wait_for("the group is loaded", || {
+        (member.commit(1, 11, "") == ErrorCode::None).then_some(())
+    });
+    assert_eq!(member.offsets()[..2], [(0, 11), (1, 10)]);
+    assert_eq!(run(&["status"]).0, Some(0));
 }
 
 #[test]

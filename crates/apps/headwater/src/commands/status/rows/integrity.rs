@@ -1,4 +1,8 @@
 //! Damaged ranges, truncated committed records, and directories without space. They appear only as findings.
+//!
+//! What the node's own metrics show is a problem. What another replica reports is a warning, unless no in-sync replica has the records.
+
+use headwater_health::{IntegrityReport, PartitionRange};
 
 use super::Row;
 use crate::commands::status::health::{Health, Severity};
@@ -17,6 +21,8 @@ pub struct Integrity {
     truncated: Vec<Truncated>,
     /// Paths of the log directories that refuse records.
     pub full: Vec<String>,
+    /// The reports of all brokers.
+    pub of_cluster: IntegrityReport,
 }
 
 #[derive(Debug)]
@@ -48,8 +54,12 @@ fn read(health: &mut Health, metrics: &Metrics<'_>) {
         });
     let full = samples.of("headwater_log_directory_full").iter().filter(|(_, full)| *full > 0.0);
     let full = full.filter_map(|(labels, _)| labels.get("directory").cloned());
-    health.integrity =
-        Integrity { damaged: damaged.collect(), truncated: truncated.collect(), full: full.collect() };
+    health.integrity = Integrity {
+        damaged: damaged.collect(),
+        truncated: truncated.collect(),
+        full: full.collect(),
+        ..Integrity::default()
+    };
 }
 
 fn fields(health: &Health, out: &mut Object) {
@@ -70,6 +80,16 @@ fn fields(health: &Health, out: &mut Object) {
         ])
     });
     out.field("truncated_committed", list(truncated));
+    let unreadable = health.integrity.of_cluster.unreadable(&health.nodes.view);
+    let unreadable = unreadable.iter().map(|PartitionRange { partition, offsets }| {
+        object(&[
+            ("topic", quoted(&partition.topic)),
+            ("partition", partition.partition.0.to_string()),
+            ("first_offset", offsets.start.to_string()),
+            ("last_offset", (offsets.end - 1).to_string()),
+        ])
+    });
+    out.field("unreadable", list(unreadable));
 }
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {
@@ -83,7 +103,43 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
             "{topic}-{partition}: the leader lacked committed records; {bytes} are set aside in {topic}-{partition}/headwater-truncated-*"
         )
     });
-    first_few(damaged, "damaged ranges").chain(first_few(truncated, "truncated partitions")).collect()
+    let own = first_few(damaged, "damaged ranges").chain(first_few(truncated, "truncated partitions"));
+    own.chain(cluster_findings(health)).collect()
+}
+
+fn cluster_findings(health: &Health) -> Vec<(Severity, String)> {
+    let report = &health.integrity.of_cluster;
+    let unreadable = report.unreadable(&health.nodes.view);
+    let is_other = |broker: &i32| health.node_id != Some(broker.to_string());
+    let mut warnings = Vec::new();
+    for (name, ranges) in
+        report.damaged.iter().filter(|(name, _)| unreadable.iter().all(|it| it.partition != **name))
+    {
+        for (broker, offsets) in ranges.iter().filter(|(broker, _)| is_other(broker)) {
+            let range = PartitionRange { partition: name.clone(), offsets: offsets.clone() };
+            warnings.push(format!(
+                "node {broker}: {range} are damaged and not yet repaired from another replica"
+            ));
+        }
+    }
+    for (name, broker, bytes) in report.truncated.iter().filter(|(_, broker, _)| is_other(broker)) {
+        warnings.push(format!(
+            "node {broker} has truncated {} of committed records of {name}",
+            size(*bytes as f64)
+        ));
+    }
+    if warnings.len() > SHOWN {
+        let rest = warnings.split_off(SHOWN).len();
+        warnings.push(format!("more damaged or truncated ranges: {rest}; see the status of each node"));
+    }
+    let problems = unreadable.iter().map(|range| {
+        format!(
+            "no in-sync replica has {range}; see `headwater cluster accept-loss {}`",
+            range.partition.topic
+        )
+    });
+    let warnings = warnings.into_iter().map(|text| (Severity::Warning, text));
+    first_few(problems, "unreadable ranges").chain(warnings).collect()
 }
 
 fn first_few(

@@ -1,0 +1,30 @@
+//! `headwater cluster accept-loss`: shows the records of a topic that no replica has, and gives them up if asked.
+
+use headwater_health::PartitionRange;
+use headwater_operations::{Observer as _, loss};
+use serde_json::json;
+
+use super::session::Session;
+use crate::failure::Failure;
+use crate::terminal::{OutputFormat, Reporter};
+
+pub async fn run(session: &Session, topic: &str, execute: bool, format: OutputFormat) -> Result<(), Failure> {
+    let mut reporter = Reporter::new(format);
+    let mut ranges = loss::plan(&session.admin, topic).await?;
+    if ranges.is_empty() {
+        reporter.say(&format!("No range of {topic} is known to be damaged on all of its replicas."));
+    } else if execute {
+        ranges = loss::accept(&session.runtime, &session.admin, topic, &mut reporter).await?;
+    } else {
+        ranges.iter().for_each(|range| reporter.say(&format!("No replica has {range}.")));
+        reporter.say("Consumers would skip these offsets, and transactions whose markers may be among them would be aborted.");
+        reporter.say("Nothing was changed. Add --execute to accept the loss, which cannot be undone.");
+    }
+    if format == OutputFormat::Json {
+        let range = |PartitionRange { partition, offsets }: &PartitionRange| json!({ "partition": partition.partition.0, "first_offset": offsets.start, "last_offset": offsets.end - 1 });
+        reporter.json(
+            &json!({ "topic": topic, "lost": Vec::from_iter(ranges.iter().map(range)), "executed": execute }),
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,129 @@
+//! Accepts the loss of records that no replica has, so that their partition can be read, compacted and moved again.
+
+use std::time::Duration;
+
+use headwater_base::Offset;
+use headwater_base::extensions::accept_loss_offset;
+use headwater_client::{Admin, ErrorCode, Runtime, TopicPartition};
+use headwater_health::unknown::probed_view;
+use headwater_health::{IntegrityReport, PartitionRange, Placed, View};
+
+use crate::Observer;
+use crate::error::{Error, Result};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// How long the replicas may take to repair each other. A follower tries every 5 s.
+const REPAIR_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// A topic's partitions and their damage at one moment.
+struct TopicDamage {
+    view: View,
+    report: IntegrityReport,
+}
+
+impl TopicDamage {
+    async fn of(admin: &Admin, topic: &str) -> Result<Self> {
+        let (mut view, silent) = probed_view(admin).await?;
+        silent.into_iter().for_each(|id| view.mark_down(id));
+        view.partitions.retain(|it| it.name.topic == topic);
+        if view.partitions.is_empty() {
+            return Err(Error::Refused(format!(
+                "There is no topic {topic}, or the user may not describe it."
+            )));
+        }
+        let names: Vec<_> = view.partitions.iter().map(|it| it.name.clone()).collect();
+        let mut report = IntegrityReport::of(admin, &view.brokers(), &names).await?;
+        report.damaged.retain(|name, _| name.topic == topic);
+        Ok(Self { view, report })
+    }
+
+    fn replicas(&self, name: &TopicPartition) -> impl Iterator<Item = i32> {
+        let is_named = move |it: &&Placed| it.name == *name;
+        self.view.partitions.iter().filter(is_named).flat_map(|it| it.replicas.iter().copied())
+    }
+
+    /// The unreadable ranges. Fails if a replica outside the ISR may have one of them.
+    fn lost(&self) -> Result<Vec<PartitionRange>> {
+        let ranges = self.report.unreadable(&self.view);
+        for range in &ranges {
+            if let Some(id) = self.replicas(&range.partition).find(|id| !self.lacks(*id, range)) {
+                return Err(Error::Refused(format!(
+                    "Broker {id} may still have {range}. Wait until its replica is in sync, or reassign the partition without it."
+                )));
+            }
+        }
+        Ok(ranges)
+    }
+
+    fn lacks(&self, broker: i32, PartitionRange { partition, offsets }: &PartitionRange) -> bool {
+        let log_end = self.report.log_ends.get(&(partition.clone(), broker));
+        let damage = self.report.damage_of(partition, broker);
+        log_end.is_some_and(|end| *end <= offsets.start)
+            || damage.iter().any(|it| it.start <= offsets.start && offsets.end <= it.end)
+    }
+
+    /// A leader replaces its damaged range from the start. So no replica may lack the preceding offset, which it can still repair.
+    fn is_ready(&self, PartitionRange { partition, offsets }: &PartitionRange) -> bool {
+        let mut damage = self.replicas(partition).flat_map(|id| self.report.damage_of(partition, id));
+        damage.all(|it| !it.contains(&(offsets.start - 1)))
+    }
+}
+
+/// The ranges of a topic that no replica has.
+pub async fn plan(admin: &Admin, topic: &str) -> Result<Vec<PartitionRange>> {
+    TopicDamage::of(admin, topic).await?.lost()
+}
+
+/// Replaces the ranges of a topic that no replica has with empty batches, and returns them when no replica is damaged any more.
+pub async fn accept(
+    runtime: &Runtime,
+    admin: &Admin,
+    topic: &str,
+    observer: &mut dyn Observer,
+) -> Result<Vec<PartitionRange>> {
+    let mut accepted = Vec::new();
+    let mut deadline = runtime.now() + REPAIR_TIMEOUT;
+    loop {
+        let damage = TopicDamage::of(admin, topic).await?;
+        let Some(partition) = damage.report.damaged.keys().next() else { return Ok(accepted) };
+        for range in damage.lost()?.into_iter().filter(|range| damage.is_ready(range)) {
+            replace(admin, &range).await?;
+            observer.say(&format!("Accepted the loss of {range}."));
+            accepted.push(range);
+            deadline = runtime.now() + REPAIR_TIMEOUT;
+        }
+        if runtime.now() >= deadline {
+            return Err(Error::Refused(format!(
+                "The replicas of {partition} are still repairing each other. Repeat this command later."
+            )));
+        }
+        runtime.sleep(POLL_INTERVAL).await;
+    }
+}
+
+async fn replace(admin: &Admin, range: &PartitionRange) -> Result<()> {
+    let request = vec![(range.partition.clone(), accept_loss_offset(Offset(range.offsets.end)))];
+    match admin.delete_records(request).await.into_iter().find_map(|(_, outcome)| outcome.err()) {
+        None => Ok(()),
+        Some(error) if error.is(ErrorCode::PolicyViolation) => Err(Error::Refused(format!(
+            "The leader cannot replace {range}. It has logged `cannot accept the loss` with the reason."
+        ))),
+        Some(error) => Err(Error::about(range, &error)),
+    }
+}
+
+/// Fails if one of the partitions that `gets_replica` selects has a range that a new replica cannot copy.
+pub async fn check_copyable(admin: &Admin, gets_replica: &dyn Fn(&TopicPartition) -> bool) -> Result<()> {
+    let (mut view, silent) = probed_view(admin).await?;
+    view.partitions.retain(|it| gets_replica(&it.name));
+    let mut brokers = view.brokers();
+    brokers.retain(|id| !silent.contains(id));
+    match IntegrityReport::of(admin, &brokers, &[]).await?.unreadable(&view).first() {
+        None => Ok(()),
+        Some(range) => Err(Error::Refused(format!(
+            "No in-sync replica has {range}, so a new replica cannot copy the partition.\n\
+             Restore the records or run `headwater cluster accept-loss {}`, and then repeat this command.",
+            range.partition.topic
+        ))),
+    }
+}

@@ -1,0 +1,96 @@
+//! Records that no replica has: how they are reported, and how an operator gives them up.
+
+use std::time::Duration;
+
+use headwater_base::{Offset, PartitionIndex, PlantedBug, TopicPartition};
+use headwater_operations::{Observer, loss};
+
+use crate::lost_logs::{Cluster, RECORDS, with_segments};
+
+const TOPIC: &str = "many";
+
+struct NoOutput;
+
+impl Observer for NoOutput {
+    fn say(&mut self, _: &str) {}
+
+    fn progress(&mut self, _: &str, _: u64, _: u64) {}
+}
+
+/// Accepts the topic's loss, which must have this many offsets.
+fn accept(cluster: &Cluster, offsets: i64) {
+    let runtime = cluster.three.clients.clone();
+    cluster.administer(async move |admin| {
+        let refusal = loss::check_copyable(admin, &|_| true).await.unwrap_err().to_string();
+        assert!(refusal.contains("accept-loss many"), "{refusal}");
+        let accepted = loss::accept(&runtime, admin, TOPIC, &mut NoOutput).await.unwrap();
+        assert_eq!(accepted.iter().map(|it| it.offsets.end - it.offsets.start).sum::<i64>(), offsets);
+        loss::check_copyable(admin, &|_| true).await.unwrap();
+    });
+}
+
+#[test]
+fn only_the_records_that_all_replicas_lack_are_given_up() {
+    // Pairs of a node and the index of a further segment that it loses, among those that are left.
+    let cases: [&[(i32, usize)]; 4] = [&[], &[(3, 0)], &[(3, 1)], &[(2, 0), (1, 1)]];
+    for further in cases {
+        let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);
+        cluster.stop_in_order();
+        (1..=3).for_each(|id| cluster.delete_segment(id, TOPIC, 1));
+        let left = cluster.stored_records(1, TOPIC);
+        further.iter().for_each(|(id, index)| cluster.delete_segment(*id, TOPIC, *index));
+        cluster.start(&[1, 2, 3]);
+        cluster.three.sim.run_for(Duration::from_secs(5));
+        accept(&cluster, RECORDS - left);
+        cluster.write(TOPIC);
+        assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), 2 * RECORDS);
+        assert_eq!([1, 2, 3].map(|id| cluster.stored_records(id, TOPIC)), [left + RECORDS; 3], "{further:?}");
+    }
+}
+
+#[test]
+fn no_loss_is_accepted_while_a_replica_is_down() {
+    let cluster = with_segments(&[3, 2], PlantedBug::Nothing);
+    cluster.stop(2);
+    cluster.stop(3);
+    cluster.delete_segment(3, TOPIC, 1);
+    cluster.start(&[3]);
+    cluster.records_with(TOPIC, &[3]);
+    let runtime = cluster.three.clients.clone();
+    cluster.administer(async move |admin| {
+        let refusal = loss::accept(&runtime, admin, TOPIC, &mut NoOutput).await.unwrap_err().to_string();
+        assert!(refusal.starts_with("Broker 2 may still have offsets"), "{refusal}");
+    });
+    cluster.start(&[2]);
+    cluster.three.until(|_| cluster.stored_records(3, TOPIC) == RECORDS);
+}
+
+#[test]
+fn a_blocked_reassignment_finishes_after_the_loss_is_accepted() {
+    let cluster = with_segments(&[3], PlantedBug::Nothing);
+    cluster.stop(3);
+    cluster.delete_segment(3, TOPIC, 1);
+    let left = cluster.stored_records(3, TOPIC);
+    cluster.start(&[3]);
+    cluster.administer(async |admin| {
+        let name = TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) };
+        let moved = admin.alter_partition_reassignments(vec![(name, Some(vec![3, 2, 1]))], true).await;
+        assert!(moved.unwrap()[0].1.is_ok());
+    });
+    cluster.three.sim.run_for(Duration::from_secs(3));
+    accept(&cluster, RECORDS - left);
+    assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), RECORDS);
+    assert_eq!(cluster.stored_records(1, TOPIC), left);
+}
+
+#[test]
+fn an_active_segment_that_is_lost_in_a_crash_is_reported() {
+    let cluster = with_segments(&[3], PlantedBug::Nothing);
+    cluster.node(3).kill();
+    cluster.delete_segment(3, TOPIC, cluster.segments(3, TOPIC).len() - 1);
+    let left = cluster.stored_records(3, TOPIC);
+    cluster.start(&[3]);
+    cluster.records_with(TOPIC, &[3]);
+    assert_eq!(cluster.replica(3, TOPIC).damage()[0].offsets.start, Offset(left));
+    accept(&cluster, 1);
+}

@@ -1,0 +1,44 @@
+//! Values in Kafka's requests that have a meaning only for Headwater's brokers. No other client sends them, and Apache Kafka
+//! ignores or rejects them without an effect.
+
+use crate::Offset;
+
+/// The state filter with which ListTransactions pauses commits for `duration_filter` milliseconds.
+pub const PAUSE_COMMITS_FILTER: &str = "HeadwaterPauseCommits";
+
+/// A broker's integrity report: a DescribeLogDirs response that has sections in place of log directories.
+pub mod integrity_report {
+    /// The topic that requests the report. It is not a valid topic name.
+    pub const TOPIC: &str = "headwater:integrity";
+    /// An entry for each damaged range: `partition_size` is its first offset, and `offset_lag` its number of offsets.
+    pub const DAMAGED: &str = "headwater:damaged";
+    /// An entry for each replica that has truncated committed records: `partition_size` is the bytes that it set aside.
+    pub const TRUNCATED: &str = "headwater:truncated";
+    /// An entry for each other partition in the request: `partition_size` is the replica's log end offset.
+    pub const LOG_ENDS: &str = "headwater:log-ends";
+}
+
+/// The DeleteRecords offset that accepts the loss of the damaged range before `end`. It is negative, and so out of range for Kafka.
+#[must_use]
+pub fn accept_loss_offset(end: Offset) -> i64 {
+    i64::MIN + end.0
+}
+
+/// The inverse of [`accept_loss_offset`]; `None` for an ordinary offset, also a slightly negative one.
+#[must_use]
+pub fn accepted_loss_end(offset: i64) -> Option<Offset> {
+    (offset > i64::MIN && offset < i64::MIN / 2).then(|| Offset(offset - i64::MIN))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_encoded_offset_accepts_a_loss() {
+        for end in [1, 300, 1 << 61].map(Offset) {
+            assert_eq!(accepted_loss_end(accept_loss_offset(end)), Some(end));
+        }
+        assert_eq!([i64::MIN, -1_000, -2, -1, 0, i64::MAX].map(accepted_loss_end), [None; 6]);
+    }
+}
