@@ -15,6 +15,7 @@ use super::Log;
 use crate::error::LogError;
 use crate::names::Stage;
 use crate::producer::check::{Marker, Origin, ProducerError};
+use crate::producer::entry::BatchMetadata;
 use crate::producer::{AbortedTransaction, ProducerState, Update};
 use crate::segment::{Preallocation, Segment};
 
@@ -60,6 +61,14 @@ pub enum Append {
 }
 
 impl Append {
+    fn duplicate_of(original: BatchMetadata) -> Append {
+        Append::Duplicate(Appended {
+            base_offset: original.first_offset(),
+            last_offset: original.last_offset,
+            max_timestamp: original.timestamp,
+        })
+    }
+
     /// The offsets of the batches; for duplicates, those of the original append.
     #[must_use]
     pub fn place(&self) -> Appended {
@@ -206,22 +215,17 @@ impl Log {
             if !header.has_producer_id() {
                 continue;
             }
-            if context.origin == Origin::Client
-                && let Some(found) = self.producers.find_duplicate(header)
-            {
-                return Ok(Append::Duplicate(Appended {
-                    base_offset: found.first_offset(),
-                    last_offset: found.last_offset,
-                    max_timestamp: found.timestamp,
-                }));
+            if context.origin == Origin::Client {
+                if let Some(original) = self.producers.find_duplicate(header) {
+                    return Ok(Append::duplicate_of(original));
+                }
+                self.check_producer_known(header)?;
             }
             let batch = BatchView::parse(bytes).map_err(AppendError::Malformed)?;
             let (origin, version) = (context.origin, context.transaction_version);
             let checked = check_producers(&self.producers, &mut update, &batch, header, origin, version);
             if let Err(error) = checked {
-                return self
-                    .remember(header)
-                    .map_or_else(|| Err(error.into()), |found| Ok(Append::Duplicate(found)));
+                return self.find_earlier_duplicate(header)?.map(Append::duplicate_of).ok_or(error.into());
             }
         }
         self.check_size(bytes)?;

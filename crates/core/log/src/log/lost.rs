@@ -43,6 +43,7 @@ impl Log {
         if !self.has_missing_batches() {
             return Ok(());
         }
+        self.skips_missing = true;
         let is_end_missing = self.damage().last().is_some_and(|it| it.offsets.end == self.log_end_offset);
         for index in 0..self.segments.len() {
             self.abort_undecided(index, now_ms)?;

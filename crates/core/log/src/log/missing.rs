@@ -153,7 +153,7 @@ impl Log {
             state = self.replay_segment(state, later)?;
         }
         self.producers = state;
-        Ok(())
+        self.note_unreplayed()
     }
 
     /// Applies one segment to the state at its base offset, and corrects its transaction index.

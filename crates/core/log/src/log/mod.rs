@@ -3,6 +3,7 @@
 mod append;
 mod close;
 pub(crate) mod compacted;
+mod duplicates;
 mod epoch_recovery;
 mod inspect;
 mod lost;
@@ -17,6 +18,7 @@ mod sync;
 mod timestamps;
 mod truncate;
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset, Uuid, planted};
@@ -74,6 +76,10 @@ pub struct Log {
     set_aside: Vec<SetAside>,
     /// Whether damage was recorded since the log was opened. If not, the segments need not be checked for it.
     may_be_damaged: bool,
+    /// The offsets among which damaged batches were skipped when the producer state was rebuilt.
+    unreplayed: Option<Range<Offset>>,
+    /// No other replica can restore the missing batches; see [`Log::accept_losses`].
+    skips_missing: bool,
     poisoned: Option<String>,
 }
 

@@ -202,6 +202,8 @@ impl Log {
             folder_is_missing: false,
             set_aside: Vec::new(),
             may_be_damaged: false,
+            unreplayed: None,
+            skips_missing: false,
             poisoned: None,
         }
     }
@@ -248,6 +250,7 @@ impl Log {
         }
         log.open_producers(context, &mut report)?;
         log.replay_changed_segments(&inventory)?;
+        log.note_unreplayed()?;
         log.unsettled = !context.clean_shutdown;
         log.length_is_new = log.unsettled && context.power_lost;
         log.close_idle()?;

@@ -4,18 +4,15 @@ use headwater_base::{Offset, planted};
 use headwater_records::{BatchHeader, BatchView};
 
 use super::Log;
-use super::append::{Appended, check_producers};
+use super::append::check_producers;
 use super::open::{OpenContext, RecoveryReport};
-use crate::disk::{OpenMode, ReadMode, read_whole};
+use crate::disk::{OpenMode, read_whole};
 use crate::error::LogError;
 use crate::names::{FileKind, Stage, file_name, parse_file_name};
 use crate::producer::check::Origin;
-use crate::producer::entry::{BATCHES_TO_RETAIN, BatchMetadata};
 use crate::producer::{AbortedTransaction, ProducerState, Update, snapshot};
 
 const MAX_SNAPSHOT: u64 = 1 << 30;
-/// How many bytes before a producer's last batch are searched for its earlier batches.
-const LOOK_BACK_BYTES: u64 = 64 << 20;
 
 impl Log {
     /// Offsets of the snapshots in the directory, newest first.
@@ -207,6 +204,15 @@ impl Log {
     }
 
     pub(super) fn write_snapshot_of(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
+        // A snapshot at the end of a missing range must prove that the state includes the range's batches.
+        let offset = state.map_end_offset();
+        if self.damage().iter().any(|it| it.is_missing() && it.offsets.end == offset) {
+            return Ok(());
+        }
+        self.store_snapshot(state)
+    }
+
+    fn store_snapshot(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
         if !state.needs_snapshot() {
             return Ok(());
         }
@@ -226,62 +232,10 @@ impl Log {
         let mut state = self.newest_snapshot(base, i64::MIN)?;
         if state.map_end_offset() < base {
             state = self.replay(state, base)?.0;
-            self.write_snapshot_of(&mut state)?;
+            self.store_snapshot(&mut state)?;
         }
         let path = self.path(&file_name(base, FileKind::Snapshot));
         Ok(self.disk.exists(&path).map_err(LogError::io(&path))?.then_some(path))
-    }
-
-    /// Checks whether an out-of-order batch duplicates an earlier one. A snapshot holds only each producer's last batch, so the earlier
-    /// batches are looked up in the log, once per producer.
-    pub(super) fn remember(&mut self, header: &BatchHeader) -> Option<Appended> {
-        let entry = self.producers.get(header.producer_id)?;
-        if entry.is_complete() || entry.epoch != header.producer_epoch {
-            return None;
-        }
-        let oldest = entry.batches().first()?.first_offset();
-        let found = self.find_earlier_batches(header, oldest).unwrap_or_default();
-        let entry = self.producers.complete(header.producer_id, &found)?;
-        let batch = entry.find_duplicate(header)?;
-        Some(Appended {
-            base_offset: batch.first_offset(),
-            last_offset: batch.last_offset,
-            max_timestamp: batch.timestamp,
-        })
-    }
-
-    /// The batches of the header's producer and epoch shortly before `oldest`, in order.
-    fn find_earlier_batches(
-        &self,
-        wanted: &BatchHeader,
-        oldest: Offset,
-    ) -> Result<Vec<BatchMetadata>, LogError> {
-        let mut found = Vec::new();
-        let mut bytes_left = LOOK_BACK_BYTES;
-        for segment in self.segments[..=self.segment_for(oldest)].iter().rev() {
-            if found.len() >= BATCHES_TO_RETAIN || bytes_left == 0 {
-                break;
-            }
-            let mut here = Vec::new();
-            let size = segment.size()?;
-            let end =
-                segment.locate(oldest, size, ReadMode::MayWait)?.map_or(size, |located| located.position);
-            let start = end.saturating_sub(bytes_left);
-            bytes_left -= end - start;
-            let start = if start == 0 { 0 } else { segment.aligned_end(0, start, ReadMode::MayWait)? };
-            segment.walk_bytes(start, end, &mut |header, _| {
-                let same = header.producer_id == wanted.producer_id
-                    && header.producer_epoch == wanted.producer_epoch
-                    && !header.is_control();
-                if same && header.base_offset < oldest {
-                    here.push(BatchMetadata::of(header));
-                }
-                Ok(())
-            })?;
-            here.append(&mut found);
-            found = here;
-        }
-        Ok(found)
     }
 }
 

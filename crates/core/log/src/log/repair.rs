@@ -136,6 +136,13 @@ impl Repair {
     /// # Errors
     /// I/O errors.
     pub fn run(&self, fetched: &[u8], with_log: WithLog<'_>) -> Result<Repaired, LogError> {
+        let repaired = self.write(fetched, with_log)?;
+        let mut replayed = Ok(());
+        with_log(&mut |log| replayed = log.replay_repaired());
+        replayed.map(|()| repaired)
+    }
+
+    fn write(&self, fetched: &[u8], with_log: WithLog<'_>) -> Result<Repaired, LogError> {
         let patch = match Patch::select(fetched, &self.damage.offsets) {
             Ok(patch) => patch,
             Err(why) => return Ok(Repaired::Not(why)),

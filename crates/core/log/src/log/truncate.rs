@@ -139,6 +139,7 @@ impl Log {
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
         planted!(self.config.planted, ProducersOutliveTruncation, return self.forget_compacted(end));
         self.producers = self.load_producers(end, now_ms)?;
+        self.note_unreplayed()?;
         self.forget_compacted(end)
     }
 

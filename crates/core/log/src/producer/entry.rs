@@ -31,6 +31,10 @@ impl BatchMetadata {
         }
     }
 
+    pub(crate) fn has_sequences_of(&self, batch: &BatchHeader) -> bool {
+        self.last_sequence == batch.last_sequence() && self.first_sequence() == batch.base_sequence
+    }
+
     /// Offset of the batch's first record.
     #[must_use]
     pub fn first_offset(&self) -> Offset {
@@ -151,9 +155,7 @@ impl ProducerEntry {
         if batch.producer_epoch != self.epoch {
             return None;
         }
-        let (first, last) = (batch.base_sequence, batch.last_sequence());
-        let same = |known: &&BatchMetadata| known.last_sequence == last && known.first_sequence() == first;
-        self.batches().iter().find(same).copied()
+        self.batches().iter().find(|known| known.has_sequences_of(batch)).copied()
     }
 
     /// Whether the producer has been idle for `expiration_ms`. A producer with an open transaction never expires.

@@ -5,8 +5,8 @@ use std::ops::Range;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::names::MANIFEST;
 use headwater_log::{
-    AppendContext, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode, Origin, ReadError,
-    ReadMode, Repaired, SyncKind,
+    Append, AppendContext, AppendError, Disk, Log, LogConfig, LogError, MemDisk, OpenContext, OpenMode,
+    Origin, ReadError, ReadMode, Repaired, SyncKind,
 };
 use headwater_records::batches;
 
@@ -291,4 +291,75 @@ fn an_accepted_loss_reaches_the_followers_and_commits_no_aborted_transaction() {
             assert_eq!((reopened.damage(), read_committed(&reopened).0), (Vec::new(), delivered));
         }
     }
+}
+
+/// Producer 1 has one batch in each of the first three segments, and producer 2 has its only batch in the third.
+fn with_idempotent_producers(disk: &MemDisk) -> Log {
+    let mut log = create(disk, config());
+    for sequence in 0..3 {
+        append(&mut log, records(1).of(1, 0, sequence).long(900));
+    }
+    append(&mut log, records(1).of(2, 0, 0));
+    append(&mut log, records(1).of(3, 0, 0).long(900));
+    assert_eq!(log.segment_count(), 4);
+    log.close().unwrap();
+    log
+}
+
+/// Resends a batch. Returns its original offset, or `None` if the log cannot decide because of damage.
+#[track_caller]
+fn resend(log: &mut Log, producer: i64, sequence: i32) -> Option<i64> {
+    match try_append(log, records(1).of(producer, 0, sequence).bytes(), Origin::Client) {
+        Ok(Append::Duplicate(original)) => Some(original.base_offset.0),
+        Err(AppendError::Log(LogError::Damaged(_))) => None,
+        outcome => panic!("{outcome:?}"),
+    }
+}
+
+#[test]
+fn a_resent_batch_of_a_missing_range_is_not_out_of_order() {
+    let original = MemDisk::new();
+    let healthy = with_idempotent_producers(&original);
+    let disk = original.fork();
+    lose(&disk, Offset(1), None);
+    let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
+    assert_eq!([0, 1, 2].map(|sequence| resend(&mut log, 1, sequence)), [Some(0), None, Some(2)]);
+    append(&mut log, records(1).of(4, 0, 0));
+    repair(&mut log, &healthy).unwrap();
+    assert_eq!(resend(&mut log, 1, 1), Some(1));
+}
+
+#[test]
+fn producer_state_that_was_rebuilt_without_a_range_appends_no_duplicate() {
+    let original = MemDisk::new();
+    let healthy = with_idempotent_producers(&original);
+    let disk = original.fork();
+    lose(&disk, Offset(2), None);
+    open(&disk, config(), OpenContext::unclean(Offset(0), true, NOW)).0.close().unwrap();
+    let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
+    assert_eq!([resend(&mut log, 1, 2), resend(&mut log, 2, 0)], [None, None]);
+    append(&mut log, records(1).of(3, 0, 1));
+    repair(&mut log, &healthy).unwrap();
+    assert_eq!([resend(&mut log, 1, 2), resend(&mut log, 2, 0)], [Some(2), Some(3)]);
+    append(&mut log, records(1).of(4, 0, 0));
+}
+
+#[test]
+fn a_truncation_forgets_no_producer_of_a_corrupt_batch() {
+    let filled = |disk: &MemDisk| {
+        let mut log = create(disk, config());
+        (1..=3).for_each(|producer| _ = append(&mut log, records(1).of(producer, 0, 0)));
+        log
+    };
+    let disk = MemDisk::new();
+    let mut log = filled(&disk);
+    let path = format!("{DIR}/{:020}.log", 0);
+    flip(&disk, &path, 65);
+    let mut inspection = log.plan_inspection(&path).unwrap().unwrap();
+    inspection.step(u64::MAX).unwrap();
+    log.record_damage(&mut inspection);
+    log.truncate_to(Offset(2), NOW).unwrap();
+    assert_eq!(resend(&mut log, 1, 0), None);
+    repair(&mut log, &filled(&MemDisk::new())).unwrap();
+    assert_eq!(resend(&mut log, 1, 0), Some(0));
 }

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use headwater_base::config::SubjectNameStrategy;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{Offset, planted};
-use headwater_log::{Append, AppendContext, AppendError, Origin, ProducerError};
+use headwater_log::{Append, AppendContext, AppendError, LogError, Origin, ProducerError};
 use headwater_records::validate::{self, RecordError, Refusal};
 use headwater_records::{Scratch, TimestampType, batches};
 use headwater_runtime::sync::{lock, oneshot};
@@ -518,7 +518,7 @@ impl Partition {
         (ticket, wakes)
     }
 
-    fn append_failed(&self, error: AppendError, bytes: usize) -> Refused {
+    fn append_failed(self: &Arc<Self>, error: AppendError, bytes: usize) -> Refused {
         let name = self.name.to_string();
         let (code, why) = match &error {
             AppendError::Producer(error) => (producer_code(error), error.message(&name)),
@@ -529,6 +529,10 @@ impl Partition {
                 format!("copied batches start at {first}, but the log ends at {expected}"),
             ),
             AppendError::TooLarge { .. } => (ErrorCode::RecordListTooLarge, error.to_string()),
+            // The log cannot rule out a duplicate. The producer retries, and a damaged leader hands over.
+            AppendError::Log(LogError::Damaged(_) | LogError::Corrupt { .. }) => {
+                (ErrorCode::KafkaStorageError, error.to_string())
+            }
             AppendError::Log(failure) => {
                 if failure.is_no_space() {
                     self.directory().out_of_space(bytes as u64);
@@ -540,6 +544,10 @@ impl Partition {
             }
         };
         self.log_refused(code, &why);
+        if let AppendError::Log(corrupt @ LogError::Corrupt { .. }) = error {
+            let partition = Arc::clone(self);
+            self.directory().background.submit_now(Box::new(move || _ = partition.locate_damage(&corrupt)));
+        }
         Refused::code(code)
     }
 

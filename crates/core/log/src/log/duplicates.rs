@@ -1,0 +1,117 @@
+//! Duplicate detection when the producer state alone cannot decide.
+//!
+//! A snapshot has only each producer's last batch, and a replay skips damaged batches. In both cases a resent batch could be appended
+//! twice, or be rejected as out of order, after which its producer sends it again with a new epoch. So an append whose result
+//! depends on damaged batches fails with [`LogError::Damaged`], and the producer retries until another replica leads.
+
+use headwater_base::Offset;
+use headwater_records::BatchHeader;
+
+use super::Log;
+use crate::disk::ReadMode;
+use crate::error::LogError;
+use crate::producer::entry::{BATCHES_TO_RETAIN, BatchMetadata};
+
+/// How many bytes before a producer's last batch are searched for its earlier batches.
+const LOOK_BACK_BYTES: u64 = 64 << 20;
+
+impl Log {
+    /// Records the damaged offsets that the producer state lacks after it was rebuilt.
+    pub(super) fn note_unreplayed(&mut self) -> Result<(), LogError> {
+        let mut skipped = self.damage();
+        // The snapshot after a segment includes all batches before it.
+        let next =
+            skipped.last().and_then(|last| self.segments.get(self.segment_for(last.offsets.start) + 1));
+        if let Some(next) = next
+            && self.snapshot_at(next.base())?.is_some()
+        {
+            skipped.clear();
+        }
+        let ranges = skipped.into_iter().map(|damage| damage.offsets).chain(self.unreplayed.take());
+        self.unreplayed = ranges.reduce(|all, next| all.start.min(next.start)..all.end.max(next.end));
+        Ok(())
+    }
+
+    /// Completes the producer state after the last damaged range was repaired.
+    pub(super) fn replay_repaired(&mut self) -> Result<(), LogError> {
+        if let Some(offsets) = self.unreplayed.clone().filter(|_| self.damage().is_empty()) {
+            for index in self.segment_for(offsets.start)..=self.segment_for(offsets.end + -1) {
+                self.replay_completed(index)?;
+            }
+            self.unreplayed = None;
+        }
+        Ok(())
+    }
+
+    /// Fails if the producer state may lack the latest batch of this producer.
+    pub(super) fn check_producer_known(&self, header: &BatchHeader) -> Result<(), LogError> {
+        let Some(unreplayed) = &self.unreplayed else { return Ok(()) };
+        let last = self.producers.get(header.producer_id).and_then(|entry| entry.last_batch());
+        self.check_undamaged(last.map_or(Offset::ZERO, |batch| batch.last_offset), unreplayed.end)
+    }
+
+    /// Fails if there is damage between two offsets, other than missing batches that will not be repaired.
+    fn check_undamaged(&self, start: Offset, end: Offset) -> Result<(), LogError> {
+        let mut damage = self.damage().into_iter().filter(|it| !(self.skips_missing && it.is_missing()));
+        let found = damage.find(|it| it.offsets.start < end && start < it.offsets.end);
+        found.map_or(Ok(()), |damage| Err(LogError::Damaged(Box::new(damage))))
+    }
+
+    /// Checks whether an out-of-order batch duplicates an earlier one. The earlier batches are looked up in the log, once per producer.
+    pub(super) fn find_earlier_duplicate(
+        &mut self,
+        header: &BatchHeader,
+    ) -> Result<Option<BatchMetadata>, LogError> {
+        let entry = self.producers.get(header.producer_id);
+        let entry = entry.filter(|it| !it.is_complete() && it.epoch == header.producer_epoch);
+        let Some(oldest) = entry.and_then(|it| it.batches().first().copied()) else { return Ok(None) };
+        // Sequence numbers wrap modulo 2³¹.
+        let is_earlier =
+            oldest.first_sequence().wrapping_sub(header.base_sequence) & i32::MAX <= i32::MAX / 2;
+        if !is_earlier {
+            return Ok(None);
+        }
+        let found = self.find_earlier_batches(header, oldest.first_offset())?;
+        let searched_from =
+            found.iter().nth_back(BATCHES_TO_RETAIN - 1).map_or(Offset::ZERO, |it| it.last_offset);
+        if let Err(damaged) = self.check_undamaged(searched_from, oldest.first_offset()) {
+            // The entry stays incomplete, so the search is repeated after the repair.
+            return found.into_iter().find(|it| it.has_sequences_of(header)).map(Some).ok_or(damaged);
+        }
+        Ok(self.producers.complete(header.producer_id, &found).and_then(|it| it.find_duplicate(header)))
+    }
+
+    /// The batches of the header's producer and epoch shortly before `oldest`, in order.
+    fn find_earlier_batches(
+        &self,
+        wanted: &BatchHeader,
+        oldest: Offset,
+    ) -> Result<Vec<BatchMetadata>, LogError> {
+        let mut found = Vec::new();
+        let mut bytes_left = LOOK_BACK_BYTES;
+        for segment in self.segments[..=self.segment_for(oldest)].iter().rev() {
+            if found.len() >= BATCHES_TO_RETAIN || bytes_left == 0 {
+                break;
+            }
+            let mut here = Vec::new();
+            let size = segment.size()?;
+            let end =
+                segment.locate(oldest, size, ReadMode::MayWait)?.map_or(size, |located| located.position);
+            let start = end.saturating_sub(bytes_left);
+            bytes_left -= end - start;
+            let start = if start == 0 { 0 } else { segment.aligned_end(0, start, ReadMode::MayWait)? };
+            segment.walk_bytes(start, end, &mut |header, _| {
+                let same = header.producer_id == wanted.producer_id
+                    && header.producer_epoch == wanted.producer_epoch
+                    && !header.is_control();
+                if same && header.base_offset < oldest {
+                    here.push(BatchMetadata::of(header));
+                }
+                Ok(())
+            })?;
+            here.append(&mut found);
+            found = here;
+        }
+        Ok(found)
+    }
+}
