@@ -19,7 +19,6 @@ const WITH_CYCLES: &[(&str, usize)] = &[
     ("crates/connectors/connector-postgres", 14),
     ("crates/core/controller", 68),
     ("crates/core/group", 39),
-    ("crates/core/log", 10),
     ("crates/core/schema", 11),
     ("crates/core/sql", 45),
     ("crates/core/topology", 35),

@@ -45,10 +45,11 @@ pub use headwater_disk as disk;
 pub use headwater_disk::{Disk, DiskFile, MemDisk, OpenMode, ReadMode};
 pub use log::{
     Append, AppendContext, AppendError, Appended, DeletableSegment, Found, Inspection, Log, LogSlice,
-    OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair, Repaired, SyncKind, SyncPlan, TimeSearch,
+    OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair, Repaired, SyncPlan, TimeSearch,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};
 pub use segment::TimestampOffset;
 pub use segment::integrity::Verification;
 pub use segment::recover::Cut;
+pub use segment::sync::SyncKind;

@@ -37,7 +37,9 @@ use crate::producer::AbortedTransaction;
 pub use job::{Compaction, CompactionLimits, Outcome, Statistics, Step};
 pub use offset_map::BYTES_PER_ENTRY;
 pub use range::{Cleanable, Extent, Reset};
-pub use swap::{Replacement, WithLog};
+pub use swap::Replacement;
+
+pub use crate::log::WithLog;
 
 /// Identifies a producer's last batch. Compaction never drops it, because the producer state depends on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -23,17 +23,14 @@ use headwater_base::Offset;
 
 use crate::disk::Disk;
 use crate::error::LogError;
-use crate::log::Log;
 use crate::log::compacted::note_compacted;
+use crate::log::{Log, WithLog};
 use crate::names::{FileKind, Stage, file_name, stage_suffix};
 use crate::segment::Segment;
 
 /// The order of file operations. The `.log` comes last, so that its indexes exist once it does.
 const KINDS: [FileKind; 4] =
     [FileKind::TransactionIndex, FileKind::TimeIndex, FileKind::Index, FileKind::Log];
-
-/// A callback through which the log's owner grants brief mutable access to the log.
-pub type WithLog<'a> = &'a mut dyn FnMut(&mut dyn FnMut(&mut Log));
 
 /// A complete compacted segment and the old segments that it replaces.
 pub struct Replacement {

@@ -3,8 +3,8 @@
 use headwater_base::Offset;
 
 use super::Log;
-use super::sync::SyncKind;
 use crate::error::LogError;
+use crate::segment::sync::SyncKind;
 
 impl Log {
     /// Releases the file handles and caches of all segments. The log stays usable and reopens files on demand.

@@ -9,8 +9,8 @@ use headwater_records::{BatchBuilder, BatchHeader, BatchOptions, empty_batch};
 use super::{AppendError, Log, OpenContext};
 use crate::damage::Damage;
 use crate::error::LogError;
-use crate::manifest::{Entry, Size};
 use crate::producer::entry::ProducerEntry;
+use crate::segment::expected::{Entry, Size};
 
 impl Log {
     /// Records the offsets from the log end up to `end` as missing, so that they are not assigned again.

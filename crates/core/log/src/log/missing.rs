@@ -14,10 +14,11 @@ use super::open::{OpenContext, RecoveryReport};
 use crate::checkpoint::format_epochs;
 use crate::disk::{OpenMode, replace_whole};
 use crate::error::LogError;
-use crate::manifest::{Entries, Entry, Listing, Manifest, Size};
+use crate::manifest::{Entries, Listing, Manifest};
 use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT};
 use crate::producer::ProducerState;
 use crate::segment::Segment;
+use crate::segment::expected::{Entry, Size};
 
 /// The result of comparing a directory with its manifest.
 pub(super) struct Inventory {

@@ -39,8 +39,11 @@ pub use read::{Found, LogSlice, ReadPlan};
 pub use removal::Removal;
 pub use repair::{Repair, Repaired};
 pub use retention::{DeletableSegment, Reason};
-pub use sync::{SyncKind, SyncPlan};
+pub use sync::SyncPlan;
 pub use timestamps::TimeSearch;
+
+/// A callback through which the log's owner grants brief mutable access to the log.
+pub type WithLog<'a> = &'a mut dyn FnMut(&mut dyn FnMut(&mut Log));
 
 /// A partition's log. It has a single writer; read-only methods take `&self`.
 pub struct Log {

@@ -14,14 +14,15 @@ use headwater_base::Offset;
 use headwater_records::{BatchError, batches};
 
 use super::compacted::note_compacted;
-use super::{Log, SyncKind};
-use crate::compact::WithLog;
+use super::{Log, WithLog};
 use crate::damage::Damage;
 use crate::disk::{Disk, DiskFile, OpenMode};
 use crate::error::LogError;
-use crate::manifest::{Entry, Manifest, Size};
+use crate::manifest::Manifest;
 use crate::names::FileKind;
 use crate::segment::Segment;
+use crate::segment::expected::{Entry, Size};
+use crate::segment::sync::SyncKind;
 
 /// Size of the copy buffer in bytes.
 const CHUNK_BYTES: u64 = 1 << 20;

@@ -18,16 +18,7 @@ use crate::error::{LogError, lacks_descriptor};
 use crate::manifest::Listing;
 use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, PARTITION_METADATA, file_name};
 use crate::segment::Segment;
-use crate::segment::sync::into_permanent;
-
-/// How much a sync covers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SyncKind {
-    /// Syncs only the records.
-    Data,
-    /// Syncs records, indexes, producer snapshots and leader epochs.
-    Checkpoint,
-}
+use crate::segment::sync::{SyncKind, into_permanent};
 
 /// A sync to be carried out, without the log's lock.
 pub struct SyncPlan {

@@ -9,38 +9,12 @@ use headwater_base::Offset;
 use headwater_records::crc32c;
 
 use crate::index::transaction::Checksum;
+use crate::segment::expected::{Entry, Size};
 
 const HEADER: &str = "headwater segment manifest 1\n";
 
 /// Segments by base offset.
 pub(crate) type Entries = BTreeMap<Offset, Entry>;
-
-/// The expected contents of a segment's files.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Entry {
-    pub(crate) size: Size,
-    /// The segment's largest timestamp; −1 if unknown.
-    pub(crate) max_timestamp: i64,
-    pub(crate) transaction_index: Checksum,
-}
-
-/// The size of a `.log` file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Size {
-    /// The segment is active, so its file must exist but may grow.
-    Active,
-    /// The file has exactly this many bytes.
-    Closed(u64),
-    /// Batches are missing at the end of the file.
-    Incomplete,
-}
-
-impl Entry {
-    /// A manifest entry with a segment size but no information about the indexes.
-    pub(crate) fn new(size: Size) -> Entry {
-        Entry { size, max_timestamp: -1, transaction_index: Checksum::of(&[]) }
-    }
-}
 
 pub(super) fn encode(entries: &Entries) -> String {
     let mut text = HEADER.to_owned();

@@ -19,9 +19,10 @@ use crate::error::{LogError, lacks_descriptor};
 use crate::lock::lock;
 use crate::names::MANIFEST;
 use crate::segment::Segment;
+use crate::segment::expected::{Entry, Size};
 use crate::segment::sync::into_permanent;
 
-pub(crate) use format::{Entries, Entry, Size};
+pub(crate) use format::Entries;
 
 /// Maximum size of a manifest, enough for a million segments.
 const MAX_BYTES: u64 = 64 << 20;

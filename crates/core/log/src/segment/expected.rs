@@ -10,9 +10,35 @@ use crate::aside::{AsideKind, SetAside, keep_bytes};
 use crate::damage::Damage;
 use crate::error::LogError;
 use crate::index::transaction::{self, Checksum, ENTRY_SIZE};
-use crate::manifest::{Entry, Size};
 use crate::names::FileKind;
 use crate::producer::AbortedTransaction;
+
+/// A manifest entry: the expected contents of a segment's files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) size: Size,
+    /// The segment's largest timestamp; −1 if unknown.
+    pub(crate) max_timestamp: i64,
+    pub(crate) transaction_index: Checksum,
+}
+
+/// The size of a `.log` file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Size {
+    /// The segment is active, so its file must exist but may grow.
+    Active,
+    /// The file has exactly this many bytes.
+    Closed(u64),
+    /// Batches are missing at the end of the file.
+    Incomplete,
+}
+
+impl Entry {
+    /// A manifest entry with a segment size but no information about the indexes.
+    pub(crate) fn new(size: Size) -> Entry {
+        Entry { size, max_timestamp: -1, transaction_index: Checksum::of(&[]) }
+    }
+}
 
 /// A segment's values from the manifest. An index that contradicts them is rebuilt from the batches.
 #[derive(Default)]

@@ -5,7 +5,7 @@
 
 mod ahead;
 mod append;
-mod expected;
+pub(crate) mod expected;
 pub(crate) mod integrity;
 mod lookup;
 mod rebuild;

@@ -6,8 +6,16 @@ use std::sync::Arc;
 use super::{Segment, State};
 use crate::disk::DiskFile;
 use crate::error::LogError;
-use crate::log::SyncKind;
 use crate::names::FileKind;
+
+/// How much a sync covers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SyncKind {
+    /// Syncs only the records.
+    Data,
+    /// Syncs records, indexes, producer snapshots and leader epochs.
+    Checkpoint,
+}
 
 /// Drops the error's kind and code, so that a failed sync is never classified as transient.
 pub(crate) fn into_permanent(error: io::Error) -> io::Error {
