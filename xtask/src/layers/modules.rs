@@ -29,7 +29,6 @@ const WITH_CYCLES: &[(&str, usize)] = &[
     ("crates/services/streams", 2),
     ("crates/shell/runtime", 27),
     ("crates/testing/lean", 2),
-    ("crates/testing/sim", 8),
     ("crates/types/records", 17),
 ];
 

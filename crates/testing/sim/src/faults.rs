@@ -146,6 +146,15 @@ impl Swarm {
         Self { transactions: random.chance(3), ..self }
     }
 
+    /// Chooses a transactional workload that expects these faults.
+    pub fn transaction_plan(&self, random: &mut Random) -> transactions::Plan {
+        transactions::Plan {
+            late_requests: self.cuts,
+            clock_jumps: self.clock_jumps,
+            ..transactions::Plan::roll(random)
+        }
+    }
+
     /// Chooses how the next incarnation ends.
     pub fn death(&self, random: &mut Random) -> Death {
         loop {

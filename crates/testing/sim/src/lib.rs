@@ -20,17 +20,14 @@ pub mod client;
 pub mod cluster;
 pub mod damage;
 pub mod faults;
-pub mod group_history;
 pub mod history;
 pub mod invariants;
-mod life;
 pub mod routes;
 pub mod scenario;
 pub mod seeds;
 pub mod server;
 pub mod shares;
 mod story;
-pub mod transaction_history;
 pub mod workload;
 
 pub use invariants::{INVARIANTS, Violation};

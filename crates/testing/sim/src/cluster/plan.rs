@@ -64,7 +64,7 @@ impl Plan {
         };
         let mut shape = faults::shape(random);
         faults::reshape(&swarm, random, &mut shape);
-        let transactions = random.chance(2).then(|| transactions::Plan::roll(random, &swarm));
+        let transactions = random.chance(2).then(|| swarm.transaction_plan(random));
         if let Some(plan) = &transactions {
             faults::transact(plan, random, &mut shape);
         }

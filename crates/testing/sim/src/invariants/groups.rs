@@ -15,8 +15,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::group_history::{FetchedOffset, GroupHistory};
 use crate::history::History;
+use crate::history::groups::{FetchedOffset, GroupHistory};
 
 /// The maximum number of violations reported per invariant and group.
 const FEW: usize = 3;

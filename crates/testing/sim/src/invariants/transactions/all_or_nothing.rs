@@ -2,7 +2,7 @@
 
 use super::FEW;
 use crate::history::History;
-use crate::transaction_history::{LastCommitted, Outcome, Transaction};
+use crate::history::transactions::{LastCommitted, Outcome, Transaction};
 
 pub(crate) fn all_or_nothing(history: &History) -> Vec<String> {
     let mut violations = Vec::new();

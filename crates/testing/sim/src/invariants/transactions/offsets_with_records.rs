@@ -2,7 +2,7 @@
 
 use super::FEW;
 use crate::history::History;
-use crate::transaction_history::{FetchedOffsets, Outcome, TransactionHistory};
+use crate::history::transactions::{FetchedOffsets, Outcome, TransactionHistory};
 
 pub(crate) fn offsets_with_records(history: &History) -> Vec<String> {
     let transactions = &history.transactions;

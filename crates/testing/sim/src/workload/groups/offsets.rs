@@ -16,8 +16,8 @@ use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 
 use super::super::Topic;
 use crate::client::{Client, Connection, Lost};
-use crate::group_history::{FetchedOffset, LateCommit, SentCommit};
 use crate::history::Place;
+use crate::history::groups::{FetchedOffset, LateCommit, SentCommit};
 
 /// What kind of group a commit is made in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

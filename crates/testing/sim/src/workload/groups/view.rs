@@ -10,8 +10,8 @@ use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequest, Off
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 
 use crate::client::{Client, Connection, Lost};
-use crate::group_history::{FetchedOffset, GroupView};
 use crate::history::Place;
+use crate::history::groups::{FetchedOffset, GroupView};
 use crate::routes::Destination;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);

@@ -13,7 +13,7 @@ use super::reader::{FetchOptions, fetch};
 use super::requests::fetch_offsets;
 use crate::client::{Client, Connection, Lost};
 use crate::history::Place;
-use crate::transaction_history::LastCommitted;
+use crate::history::transactions::LastCommitted;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// The number of checks after which an open transaction is considered hanging. They outlast any transaction timeout.

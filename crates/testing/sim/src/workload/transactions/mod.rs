@@ -19,7 +19,6 @@ use headwater_runtime::{Random, TaskHandle};
 use super::topics::{NewTopic, create};
 use super::{Stage, Switch, Topic};
 use crate::client::Client;
-use crate::faults::Swarm;
 
 pub use last_committed::last_committed;
 
@@ -43,8 +42,8 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Chooses random parameters that suit the seed's faults.
-    pub fn roll(random: &mut Random, swarm: &Swarm) -> Self {
+    /// Chooses random parameters for a run without late requests or clock jumps.
+    pub fn roll(random: &mut Random) -> Self {
         let mut configs = BTreeMap::new();
         let mut set = |name: &str, value: u64| configs.insert(name.to_owned(), value.to_string());
         if random.chance(2) {
@@ -60,8 +59,8 @@ impl Plan {
             ids: 1 + random.below(4) as u32,
             producers: if random.chance(3) { 2 } else { 1 },
             level: if random.chance(4) { 0 } else { 2 },
-            late_requests: swarm.cuts,
-            clock_jumps: swarm.clock_jumps,
+            late_requests: false,
+            clock_jumps: false,
             internal_topics: states.into_iter().collect(),
             topic,
         }

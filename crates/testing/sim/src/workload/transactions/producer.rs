@@ -14,7 +14,7 @@ use super::super::codes::is_passing;
 use super::super::{Stage, Switch, Topic};
 use super::requests::{GROUP, TRANSACTION, find, group, transactional_id};
 use crate::client::{Client, Connection};
-use crate::transaction_history::{Outcome, Producer as ProducerIdAndEpoch};
+use crate::history::transactions::{Outcome, Producer as ProducerIdAndEpoch};
 
 mod write;
 

@@ -16,7 +16,7 @@ use super::super::record::decode_chosen;
 use super::super::{Stage, Switch, Topic};
 use crate::client::{Client, Connection, Lost};
 use crate::history::Place;
-use crate::transaction_history::CommittedRead;
+use crate::history::transactions::CommittedRead;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 const MAX_WAIT_MS: i32 = 100;

@@ -10,7 +10,7 @@ use headwater_protocol::messages::offset_fetch_response::{OffsetFetchResponse, O
 
 use super::super::Topic;
 use crate::client::{Client, Connection, Lost};
-use crate::transaction_history::FetchedOffsets;
+use crate::history::transactions::FetchedOffsets;
 
 /// The FindCoordinator key type for a group.
 pub(super) const GROUP: i8 = 0;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::{Place, RecordId};
+use super::{Place, RecordId};
 
 /// Producer id and epoch, in the order in which the coordinator gives them.
 pub type Producer = (i64, i16);

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use headwater_runtime::Runtime;
 
+use super::World;
 use crate::faults::{self, Death};
 use crate::history::End;
-use crate::scenario::World;
 use crate::server::Phase;
 use crate::workload::audit;
 
@@ -17,7 +17,7 @@ const LOOK: Duration = Duration::from_millis(3);
 const LITTLE_ROOM: u64 = 20_000;
 
 /// Starts an incarnation.
-pub(crate) fn begin(world: &mut World, with_faults: bool) {
+pub(super) fn begin(world: &mut World, with_faults: bool) {
     world.history.borrow_mut().lives.push(End::None);
     let slow = with_faults && world.swarm.slow_appends;
     let seed = world.random.next_u64();
@@ -49,7 +49,7 @@ async fn slow_appends(runtime: &Runtime, broker: &headwater_broker::broker::Brok
 }
 
 /// Runs one incarnation, including its faults and its end.
-pub(crate) async fn one_life(world: &mut World) {
+pub(super) async fn one_life(world: &mut World) {
     let death = world.swarm.death(&mut world.random);
     let lasts = world.swarm.lasts(&mut world.random);
     if world.swarm.clock_jumps {
@@ -179,7 +179,7 @@ async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
 ///
 /// # Errors
 /// If the shutdown fails.
-pub(crate) async fn stop(world: &mut World) -> Result<(), String> {
+pub(super) async fn stop(world: &mut World) -> Result<(), String> {
     world.server.stop();
     if wait_for_stop(&world.sim.driver(), world).await {
         let then_dark = world.random.chance(2);

@@ -1,5 +1,8 @@
 //! Records the clients' requests and responses, as input for the invariants. This module checks nothing.
 
+pub mod groups;
+pub mod transactions;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::Uuid;
@@ -312,9 +315,9 @@ pub struct History {
     /// Metadata responses with missing or unexpected content.
     pub metadata_faults: Vec<MetadataFault>,
     /// Groups, by id.
-    pub groups: BTreeMap<String, crate::group_history::GroupHistory>,
+    pub groups: BTreeMap<String, groups::GroupHistory>,
     /// Transactions.
-    pub transactions: crate::transaction_history::TransactionHistory,
+    pub transactions: transactions::TransactionHistory,
     /// Groups that did not stabilize.
     pub restless: Vec<String>,
     /// Operations that did not finish in time.
@@ -342,7 +345,7 @@ impl History {
     }
 
     /// The history of a group.
-    pub fn group(&mut self, id: &str) -> &mut crate::group_history::GroupHistory {
+    pub fn group(&mut self, id: &str) -> &mut groups::GroupHistory {
         let group = self.groups.entry(id.to_owned()).or_default();
         group.fails_over = self.replicated;
         group

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::Place;
+use super::Place;
 
 /// Orders the commits of a partition: by generation (−1 for a non-member), then by the committer's own counter.
 pub type Order = (i32, u64);

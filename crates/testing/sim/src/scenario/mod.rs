@@ -5,6 +5,8 @@
 //! start, crash, start, crash, …  fault-free start │ read all │ clean stop, start │ read all │ invariants
 //! ```
 
+mod incarnation;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
@@ -17,7 +19,6 @@ use crate::client::Client;
 use crate::faults::{self, Swarm};
 use crate::history::{Counts, History, Retention};
 use crate::invariants::{self, Violation};
-use crate::life;
 use crate::server::{Phase, Server};
 use crate::workload::churn::churn;
 use crate::workload::delete_records::delete_records;
@@ -161,7 +162,7 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     );
     let mut shape = faults::shape(&mut random);
     faults::reshape(&swarm, &mut reshaping, &mut shape);
-    let transactions = swarm.transactions.then(|| transactions::Plan::roll(&mut transacting, &swarm));
+    let transactions = swarm.transactions.then(|| swarm.transaction_plan(&mut transacting));
     if let Some(plan) = &transactions {
         faults::transact(plan, &mut transacting, &mut shape);
     }
@@ -226,7 +227,7 @@ async fn play(mut world: World) {
     let kept: Rc<RefCell<Vec<Topic>>> = Rc::default();
     let workloads = start_workloads(&mut world, &switch, &kept);
     for _ in 0..world.swarm.lives {
-        life::one_life(&mut world).await;
+        incarnation::one_life(&mut world).await;
     }
     let rested = rest(&mut world, &switch, workloads, &kept).await;
     if let Err(what) = rested {
@@ -245,7 +246,7 @@ async fn rest(
     let runtime = world.sim.driver();
     let transacts = world.transactions.is_some();
     let topics_at_least = workloads.len() - usize::from(transacts);
-    life::begin(world, false);
+    incarnation::begin(world, false);
     serving(world).await?;
     let ending = async {
         // Workloads whose topics are only now being created must also get time to work.
@@ -262,8 +263,8 @@ async fn rest(
     ended.map_err(|_| format!("clients do not come to an end; the node: {:?}", world.server.phase()))?;
     let topics = kept.borrow().clone();
     read(world, &topics).await?;
-    life::stop(world).await?;
-    life::begin(world, false);
+    incarnation::stop(world).await?;
+    incarnation::begin(world, false);
     serving(world).await?;
     read(world, &topics).await?;
     settle(world, &topics).await
