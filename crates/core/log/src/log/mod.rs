@@ -25,7 +25,7 @@ use headwater_base::{LeaderEpoch, Offset, Uuid, planted};
 
 use crate::aside::SetAside;
 use crate::config::LogConfig;
-use crate::disk::{Disk, ReadMode};
+use crate::disk::Disk;
 use crate::epochs::LeaderEpochs;
 use crate::error::LogError;
 use crate::manifest::Manifest;
@@ -188,24 +188,6 @@ impl Log {
     /// I/O errors.
     pub fn size_bytes(&self) -> Result<u64, LogError> {
         self.segments.iter().map(|segment| segment.size()).sum()
-    }
-
-    /// Size of the log from `offset` on: the lag in bytes of a follower at that offset.
-    ///
-    /// # Errors
-    /// I/O errors.
-    pub fn bytes_from(&self, offset: Offset) -> Result<u64, LogError> {
-        let mut bytes = 0;
-        for (index, segment) in self.segments.iter().enumerate().rev() {
-            let size = segment.size()?;
-            let start =
-                segment.locate(offset, size, ReadMode::MayWait)?.map_or(size, |located| located.position);
-            bytes += size - start;
-            if segment.base() <= offset || index == 0 {
-                break;
-            }
-        }
-        Ok(bytes)
     }
 
     /// How many segments there are.

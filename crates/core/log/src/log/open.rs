@@ -305,22 +305,6 @@ impl Log {
         Ok(())
     }
 
-    /// Sets the topic ID if it becomes known after the log was opened.
-    ///
-    /// # Errors
-    /// [`LogError::InconsistentTopicId`] if the directory belongs to another topic ID.
-    pub fn set_topic_id(&mut self, topic_id: Uuid) -> Result<(), LogError> {
-        match self.topic_id {
-            Some(found) if found != topic_id => {
-                Err(LogError::InconsistentTopicId { folder: self.dir.to_string(), expected: topic_id, found })
-            }
-            _ => {
-                self.topic_id = Some(topic_id);
-                Ok(())
-            }
-        }
-    }
-
     /// Loads the epochs; false when they have to be collected from all batches.
     fn load_epochs(
         &mut self,

@@ -255,13 +255,6 @@ impl ProducerState {
         self.unreplicated.retain(|_, marker| *marker >= offset);
         self.map_end_offset = self.map_end_offset.max(offset);
     }
-
-    /// The last timestamp of the producer with the oldest open transaction, or −1. Used to detect hanging transactions.
-    #[must_use]
-    pub fn oldest_transaction_timestamp(&self) -> i64 {
-        let id = self.ongoing.values().next();
-        id.and_then(|id| self.producers.get(id)).map_or(-1, |entry| entry.last_timestamp)
-    }
 }
 
 /// An aborted transaction, as the transaction index keeps it.

@@ -11,9 +11,10 @@ use headwater_log::{AppendContext, Disk, Log, LogConfig, OpenContext, Origin};
 use headwater_records::{
     BatchBuilder, BatchOptions, BatchView, Codec, Compression, Header, Scratch, batches, crc32c,
 };
+use headwater_testkit::TempDir;
 
 use crate::compaction::{compact, durable, read_all_sparse};
-use crate::reference::{Folder, jars_of, oracle, quiet, run};
+use crate::reference::{jars_of, oracle, quiet, run};
 use crate::std_disk::StdDisk;
 use crate::support::{Rng, marker};
 
@@ -296,17 +297,17 @@ fn play(jars: &Path, root: &Path, cases: &mut [Case]) {
 fn compaction_retains_the_same_records_as_the_reference() {
     // Our cleaner keeps the header of the last batch of each round. Kafka 4.4 does so only at the high watermark.
     let Some(jars) = jars_of("4.3.1") else { return };
-    let folder = Folder::new("compact");
+    let folder = TempDir::new("log-compact");
     let count = headwater_testkit::seed_count(8);
     let mut cases: Vec<Case> = (0..count.min(150)).map(Case::new).collect();
-    play(&jars, &folder.0, &mut cases);
+    play(&jars, &folder, &mut cases);
     assert!(
         cases.iter().filter(|case| case.checkpoint > 0).count() * 4 > cases.len() * 3,
         "most were compacted"
     );
-    go_on_crosswise(&jars, &folder.0, &cases);
-    let logs = dumped(&jars, &folder.0, "ours", &cases);
-    let theirs = dumped(&jars, &folder.0, "kafka", &cases);
+    go_on_crosswise(&jars, &folder, &cases);
+    let logs = dumped(&jars, &folder, "ours", &cases);
+    let theirs = dumped(&jars, &folder, "kafka", &cases);
     assert_eq!(logs.lines().count(), theirs.lines().count());
     assert!(logs.contains("isvalid: true") && !logs.contains("isvalid: false"));
     assert!(logs.contains("deleteHorizonMs: OptionalLong["), "tombstones that wait");

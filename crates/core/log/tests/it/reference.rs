@@ -9,6 +9,7 @@ use headwater_base::{LeaderEpoch, Offset, PartitionIndex, ProducerEpoch, Produce
 use headwater_log::dir::{self, Checkpoint};
 use headwater_log::{AppendContext, Disk, Log, LogConfig, OpenContext, Origin};
 use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression, Header, Scratch, batches, crc32c};
+use headwater_testkit::TempDir;
 
 use crate::std_disk::StdDisk;
 use crate::support::{NOW, Rng, marker};
@@ -62,24 +63,6 @@ pub fn run(jars: &Path, args: &[&str]) -> (String, String) {
     let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success(), "{args:?}: {out}{err}");
     (out.into_owned(), err.into_owned())
-}
-
-/// A temporary directory that is deleted on drop.
-pub struct Folder(pub PathBuf);
-
-impl Folder {
-    pub fn new(name: &str) -> Folder {
-        let path = std::env::temp_dir().join(format!("headwater-log-{name}-{}", std::process::id()));
-        let _ = std::fs::remove_dir_all(&path);
-        std::fs::create_dir_all(&path).unwrap();
-        Folder(path)
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
 }
 
 fn config() -> LogConfig {
@@ -166,8 +149,8 @@ fn lines(log: &Log, committed_only: bool) -> Vec<String> {
 #[test]
 fn kafka_dump_log_finds_nothing_wrong() {
     let Some(jars) = jars() else { return };
-    let folder = Folder::new("dump");
-    let disk = Arc::new(StdDisk(folder.0.clone()));
+    let folder = TempDir::new("log-dump");
+    let disk = Arc::new(StdDisk(folder.to_path_buf()));
     let mut log = Log::create(disk.clone(), "dump-0", config(), Some(Uuid(12345)), NOW).unwrap();
     let count = fill(&mut log, 3, 600);
     log.assign_epoch(LeaderEpoch(4));
@@ -179,7 +162,7 @@ fn kafka_dump_log_finds_nothing_wrong() {
         .unwrap()
         .into_iter()
         .filter(|entry| entry.name.starts_with('0'))
-        .map(|entry| folder.0.join("dump-0").join(entry.name).to_str().unwrap().to_owned())
+        .map(|entry| folder.join("dump-0").join(entry.name).to_str().unwrap().to_owned())
         .collect();
     let tool = "org.apache.kafka.tools.DumpLogSegments";
     let of = |kinds: &[&str]| -> String {
@@ -313,9 +296,9 @@ fn close_in_order(mut log: Log, data: &Path) {
 #[test]
 fn partition_directories_round_trip_through_apache_kafka() {
     let Some(jars) = jars() else { return };
-    let folder = Folder::new("crossing");
-    let data = folder.0.join("data");
-    let broker = Broker::start(&folder.0);
+    let folder = TempDir::new("log-crossing");
+    let data = folder.join("data");
+    let broker = Broker::start(&folder);
     broker.client(
         &jars,
         "create",
@@ -352,7 +335,7 @@ fn partition_directories_round_trip_through_apache_kafka() {
     let manifest = data.join("theirs-0").join(headwater_log::names::MANIFEST);
     assert!(manifest.exists());
 
-    let broker = Broker::start(&folder.0);
+    let broker = Broker::start(&folder);
     assert_eq!(texts(&broker.client(&jars, "read", "theirs", &["read_uncommitted"])), all);
     assert_eq!(texts(&broker.client(&jars, "read", "theirs", &["read_committed"])), committed);
     let at: Vec<String> = times.keys().map(i64::to_string).collect();
