@@ -9,6 +9,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_base::backoff::Backoff;
 use headwater_base::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
 use crate::{Ask, FetchSession, LogEnd, Position};
@@ -42,8 +43,8 @@ enum State {
 #[derive(Clone, Debug, Default)]
 pub struct Fetcher {
     followed: BTreeMap<TopicIdPartition, (LeaderEpoch, State)>,
-    /// The last back-off of each partition for which the leader returned an error in the current epoch.
-    pauses_ms: BTreeMap<TopicIdPartition, u64>,
+    /// The number of errors that the leader returned for each partition in the current epoch.
+    errors: BTreeMap<TopicIdPartition, u32>,
     /// The last request was abandoned, so the next one must not wait for records.
     is_hurried: bool,
     session: FetchSession,
@@ -61,7 +62,7 @@ impl Fetcher {
     /// Sets the partitions to fetch and their leader epochs. A paused or failed partition resumes if its epoch has changed.
     pub fn assign(&mut self, partitions: &BTreeMap<TopicIdPartition, LeaderEpoch>) {
         let before = std::mem::take(&mut self.followed);
-        self.pauses_ms.retain(|id, _| before.get(id).map(|(epoch, _)| epoch) == partitions.get(id));
+        self.errors.retain(|id, _| before.get(id).map(|(epoch, _)| epoch) == partitions.get(id));
         let state = |id, epoch| match before.get(id) {
             Some((known, state)) if *known == epoch => *state,
             _ => State::Fetching,
@@ -159,9 +160,9 @@ impl Fetcher {
                 Step::Rest
             }
             _ => {
-                let pause_ms =
-                    self.pauses_ms.get(id).map_or(FIRST_PAUSE_MS, |last| last * 2).min(self.backoff_ms);
-                self.pauses_ms.insert(*id, pause_ms);
+                let errors = self.errors.entry(*id).or_default();
+                *errors = errors.saturating_add(1);
+                let pause_ms = Backoff::new(FIRST_PAUSE_MS, self.backoff_ms).without_jitter(*errors);
                 self.pause_until(id, now_ms + pause_ms);
                 Step::Rest
             }

@@ -5,6 +5,7 @@
 //! | the disk is full | leaves | leaves, and rejoins by fetching when there is space |
 //! | the log is damaged | leaves, and rejoins at once as a follower | stays, and repairs the range |
 
+use headwater_base::backoff::Backoff;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, Offset, planted};
 
@@ -12,7 +13,7 @@ use super::{Partition, Role, State};
 
 /// Backoff after the first handover of a damaged log that did not repair it. It doubles, because every replica may be damaged at the same offset.
 const FIRST_BACKOFF_MS: u64 = 60_000;
-const MAX_DOUBLINGS: u32 = 6;
+const MAX_BACKOFF_MS: u64 = 64 * FIRST_BACKOFF_MS;
 /// How long a new leader keeps a damaged log. The previous leader may need that time to repair another range from it.
 const MIN_TENURE_MS: u64 = 3_000;
 
@@ -67,8 +68,9 @@ impl Handover {
     }
 
     fn back_off(&mut self, now_ms: u64) {
-        self.not_before_ms = now_ms + (FIRST_BACKOFF_MS << self.attempts.min(MAX_DOUBLINGS));
         self.attempts = self.attempts.saturating_add(1);
+        self.not_before_ms =
+            now_ms + Backoff::new(FIRST_BACKOFF_MS, MAX_BACKOFF_MS).without_jitter(self.attempts);
     }
 
     /// Ends the backoff. Even a partial repair shows that another replica has the range.
@@ -164,6 +166,15 @@ mod tests {
     fn delay_ms(mut handover: Handover, isr_size: usize) -> u64 {
         handover.elected(0, true, isr_size);
         handover.not_before_ms
+    }
+
+    #[test]
+    fn the_backoff_doubles_from_one_minute_to_64() {
+        let mut handover = Handover::default();
+        for minutes in [1, 2, 4, 8, 16, 32, 64, 64] {
+            handover.back_off(5);
+            assert_eq!(handover.not_before_ms, 5 + minutes * 60_000);
+        }
     }
 
     #[test]
