@@ -12,7 +12,7 @@ pub(super) const ROWS: &[Row] = &[
         others: &["twox-hash", "crc-fast", "flate2", "lz4_flex", "snap", "zstd"],
     },
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
-    Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &[] },
+    Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &["thiserror"] },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
     // The metadata log is truncated by the same rule as any partition.
     Row {
@@ -111,7 +111,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/shell/storage",
         ours: &["base", "records", "log", "metadata", "replica", "runtime"],
-        others: &["arc-swap", "tracing"],
+        others: &["arc-swap", "thiserror", "tracing"],
     },
     Row {
         folder: "crates/shell/link",
@@ -173,7 +173,7 @@ pub(super) const ROWS: &[Row] = &[
             "tls",
             "oauth",
         ],
-        others: &["arc-swap", "tracing"],
+        others: &["arc-swap", "thiserror", "tracing"],
     },
     Row {
         folder: "crates/shell/client",

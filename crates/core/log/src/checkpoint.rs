@@ -1,7 +1,6 @@
 //! Kafka's text checkpoints: a version line, a count line, and one line per entry.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::fmt::Write as _;
 
 use headwater_base::{LeaderEpoch, Offset, PartitionIndex, TopicPartition, Uuid};
@@ -10,13 +9,16 @@ use headwater_base::{LeaderEpoch, Offset, PartitionIndex, TopicPartition, Uuid};
 const VERSION: &str = "0";
 
 /// Why a checkpoint cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CheckpointError {
     /// The checkpoint file's format version is not 0, the only supported one.
+    #[error("unknown version {0:?}, expected {VERSION}")]
     Version(String),
     /// A malformed line, with its 1-based number.
+    #[error("line {0} is malformed")]
     Line(usize),
     /// The number of entries differs from the count line.
+    #[error("expected {expected} entries, found {found}")]
     Count {
         /// The number of entries that the checkpoint file declares.
         expected: usize,
@@ -24,23 +26,9 @@ pub enum CheckpointError {
         found: usize,
     },
     /// The file is not valid UTF-8.
+    #[error("not text")]
     Utf8,
 }
-
-impl fmt::Display for CheckpointError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            CheckpointError::Version(version) => write!(f, "unknown version {version:?}, expected {VERSION}"),
-            CheckpointError::Line(line) => write!(f, "line {line} is malformed"),
-            CheckpointError::Count { expected, found } => {
-                write!(f, "expected {expected} entries, found {found}")
-            }
-            CheckpointError::Utf8 => f.write_str("not text"),
-        }
-    }
-}
-
-impl std::error::Error for CheckpointError {}
 
 /// Parses the entries of a checkpoint; `parse` returns `None` for a malformed line. An empty file has no entries.
 fn parse_lines<T>(bytes: &[u8], parse: impl Fn(&str) -> Option<T>) -> Result<Vec<T>, CheckpointError> {

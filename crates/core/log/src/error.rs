@@ -1,6 +1,5 @@
 //! The error types of a log.
 
-use std::fmt;
 use std::io;
 
 use headwater_base::{Offset, Uuid};
@@ -8,9 +7,10 @@ use headwater_base::{Offset, Uuid};
 use crate::damage::Damage;
 
 /// An I/O failure or invalid data on disk. The partition, or its whole log directory, cannot continue.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum LogError {
     /// A disk operation failed.
+    #[error("{path}: {source}")]
     Io {
         /// The file or directory, relative to the log directory.
         path: String,
@@ -18,6 +18,7 @@ pub enum LogError {
         source: io::Error,
     },
     /// Previously complete data is corrupt and valid batches follow, so truncation would lose acknowledged records.
+    #[error("{file}: damaged at byte {position}, offset {offset}: expected {expected}, found {found}")]
     Corrupt {
         /// The file, relative to the log directory.
         file: String,
@@ -31,8 +32,10 @@ pub enum LogError {
         found: String,
     },
     /// The offset is in a range that is known to be damaged. The rest of the log is readable.
+    #[error("{0}")]
     Damaged(Box<Damage>),
     /// The directory belongs to another topic of the same name.
+    #[error("{folder}: expected topic id {expected}, found {found}")]
     InconsistentTopicId {
         /// The partition directory.
         folder: String,
@@ -42,8 +45,10 @@ pub enum LogError {
         found: Uuid,
     },
     /// The file's segment was replaced or removed during the operation. The caller must retry against the current log.
+    #[error("{0}: the segment has been replaced")]
     Replaced(String),
     /// An earlier failure left the log unusable until a restart.
+    #[error("closed after an earlier failure: {0}")]
     Poisoned(String),
 }
 
@@ -121,39 +126,11 @@ fn has_code(error: &io::Error, codes: &[i32]) -> bool {
     found
 }
 
-impl fmt::Display for LogError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            LogError::Io { path, source } => write!(f, "{path}: {source}"),
-            LogError::Corrupt { file, position, offset, expected, found } => {
-                write!(
-                    f,
-                    "{file}: damaged at byte {position}, offset {offset}: expected {expected}, found {found}"
-                )
-            }
-            LogError::Damaged(damage) => damage.fmt(f),
-            LogError::InconsistentTopicId { folder, expected, found } => {
-                write!(f, "{folder}: expected topic id {expected}, found {found}")
-            }
-            LogError::Replaced(file) => write!(f, "{file}: the segment has been replaced"),
-            LogError::Poisoned(why) => write!(f, "closed after an earlier failure: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for LogError {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        match self {
-            LogError::Io { source, .. } => Some(source),
-            _ => None,
-        }
-    }
-}
-
 /// Why a read failed.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// OFFSET_OUT_OF_RANGE: the offset is below the log start offset or above the log end offset.
+    #[error("offset {requested} is outside {log_start_offset}..{log_end_offset}")]
     OffsetOutOfRange {
         /// The requested offset.
         requested: Offset,
@@ -163,27 +140,9 @@ pub enum ReadError {
         log_end_offset: Offset,
     },
     /// A storage error.
-    Log(LogError),
+    #[error(transparent)]
+    Log(#[from] LogError),
 }
-
-impl From<LogError> for ReadError {
-    fn from(error: LogError) -> Self {
-        ReadError::Log(error)
-    }
-}
-
-impl fmt::Display for ReadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ReadError::OffsetOutOfRange { requested, log_start_offset, log_end_offset } => {
-                write!(f, "offset {requested} is outside {log_start_offset}..{log_end_offset}")
-            }
-            ReadError::Log(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for ReadError {}
 
 #[cfg(test)]
 mod tests {

@@ -5,13 +5,16 @@ use std::path::{Path, PathBuf};
 
 pub type Result<T> = std::result::Result<T, Error>;
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// A request failed.
-    Client(headwater_client::Error),
+    #[error("{}", client_message(.0))]
+    Client(#[from] headwater_client::Error),
     /// A file could not be read or written.
-    File(PathBuf, std::io::Error),
+    #[error("{path}: {1}", path = .0.display())]
+    File(PathBuf, #[source] std::io::Error),
     /// The operation would do harm or cannot succeed. The text says why, and what to do.
+    #[error("{0}")]
     Refused(String),
 }
 
@@ -27,27 +30,13 @@ impl Error {
     }
 }
 
-impl From<headwater_client::Error> for Error {
-    fn from(error: headwater_client::Error) -> Self {
-        Self::Client(error)
+fn client_message(error: &headwater_client::Error) -> String {
+    // FindCoordinator responses have an empty error message.
+    match error.code().filter(|_| error.message().is_empty()) {
+        Some(code) => code.message().to_owned(),
+        None => error.to_string(),
     }
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            // FindCoordinator responses have an empty error message.
-            Self::Client(error) => match error.code().filter(|_| error.message().is_empty()) {
-                Some(code) => f.write_str(code.message()),
-                None => error.fmt(f),
-            },
-            Self::File(path, error) => write!(f, "{}: {error}", path.display()),
-            Self::Refused(why) => f.write_str(why),
-        }
-    }
-}
-
-impl std::error::Error for Error {}
 
 /// The results of a request about several subjects, or the first failure.
 pub(crate) fn all<K: fmt::Display, T>(each: headwater_client::admin::Each<K, T>) -> Result<Vec<(K, T)>> {

@@ -4,7 +4,6 @@
 //! A rule is `API:HOW OFTEN:WHAT`, such as `produce:1%:NOT_ENOUGH_REPLICAS`, `fetch:5%:200ms` or `produce:1x:drop`, where `2x` means
 //! the first two requests. The first rule that triggers applies. Rules affect only broker listeners, not controller listeners.
 
-use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -61,16 +60,9 @@ pub enum FaultAction {
 }
 
 /// The error message for an invalid rule.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct BadRule(String);
-
-impl fmt::Display for BadRule {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for BadRule {}
 
 impl Faults {
     /// Parses fault injection rules.

@@ -8,7 +8,6 @@
 //! metadata log's directory, or if any directory belongs to another node, is in use or is not formatted.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -39,40 +38,27 @@ const IO_QUEUE: usize = 4_096;
 const MAX_PREFERRED: usize = 10_000;
 
 /// Why a node's directories cannot be used.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum DataError {
     /// An operating system call failed.
-    Io(String, io::Error),
+    #[error("{0}: {1}")]
+    Io(String, #[source] io::Error),
     /// A file cannot be read or written.
-    Log(String, LogError),
+    #[error("{0}: {1}")]
+    Log(String, #[source] LogError),
     /// Another process has locked the directory.
+    #[error(
+        "{0}: another process uses this directory (its file .lock is locked); stop it first, or choose \
+         another directory"
+    )]
     Locked(String),
     /// There is no `meta.properties`.
+    #[error("{0}: no meta.properties is here; format the directory first with `headwater storage format`")]
     NotFormatted(String),
     /// `meta.properties` does not match this node.
+    #[error("{0}")]
     Identity(String),
 }
-
-impl fmt::Display for DataError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            DataError::Io(what, source) => write!(f, "{what}: {source}"),
-            DataError::Log(path, source) => write!(f, "{path}: {source}"),
-            DataError::Locked(path) => write!(
-                f,
-                "{path}: another process uses this directory (its file .lock is locked); stop it first, or choose \
-                 another directory"
-            ),
-            DataError::NotFormatted(path) => write!(
-                f,
-                "{path}: no meta.properties is here; format the directory first with `headwater storage format`"
-            ),
-            DataError::Identity(why) => f.write_str(why),
-        }
-    }
-}
-
-impl std::error::Error for DataError {}
 
 impl DataError {
     /// Whether this is a disk failure, as opposed to an operator's mistake.

@@ -1,7 +1,5 @@
 //! `meta.properties`, which identifies the cluster and node that own a log directory.
 
-use std::fmt;
-
 use headwater_base::{NodeId, Uuid, properties};
 
 use crate::disk::{Disk, read_whole, replace_whole};
@@ -20,32 +18,21 @@ pub struct MetaProperties {
 }
 
 /// Why `meta.properties` cannot be used.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum MetaPropertiesError {
     /// No such file: the directory is not formatted.
+    #[error("{META_PROPERTIES} is missing: the directory is not formatted")]
     Missing,
     /// The named property is missing or invalid.
+    #[error("{META_PROPERTIES}: no usable value for {0}")]
     Key(&'static str),
     /// The file cannot be decoded as text.
+    #[error("{META_PROPERTIES}: not text")]
     NotText,
     /// An I/O error.
+    #[error(transparent)]
     Log(LogError),
 }
-
-impl fmt::Display for MetaPropertiesError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            MetaPropertiesError::Missing => {
-                write!(f, "{META_PROPERTIES} is missing: the directory is not formatted")
-            }
-            MetaPropertiesError::Key(key) => write!(f, "{META_PROPERTIES}: no usable value for {key}"),
-            MetaPropertiesError::NotText => write!(f, "{META_PROPERTIES}: not text"),
-            MetaPropertiesError::Log(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for MetaPropertiesError {}
 
 impl MetaProperties {
     fn parse(bytes: &[u8]) -> Result<MetaProperties, MetaPropertiesError> {

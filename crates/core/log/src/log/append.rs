@@ -3,7 +3,6 @@
 //! An append checks the batch structure, checks producer sequences and transactions, rolls if needed, writes once, and only then
 //! updates the in-memory state. A failure before the write changes nothing; a failed write is truncated away.
 
-use std::fmt;
 use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
@@ -79,15 +78,21 @@ impl Append {
 }
 
 /// Why an append failed.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum AppendError {
     /// A check of the producer's sequence, epoch or transaction failed.
-    Producer(ProducerError),
+    #[error(transparent)]
+    Producer(#[from] ProducerError),
     /// CORRUPT_MESSAGE: the bytes are not whole batches.
+    #[error(transparent)]
     Malformed(BatchError),
     /// INVALID_RECORD: the input is empty or has invalid offsets.
+    #[error("{0}")]
     Invalid(&'static str),
     /// RECORD_LIST_TOO_LARGE: more bytes than a segment may have.
+    #[error(
+        "Message batch size is {size} bytes in append, which exceeds the maximum configured segment size of {limit}."
+    )]
     TooLarge {
         /// Bytes of the batches.
         size: usize,
@@ -95,6 +100,7 @@ pub enum AppendError {
         limit: u32,
     },
     /// A follower or observer received offsets below its log end offset, or copied batches do not start at it.
+    #[error("Unexpected offset in append. First offset {first} is less than the next offset {expected}.")]
     UnexpectedOffset {
         /// First offset of the batches.
         first: Offset,
@@ -102,44 +108,8 @@ pub enum AppendError {
         expected: Offset,
     },
     /// A storage error.
-    Log(LogError),
-}
-
-impl fmt::Display for AppendError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            AppendError::Producer(error) => error.fmt(f),
-            AppendError::Malformed(error) => error.fmt(f),
-            AppendError::Invalid(what) => f.write_str(what),
-            AppendError::TooLarge { size, limit } => {
-                write!(
-                    f,
-                    "Message batch size is {size} bytes in append, which exceeds the maximum configured segment size of {limit}."
-                )
-            }
-            AppendError::UnexpectedOffset { first, expected } => {
-                write!(
-                    f,
-                    "Unexpected offset in append. First offset {first} is less than the next offset {expected}."
-                )
-            }
-            AppendError::Log(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for AppendError {}
-
-impl From<LogError> for AppendError {
-    fn from(error: LogError) -> Self {
-        AppendError::Log(error)
-    }
-}
-
-impl From<ProducerError> for AppendError {
-    fn from(error: ProducerError) -> Self {
-        AppendError::Producer(error)
-    }
+    #[error(transparent)]
+    Log(#[from] LogError),
 }
 
 /// The marker in a control batch, if it holds one.

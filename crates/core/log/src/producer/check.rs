@@ -13,8 +13,6 @@
 //! Kafka 4.3 no longer returns DUPLICATE_SEQUENCE_NUMBER or UNKNOWN_PRODUCER_ID for a Produce request: an unknown producer may start
 //! with any sequence.
 
-use std::fmt;
-
 use headwater_base::{Offset, ProducerEpoch, ProducerId};
 use headwater_records::BatchHeader;
 
@@ -32,7 +30,8 @@ pub enum Origin {
 }
 
 /// Why a batch failed validation against the producer state.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.message("the partition"))]
 pub enum ProducerError {
     /// INVALID_PRODUCER_EPOCH: the batch has a stale producer epoch.
     InvalidProducerEpoch {
@@ -129,14 +128,6 @@ impl ProducerError {
         }
     }
 }
-
-impl fmt::Display for ProducerError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message("the partition"))
-    }
-}
-
-impl std::error::Error for ProducerError {}
 
 /// The contents of a transaction marker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,5 @@
 //! The `.snapshot` files: version 1 of `ProducerSnapshot`, with a CRC-32C over the entries.
 
-use std::fmt;
-
 use headwater_base::{Offset, ProducerEpoch, ProducerId};
 use headwater_records::crc32c;
 
@@ -12,13 +10,16 @@ const ENTRIES_AT: usize = 6;
 const ENTRY_SIZE: usize = 46;
 
 /// Why a snapshot cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotError {
     /// The file's length does not match its entries.
+    #[error("a length of {0} bytes does not fit the entries")]
     Length(usize),
     /// The producer snapshot's format version is not 1, the only supported one.
+    #[error("unknown version {0}")]
     Version(i16),
     /// The checksum does not match.
+    #[error("stored checksum is {stored:#010x}, computed {computed:#010x}")]
     Crc {
         /// The checksum stored in the file.
         stored: u32,
@@ -26,20 +27,6 @@ pub enum SnapshotError {
         computed: u32,
     },
 }
-
-impl fmt::Display for SnapshotError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            SnapshotError::Length(length) => write!(f, "a length of {length} bytes does not fit the entries"),
-            SnapshotError::Version(version) => write!(f, "unknown version {version}"),
-            SnapshotError::Crc { stored, computed } => {
-                write!(f, "stored checksum is {stored:#010x}, computed {computed:#010x}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for SnapshotError {}
 
 /// Writes the producers of a log; only the newest batch of each is kept in the format.
 pub fn encode<'a>(producers: impl ExactSizeIterator<Item = (ProducerId, &'a ProducerEntry)>) -> Vec<u8> {

@@ -1,6 +1,5 @@
 //! Errors of a node's startup and shutdown.
 
-use std::fmt;
 use std::io;
 use std::time::Duration;
 
@@ -10,64 +9,45 @@ use headwater_storage::data::DataError;
 use crate::faults::BadRule;
 use crate::quorum::QuorumError;
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum NodeError {
     /// The directories cannot be used.
-    Data(DataError),
+    #[error(transparent)]
+    Data(#[from] DataError),
     /// An address cannot be listened on.
-    Listen(String, io::Error),
+    #[error("{0}: {reason}", reason = listen_failure(.1))]
+    Listen(String, #[source] io::Error),
     /// A listener's certificate, its key or the keys of its tokens cannot be used.
+    #[error("{0}")]
     Certificate(String),
     /// The metadata cannot be loaded.
-    Quorum(QuorumError),
+    #[error(transparent)]
+    Quorum(#[from] QuorumError),
     /// No controller was found within this time.
+    #[error(
+        "unable to register with the controller quorum: no active controller was found within {} ms \
+         (initial.broker.registration.timeout.ms)",
+        .0.as_millis()
+    )]
     NoController(Duration),
     /// The controller rejected the broker's registration.
+    #[error("the controller refused this broker: {0}")]
     Registration(String),
     /// A log failed.
+    #[error(transparent)]
     Log(LogError),
     /// `headwater.faults` is invalid.
+    #[error(transparent)]
     Faults(BadRule),
     /// Another I/O operation failed.
-    Io(String, io::Error),
+    #[error("{0}: {1}")]
+    Io(String, #[source] io::Error),
 }
 
-impl fmt::Display for NodeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            NodeError::Data(error) => error.fmt(f),
-            NodeError::Listen(listener, source) if source.kind() == io::ErrorKind::AddrInUse => write!(
-                f,
-                "{listener}: the port is taken by another process; stop it, or choose another port (port 0 lets the \
-                 system choose)"
-            ),
-            NodeError::Listen(listener, source) => write!(f, "{listener}: cannot listen: {source}"),
-            NodeError::Quorum(error) => error.fmt(f),
-            NodeError::NoController(patience) => write!(
-                f,
-                "unable to register with the controller quorum: no active controller was found within {} ms \
-                 (initial.broker.registration.timeout.ms)",
-                patience.as_millis()
-            ),
-            NodeError::Certificate(why) => f.write_str(why),
-            NodeError::Registration(why) => write!(f, "the controller refused this broker: {why}"),
-            NodeError::Log(error) => error.fmt(f),
-            NodeError::Faults(error) => error.fmt(f),
-            NodeError::Io(what, source) => write!(f, "{what}: {source}"),
-        }
-    }
-}
-
-impl std::error::Error for NodeError {}
-
-impl From<DataError> for NodeError {
-    fn from(error: DataError) -> Self {
-        NodeError::Data(error)
-    }
-}
-
-impl From<QuorumError> for NodeError {
-    fn from(error: QuorumError) -> Self {
-        NodeError::Quorum(error)
+fn listen_failure(error: &io::Error) -> String {
+    if error.kind() == io::ErrorKind::AddrInUse {
+        "the port is taken by another process; stop it, or choose another port (port 0 lets the system choose)".to_owned()
+    } else {
+        format!("cannot listen: {error}")
     }
 }

@@ -1,7 +1,6 @@
 //! What `headwater cluster recover` does on a stopped node: when a recovery is refused, and what it may lose.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use headwater_base::config::host_port::HostPort;
 use headwater_base::config::node::NodeConfig;
@@ -17,16 +16,9 @@ use crate::quorum::{QuorumConfig, QuorumError};
 use crate::tls::links::Links;
 
 /// Why a recovery is refused or has failed, for the operator.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 pub struct RecoveryError(pub String);
-
-impl fmt::Display for RecoveryError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for RecoveryError {}
 
 impl From<DataError> for RecoveryError {
     fn from(error: DataError) -> Self {

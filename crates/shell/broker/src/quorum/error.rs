@@ -1,6 +1,5 @@
 //! Errors of the quorum driver.
 
-use std::fmt;
 use std::io;
 
 use headwater_base::{ErrorCode, Offset};
@@ -10,27 +9,36 @@ use headwater_log::LogError;
 use headwater_raft::{QuorumStateError, SnapshotId, StartError};
 
 /// Why the metadata log could not be loaded or the node could not become its leader. Nothing was served.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub enum QuorumError {
     /// A file operation failed.
+    #[error("metadata quorum: {what}: {source}")]
     Io {
         /// The operation, with the path relative to the log directory.
         what: String,
         source: io::Error,
     },
     /// The log itself is damaged or cannot be read.
-    Log(LogError),
+    #[error("metadata log: {0}")]
+    Log(#[from] LogError),
     /// `quorum-state` is damaged, so this replica's epoch and vote are unknown.
+    #[error(transparent)]
     QuorumState(QuorumStateError),
     /// The log starts after offset 0, and no snapshot reaches its start.
+    #[error(
+        "the metadata log begins at offset {log_start_offset} and no usable snapshot reaches it{}",
+        snapshot_errors(.damaged)
+    )]
     NoSnapshot {
         log_start_offset: Offset,
         /// The snapshots that are there but cannot be used, each with the reason.
         damaged: Vec<(SnapshotId, String)>,
     },
     /// This replica cannot join the quorum.
+    #[error(transparent)]
     Raft(StartError),
     /// A record cannot be read or contradicts those before it.
+    #[error("metadata record at offset {offset}: {why}")]
     Record {
         /// The record's offset in the metadata log.
         offset: Offset,
@@ -38,18 +46,38 @@ pub enum QuorumError {
         why: String,
     },
     /// The cluster uses features that this version lacks. The list is never empty.
+    #[error("{}{}", feature_lines(.0), missing::advice(.0))]
     Missing(Vec<Missing>),
     /// The cluster uses features that this version lacks. The controllers are other nodes, and only they can lower the levels.
+    #[error("{}{}", feature_lines(.0), missing::advice_for_cluster(.0))]
     MissingInCluster(Vec<Missing>),
     /// The first records of a new cluster, or those of a new leader, cannot be decided.
+    #[error("the controller cannot become active: {0}")]
     Activation(String),
     /// The log no longer accepts records.
+    #[error("the metadata log failed: {0}")]
     Storage(String),
     /// This node is a cluster of its own without topics, at the address of another cluster's voter.
+    #[error(
+        "node {caller} of cluster {cluster_id:?} calls this node as its voter {voter}, but this node has created a new \
+         cluster. It has no topics, and stops so that clients do not write to two clusters.\n\
+         To rejoin, delete this node's data, start it with `headwater start --join HOST:PORT` and a broker of that \
+         cluster, then run `headwater cluster remove {voter}`.",
+        caller = .0.caller,
+        cluster_id = .0.cluster_id,
+        voter = .0.voter
+    )]
     SecondCluster(super::ForeignCall),
     /// The quorum was recovered without this voter.
+    #[error(
+        "the metadata quorum was recovered without this voter, which must rejoin with an empty metadata log.\n\
+         Run `headwater cluster recover --rejoin HOST:PORT --execute` on this node, with the recovered controller's address."
+    )]
     FormerVoter,
     /// The quorum was recovered while this node was serving.
+    #[error(
+        "the metadata quorum was recovered while this node was running. Start it again to load the recovered metadata."
+    )]
     Recovered,
 }
 
@@ -60,69 +88,31 @@ impl QuorumError {
     }
 }
 
-impl fmt::Display for QuorumError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            QuorumError::Io { what, source } => write!(f, "metadata quorum: {what}: {source}"),
-            QuorumError::Log(error) => write!(f, "metadata log: {error}"),
-            QuorumError::QuorumState(error) => error.fmt(f),
-            QuorumError::NoSnapshot { log_start_offset, damaged } => {
-                write!(
-                    f,
-                    "the metadata log begins at offset {log_start_offset} and no usable snapshot reaches it"
-                )?;
-                damaged.iter().try_for_each(|(id, why)| write!(f, "; {}: {why}", id.file_name()))
-            }
-            QuorumError::Raft(error) => error.fmt(f),
-            QuorumError::Record { offset, why } => write!(f, "metadata record at offset {offset}: {why}"),
-            QuorumError::Missing(missing) => {
-                missing.iter().try_for_each(|one| writeln!(f, "{one}"))?;
-                f.write_str(&missing::advice(missing))
-            }
-            QuorumError::MissingInCluster(missing) => {
-                missing.iter().try_for_each(|one| writeln!(f, "{one}"))?;
-                f.write_str(&missing::advice_for_cluster(missing))
-            }
-            QuorumError::Activation(why) => write!(f, "the controller cannot become active: {why}"),
-            QuorumError::Storage(why) => write!(f, "the metadata log failed: {why}"),
-            QuorumError::FormerVoter => f.write_str(
-                "the metadata quorum was recovered without this voter, which must rejoin with an empty metadata log.\n\
-                 Run `headwater cluster recover --rejoin HOST:PORT --execute` on this node, with the recovered controller's address.",
-            ),
-            QuorumError::Recovered => f.write_str(
-                "the metadata quorum was recovered while this node was running. Start it again to load the recovered metadata.",
-            ),
-            QuorumError::SecondCluster(super::ForeignCall { cluster_id, caller, voter }) => write!(
-                f,
-                "node {caller} of cluster {cluster_id:?} calls this node as its voter {voter}, but this node has created a new \
-                 cluster. It has no topics, and stops so that clients do not write to two clusters.\n\
-                 To rejoin, delete this node's data, start it with `headwater start --join HOST:PORT` and a broker of that \
-                 cluster, then run `headwater cluster remove {voter}`."
-            ),
-        }
-    }
+fn snapshot_errors(damaged: &[(SnapshotId, String)]) -> String {
+    Vec::from_iter(damaged.iter().map(|(id, why)| format!("; {}: {why}", id.file_name()))).concat()
 }
 
-impl std::error::Error for QuorumError {}
-
-impl From<LogError> for QuorumError {
-    fn from(error: LogError) -> Self {
-        QuorumError::Log(error)
-    }
+fn feature_lines(missing: &[Missing]) -> String {
+    missing.iter().map(|feature| feature.to_string() + "\n").collect()
 }
 
 /// Why a controller operation failed. It had no effect, unless a variant says otherwise.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
     /// The controller does not run, or stopped before the input was committed: whether it takes effect is unknown.
+    #[error("the controller is not active")]
     NotController,
     /// The controller did not start the operation before its deadline.
+    #[error("the controller did not get to it in time")]
     TimedOut,
     /// The records could not be appended.
+    #[error("the metadata log took no record: {0}")]
     Storage(String),
     /// `kraft.version` cannot be raised: not every voter has told the leader that it supports the level.
+    #[error("Invalid upgrade of kraft.version because not all of the voters support it")]
     VotersNotReady,
     /// A bug: the decision panicked or cannot be applied.
+    #[error("unexpected: {0}")]
     Unexpected(String),
 }
 
@@ -154,22 +144,6 @@ impl SubmitError {
         }
     }
 }
-
-impl fmt::Display for SubmitError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            SubmitError::NotController => f.write_str("the controller is not active"),
-            SubmitError::TimedOut => f.write_str("the controller did not get to it in time"),
-            SubmitError::Storage(why) => write!(f, "the metadata log took no record: {why}"),
-            SubmitError::VotersNotReady => {
-                f.write_str("Invalid upgrade of kraft.version because not all of the voters support it")
-            }
-            SubmitError::Unexpected(why) => write!(f, "unexpected: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for SubmitError {}
 
 /// Why a controller decision was not applied.
 #[derive(Debug)]
