@@ -52,7 +52,7 @@ pub(crate) fn sweep(
     log: &mut Vec<String>,
 ) -> Result<DirectoryContents, LogError> {
     let entries = disk.list(dir).map_err(LogError::io(dir))?;
-    let mut folder = Folder {
+    let mut folder = PartitionDirectory {
         disk,
         dir,
         names: entries
@@ -71,14 +71,14 @@ pub(crate) fn sweep(
     Ok(DirectoryContents { bases: bases.into_iter().collect(), names: folder.names })
 }
 
-struct Folder<'a> {
+struct PartitionDirectory<'a> {
     disk: &'a dyn Disk,
     dir: &'a str,
     names: BTreeSet<String>,
     log: &'a mut Vec<String>,
 }
 
-impl Folder<'_> {
+impl PartitionDirectory<'_> {
     fn path(&self, name: &str) -> String {
         format!("{}/{name}", self.dir)
     }

@@ -25,7 +25,7 @@ pub struct Position {
 
 /// The session fields and partitions of one Fetch request.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Ask {
+pub struct SessionRequest {
     /// The fetch session's ID; 0 if there is none.
     pub session_id: i32,
     /// The fetch session's epoch; 0 starts a new session.
@@ -46,14 +46,14 @@ pub struct FetchSession {
 
 impl FetchSession {
     /// Builds the next request, after which the session contains exactly `wanted`.
-    pub fn ask(&mut self, wanted: BTreeMap<TopicIdPartition, Position>) -> Ask {
+    pub fn ask(&mut self, wanted: BTreeMap<TopicIdPartition, Position>) -> SessionRequest {
         let is_new = self.epoch == 0;
         let known = if is_new { BTreeMap::new() } else { std::mem::take(&mut self.known) };
         let changed = wanted.iter().filter(|(id, position)| known.get(id) != Some(position));
         let changed = changed.map(|(id, position)| (*id, *position)).collect();
         let forgotten = known.into_keys().filter(|id| !wanted.contains_key(id)).collect();
         self.known = wanted;
-        Ask { session_id: self.id, session_epoch: self.epoch, changed, forgotten }
+        SessionRequest { session_id: self.id, session_epoch: self.epoch, changed, forgotten }
     }
 
     /// Whether a fetch session is established on the leader.

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use headwater_base::backoff::Backoff;
 use headwater_base::{ErrorCode, LeaderEpoch, TopicIdPartition};
 
-use crate::{Ask, FetchSession, LogEnd, Position};
+use crate::{FetchSession, LogEnd, Position, SessionRequest};
 
 /// The pause after the first error of a partition in an epoch. It doubles up to `replica.fetch.backoff.ms`.
 const FIRST_PAUSE_MS: u64 = 10;
@@ -117,7 +117,7 @@ impl Fetcher {
     }
 
     /// Builds the next request for [`ready`](Self::ready) partitions; `None` if there is nothing to fetch or remove from the session.
-    pub fn ask(&mut self, positions: BTreeMap<TopicIdPartition, Position>) -> Option<Ask> {
+    pub fn ask(&mut self, positions: BTreeMap<TopicIdPartition, Position>) -> Option<SessionRequest> {
         if positions.is_empty() && !self.session.is_open() {
             return None;
         }

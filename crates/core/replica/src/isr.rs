@@ -29,7 +29,7 @@ pub struct Proposal {
 
 /// The controller's AlterPartition response for one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Answer {
+pub enum AlterPartitionResult {
     /// Success, with the partition's new state.
     Done {
         /// The current leader epoch.
@@ -146,12 +146,12 @@ impl Leader {
     }
 
     /// Handles the response to a proposal; see the table in the module docs.
-    pub fn answered(&mut self, number: u64, answer: Answer) -> Verdict {
+    pub fn answered(&mut self, number: u64, answer: AlterPartitionResult) -> Verdict {
         if self.pending.as_ref().is_none_or(|pending| pending.number != number) {
             return Verdict::Settled;
         }
         let verdict = match answer {
-            Answer::Done { leader_epoch, partition_epoch, isr } => {
+            AlterPartitionResult::Done { leader_epoch, partition_epoch, isr } => {
                 let known = &self.registration;
                 if leader_epoch != known.leader_epoch || partition_epoch < known.partition_epoch {
                     return Verdict::AwaitMetadata;
@@ -161,13 +161,15 @@ impl Leader {
                 Verdict::Settled
             }
             // Only these errors guarantee that no controller has applied the change or ever will.
-            Answer::Refused(ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica) => {
+            AlterPartitionResult::Refused(
+                ErrorCode::OperationNotAttempted | ErrorCode::IneligibleReplica,
+            ) => {
                 if let Some(refused) = self.pending.take().and_then(|pending| pending.joining) {
                     self.forget_progress(refused);
                 }
                 Verdict::Settled
             }
-            Answer::Refused(
+            AlterPartitionResult::Refused(
                 ErrorCode::UnknownTopicOrPartition
                 | ErrorCode::UnknownTopicId
                 | ErrorCode::FencedLeaderEpoch
@@ -175,7 +177,7 @@ impl Leader {
                 | ErrorCode::InvalidRequest
                 | ErrorCode::NewLeaderElected,
             ) => Verdict::AwaitMetadata,
-            Answer::Refused(_) => Verdict::Retry,
+            AlterPartitionResult::Refused(_) => Verdict::Retry,
         };
         planted!(self.planted, UnansweredForgotten, verdict == Verdict::Retry, self.pending = None);
         planted!(self.planted, OutdatedForgotten, verdict == Verdict::AwaitMetadata, self.pending = None);

@@ -57,7 +57,7 @@ impl Follower {
 
 /// The replica counts of a partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Strength {
+pub struct ReplicaCounts {
     /// Number of assigned replicas.
     pub replicas: usize,
     /// Size of the ISR.
@@ -195,9 +195,13 @@ impl Leader {
 
     /// How many replicas there are, how many of them are in sync, and how many acks=all needs.
     #[must_use]
-    pub fn strength(&self) -> Strength {
+    pub fn replica_counts(&self) -> ReplicaCounts {
         let replicas = self.registration.replicas.len();
-        Strength { replicas, in_sync: self.registration.isr.len(), needed: self.min_insync.min(replicas) }
+        ReplicaCounts {
+            replicas,
+            in_sync: self.registration.isr.len(),
+            needed: self.min_insync.min(replicas),
+        }
     }
 
     /// The replicas in sync, as last confirmed.

@@ -22,11 +22,11 @@ mod quota;
 mod reads;
 mod watermark;
 
-pub use fetch_session::{Ask, FetchSession, Position};
+pub use fetch_session::{FetchSession, Position, SessionRequest};
 pub use fetch_wait::{FetchWait, Round, idle_wait_ms};
 pub use fetcher::{Fetcher, Step};
 pub use follower::{LogEnd, Reset, reset, truncation_offset};
-pub use isr::{Answer, Proposal, Verdict};
-pub use leader::{Leader, Progress, Registration, Strength};
+pub use isr::{AlterPartitionResult, Proposal, Verdict};
+pub use leader::{Leader, Progress, Registration, ReplicaCounts};
 pub use proof::{Evidence, Proof, Tail};
 pub use quota::{CopyRate, Quota};

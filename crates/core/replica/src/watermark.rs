@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_base::{NodeId, Offset, PlantedBug, planted};
 
-use crate::{Leader, Strength};
+use crate::{Leader, ReplicaCounts};
 
 impl Leader {
     /// The offset below which records are committed.
@@ -16,7 +16,7 @@ impl Leader {
     /// Whether the ISR is smaller than `min.insync.replicas`, capped at the number of replicas.
     #[must_use]
     pub fn is_under_min_isr(&self) -> bool {
-        let Strength { in_sync, needed, .. } = self.strength();
+        let ReplicaCounts { in_sync, needed, .. } = self.replica_counts();
         in_sync < needed
     }
 

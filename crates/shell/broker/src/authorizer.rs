@@ -13,7 +13,7 @@ use headwater_runtime::{LineLimit, Runtime};
 use headwater_security::acl::{Client, Groups, Member, ProtectedResources, Rule, StandardAuthorizer, advice};
 
 use crate::audit::AuditLog;
-use crate::machine::refusals::{Question, Refusals};
+use crate::machine::refusals::{DeniedAccess, Refusals};
 use crate::quorum::QuorumHandle;
 
 /// The authorization policy.
@@ -221,7 +221,7 @@ impl NodeRules {
     }
 
     fn refused(&self, client: Client<'_>, operation: AclOperation, resource: Resource<'_>, rule: Rule<'_>) {
-        let question = Question {
+        let denied_access = DeniedAccess {
             principal: client.principal.to_string(),
             host: client.host.to_owned(),
             operation: operation.name(),
@@ -236,7 +236,7 @@ impl NodeRules {
         let why = || (cause(), advice::command(rule, client.principal, operation, resource));
         let now_ms = self.runtime.wall_clock_ms();
         let mut refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
-        let Some((count, refusal)) = refusals.note(now_ms, question, why) else { return };
+        let Some((count, refusal)) = refusals.note(now_ms, denied_access, why) else { return };
         if let Some(unlogged) = self.lines.admit(self.runtime.now()) {
             // Clients choose the names, so they are written with their control characters escaped.
             tracing::warn!(
@@ -258,14 +258,14 @@ impl NodeRules {
         let now_ms = self.runtime.wall_clock_ms();
         let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner);
         let mut text = String::new();
-        for (question, refusal) in refusals.latest() {
+        for (denied_access, refusal) in refusals.latest() {
             let frequency = refusal.frequency(now_ms);
             let line = format!(
                 "{} from {} may not {} {}: {}\n  {frequency}\n  To allow it: {}\n\n",
-                question.principal.escape_debug(),
-                question.host,
-                question.operation,
-                question.resource.escape_debug(),
+                denied_access.principal.escape_debug(),
+                denied_access.host,
+                denied_access.operation,
+                denied_access.resource.escape_debug(),
                 refusal.because.escape_debug(),
                 refusal.remedy
             );

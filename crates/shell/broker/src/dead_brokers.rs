@@ -31,9 +31,9 @@ const REACH_AGAIN_MS: (u64, u64) = (100, 300_000);
 const PROBE_AGAIN_MS: (u64, u64) = (10, 500);
 
 /// The task that watches one broker process; aborted on drop.
-struct Watching(TaskHandle<()>);
+struct WatchTask(TaskHandle<()>);
 
-impl Drop for Watching {
+impl Drop for WatchTask {
     fn drop(&mut self) {
         self.0.abort();
     }
@@ -42,13 +42,13 @@ impl Drop for Watching {
 /// Watches the brokers of other nodes, as long as it is polled.
 pub(crate) async fn run(server: Arc<SharedServer>) {
     let mut images = server.quorum.images();
-    let mut watched: BTreeMap<Incarnation, Watching> = BTreeMap::new();
+    let mut watched: BTreeMap<Incarnation, WatchTask> = BTreeMap::new();
     loop {
         let cluster = images.get_and_update().cluster.clone();
         watched.retain(|(id, epoch), _| cluster.broker(*id).is_some_and(|broker| broker.epoch == *epoch));
         for broker in cluster.brokers().filter(|broker| !broker.fenced && broker.id != server.node_id) {
             watched.entry((broker.id, broker.epoch)).or_insert_with(|| {
-                Watching(
+                WatchTask(
                     server
                         .runtime
                         .spawn_local("broker's process", watch(Arc::clone(&server), Arc::clone(broker))),

@@ -36,12 +36,12 @@ pub struct Faults(Vec<Rule>);
 #[derive(Debug)]
 struct Rule {
     key: ApiKey,
-    how_often: HowOften,
+    how_often: Frequency,
     what: FaultAction,
 }
 
 #[derive(Debug)]
-enum HowOften {
+enum Frequency {
     /// A probability, in millionths.
     Share(u64),
     /// The number of requests still to be affected.
@@ -83,8 +83,8 @@ impl Faults {
         let strikes = |rule: &&Rule| {
             rule.key == key
                 && match &rule.how_often {
-                    HowOften::Share(millionths) => random() % 1_000_000 < *millionths,
-                    HowOften::Left(left) => {
+                    Frequency::Share(millionths) => random() % 1_000_000 < *millionths,
+                    Frequency::Left(left) => {
                         let take = |left: u64| left.checked_sub(1);
                         left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
                     }
@@ -118,12 +118,12 @@ fn find_api(name: &str) -> Option<ApiKey> {
     rows.find(|row| row.name.eq_ignore_ascii_case(&wanted)).map(|row| row.key)
 }
 
-fn how_often_of(text: &str) -> Option<HowOften> {
+fn how_often_of(text: &str) -> Option<Frequency> {
     if let Some(times) = text.strip_suffix('x') {
-        return Some(HowOften::Left(AtomicU64::new(times.parse().ok()?)));
+        return Some(Frequency::Left(AtomicU64::new(times.parse().ok()?)));
     }
     let percent: f64 = text.strip_suffix('%')?.parse().ok()?;
-    (0.0..=100.0).contains(&percent).then(|| HowOften::Share((percent * 10_000.0).round() as u64))
+    (0.0..=100.0).contains(&percent).then(|| Frequency::Share((percent * 10_000.0).round() as u64))
 }
 
 fn what_of(text: &str) -> Option<FaultAction> {

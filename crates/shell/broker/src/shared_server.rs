@@ -26,7 +26,7 @@ use crate::loggers::Loggers;
 use crate::logins::Logins;
 use crate::metrics::Metrics;
 use crate::quorum::QuorumHandle;
-use crate::request::{BrokerConnections, Silences};
+use crate::request::{BrokerConnections, HeartbeatAges};
 use crate::tls::links::Links;
 
 /// The limits and switches that request handlers enforce.
@@ -82,7 +82,7 @@ pub struct SharedServer {
     pub links: Links,
     /// Which brokers are connected to the controller of this node.
     pub broker_connections: BrokerConnections,
-    pub(crate) silences: Silences,
+    pub(crate) heartbeat_ages: HeartbeatAges,
     pub metrics: Metrics,
     /// The secret from which fake SCRAM credentials for unknown users are derived.
     pub decoy_key: [u8; 16],
@@ -125,7 +125,7 @@ impl SharedServer {
             quorum,
             links,
             broker_connections: BrokerConnections::default(),
-            silences: Silences::default(),
+            heartbeat_ages: HeartbeatAges::default(),
             decoy_key,
             takes_operations: AtomicBool::new(false),
             memory: MemoryPool::new(limits.request_memory_bytes),

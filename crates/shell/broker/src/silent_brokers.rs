@@ -59,7 +59,7 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
             if statuses.wait_for(|status| status.leader_id != Some(leader)).await.is_err() {
                 return;
             }
-            server.silences.reset();
+            server.heartbeat_ages.reset();
             continue;
         }
         server.runtime.sleep(CHECK_INTERVAL).await;
@@ -73,7 +73,7 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
             // The former leader's timeout runs during the election, which can take several rounds.
             advance(&server, broker, timeout);
         } else {
-            server.silences.reset();
+            server.heartbeat_ages.reset();
         }
     }
 }
@@ -81,7 +81,7 @@ pub(crate) async fn run(server: Arc<SharedServer>) {
 /// Adds one check interval to the broker's time without heartbeats, and returns the total. After each half of the timeout, the broker
 /// is probed.
 fn advance(server: &Arc<SharedServer>, broker: &BrokerRegistration, timeout: Duration) -> Duration {
-    let silence = server.silences.advance(broker.id, CHECK_INTERVAL);
+    let silence = server.heartbeat_ages.advance(broker.id, CHECK_INTERVAL);
     let halves = |time: Duration| (2 * time.as_millis()).checked_div(timeout.as_millis());
     if halves(silence) > halves(silence.saturating_sub(CHECK_INTERVAL)) {
         server.runtime.spawn_detached("probe a broker", probe(Arc::clone(server), broker.clone(), timeout));
@@ -109,7 +109,7 @@ async fn check(server: &Arc<SharedServer>, image: &Image) {
         }
     }
     if 2 * late > image.cluster.brokers().filter(|broker| !broker.fenced).count() {
-        return server.silences.reset();
+        return server.heartbeat_ages.reset();
     }
     for fence in expired {
         if server.quorum.submit(fence).await == Ok(true) {
@@ -138,6 +138,6 @@ async fn probe(server: Arc<SharedServer>, broker: BrokerRegistration, timeout: D
         HostPort { host: endpoint.host.clone(), port: endpoint.port },
     );
     if matches!(server.runtime.timeout(timeout, link.ready()).await, Ok(Ok(_))) {
-        drop(server.silences.heartbeat(broker.id));
+        drop(server.heartbeat_ages.heartbeat(broker.id));
     }
 }

@@ -16,7 +16,7 @@ const MAX_BYTES: u64 = 1024;
 
 /// The result of comparing the stored boot ID with the current one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Since {
+pub enum BootStatus {
     /// No reboot: all writes are in the page cache or on disk.
     Running,
     /// The machine has rebooted, so all data that is visible now is on disk.
@@ -27,19 +27,19 @@ pub enum Since {
 
 /// Compares the stored boot ID with `current`, and deletes it if it differs. If this startup is interrupted before all logs are
 /// recovered, the next one must not assume a mere process crash.
-pub fn since(disk: &dyn Disk, current: Option<&str>) -> Since {
+pub fn since(disk: &dyn Disk, current: Option<&str>) -> BootStatus {
     let noted = read_whole(disk, FILE, MAX_BYTES).ok().flatten();
     if noted.is_some() && noted.as_deref() == current.map(str::as_bytes) {
-        return Since::Running;
+        return BootStatus::Running;
     }
     forget(disk);
-    if noted.is_some() && current.is_some() { Since::Rebooted } else { Since::Unknown }
+    if noted.is_some() && current.is_some() { BootStatus::Rebooted } else { BootStatus::Unknown }
 }
 
 /// Stores the boot ID. Call it once all logs in the directory are recovered.
 pub fn note(disk: &dyn Disk, current: Option<&str>) {
     let Some(current) = current else { return };
-    if since(disk, Some(current)) != Since::Running
+    if since(disk, Some(current)) != BootStatus::Running
         && let Ok(file) = disk.open(FILE, OpenMode::CreateNew)
         && file.write_at(current.as_bytes(), 0).is_err()
     {
@@ -140,7 +140,7 @@ mod tests {
             drop(log);
             forget(&disk);
             disk.process_crash();
-            assert_eq!(since(&disk, Some("a")), Since::Unknown);
+            assert_eq!(since(&disk, Some("a")), BootStatus::Unknown);
             if renews {
                 renew_names(&disk).expect("renewed");
             }
@@ -209,20 +209,20 @@ mod tests {
     #[test]
     fn the_stored_boot_id_detects_a_reboot() {
         let disk = MemDisk::new();
-        assert_eq!(since(&disk, Some("a")), Since::Unknown, "no note yet");
-        assert_eq!(since(&disk, Some("a")), Since::Unknown, "the first start was cut short");
+        assert_eq!(since(&disk, Some("a")), BootStatus::Unknown, "no note yet");
+        assert_eq!(since(&disk, Some("a")), BootStatus::Unknown, "the first start was cut short");
         note(&disk, Some("a"));
         note(&disk, Some("a"));
-        assert_eq!(since(&disk, Some("a")), Since::Running);
-        assert_eq!(since(&disk, Some("b")), Since::Rebooted);
-        assert_eq!(since(&disk, Some("b")), Since::Unknown, "nor does the old note stay");
+        assert_eq!(since(&disk, Some("a")), BootStatus::Running);
+        assert_eq!(since(&disk, Some("b")), BootStatus::Rebooted);
+        assert_eq!(since(&disk, Some("b")), BootStatus::Unknown, "nor does the old note stay");
         note(&disk, Some("b"));
-        assert_eq!(since(&disk, Some("b")), Since::Running);
-        assert_eq!(since(&disk, None), Since::Unknown, "the system does not say");
+        assert_eq!(since(&disk, Some("b")), BootStatus::Running);
+        assert_eq!(since(&disk, None), BootStatus::Unknown, "the system does not say");
         note(&disk, None);
-        assert_eq!(since(&disk, Some("b")), Since::Unknown);
+        assert_eq!(since(&disk, Some("b")), BootStatus::Unknown);
         note(&disk, Some("b"));
         forget(&disk);
-        assert_eq!(since(&disk, Some("b")), Since::Unknown);
+        assert_eq!(since(&disk, Some("b")), BootStatus::Unknown);
     }
 }

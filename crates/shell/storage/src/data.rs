@@ -15,14 +15,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use headwater_base::config::node::NodeConfig;
 use headwater_base::{NodeId, Offset, TopicIdPartition, TopicPartition, Uuid};
 use headwater_log::checkpoint::OffsetsByPartition;
-use headwater_log::dir::{self, Checkpoint, Folders, MetaProperties, MetaPropertiesError};
+use headwater_log::dir::{self, Checkpoint, MetaProperties, MetaPropertiesError, Subdirectories};
 use headwater_log::disk::Disk;
 use headwater_log::{LogError, OpenContext};
 use headwater_metadata::directory::is_reserved;
 use headwater_runtime::sync::Notify;
 use headwater_runtime::{DirLock, Runtime};
 
-use crate::boot::{self, Since};
+use crate::boot::{self, BootStatus};
 use crate::log_directory::{LogDirectory, Threads};
 use crate::machine::syncs;
 use crate::own_logs;
@@ -89,7 +89,7 @@ pub struct RecoveryHints {
 
 /// The assignment of a replica to a log directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Placed {
+pub struct DirectoryAssignment {
     /// The partition whose replica is assigned.
     pub partition: TopicIdPartition,
     /// Id of the directory.
@@ -142,7 +142,7 @@ pub struct DataDirectories {
     /// Paths that could not be read at startup.
     unreadable: Vec<String>,
     /// Directory assignments that have not been reported to the controller yet.
-    placed: Mutex<Vec<Placed>>,
+    placed: Mutex<Vec<DirectoryAssignment>>,
     placing: Notify,
     /// The preferred log directory paths of partitions that do not exist yet.
     preferred: Mutex<BTreeMap<TopicPartition, String>>,
@@ -270,13 +270,13 @@ impl DataDirectories {
     }
 
     /// Queues a report of a replica whose log directory differs from the controller's assignment.
-    pub fn place_differs(&self, placed: Placed) {
+    pub fn place_differs(&self, placed: DirectoryAssignment) {
         self.placed.lock().unwrap_or_else(PoisonError::into_inner).push(placed);
         self.placing.notify_one();
     }
 
     /// Waits for unreported directory assignments and takes them. Supports a single waiter.
-    pub async fn placed(&self) -> Vec<Placed> {
+    pub async fn placed(&self) -> Vec<DirectoryAssignment> {
         loop {
             let placed = std::mem::take(&mut *self.placed.lock().unwrap_or_else(PoisonError::into_inner));
             if !placed.is_empty() {
@@ -387,7 +387,7 @@ impl Directory {
         let mark = dir::read_clean_shutdown(&*disk).map_err(failed)?;
         let clean = mark.is_some();
         let since = boot::since(&*disk, runtime.boot_id().as_deref());
-        if !clean && since == Since::Unknown {
+        if !clean && since == BootStatus::Unknown {
             boot::renew_names(&*disk).map_err(|source| DataError::Io(path.to_owned(), source))?;
         }
         let folders = dir::scan(&*disk).map_err(failed)?;
@@ -411,7 +411,7 @@ impl Directory {
         Ok(Self {
             clean,
             broker_epoch: mark.and_then(|mark| mark.broker_epoch),
-            power_lost: !clean && since != Since::Running,
+            power_lost: !clean && since != BootStatus::Running,
             own,
             recovery_points,
             log_starts,
@@ -469,7 +469,7 @@ impl Directory {
 }
 
 /// Whether a log directory has been used. A freshly formatted one holds no log, at most the quorum's bootstrap checkpoint.
-fn was_used(disk: &dyn Disk, folders: &Folders) -> Result<bool, LogError> {
+fn was_used(disk: &dyn Disk, folders: &Subdirectories) -> Result<bool, LogError> {
     for (folder, partition) in &folders.partitions {
         if partition.topic != headwater_base::METADATA_TOPIC {
             return Ok(true);

@@ -27,7 +27,7 @@ use headwater_runtime::IoPool;
 use headwater_runtime::sync::{Notify, Permits, lock, oneshot};
 
 use crate::Storage;
-use crate::data::Placed;
+use crate::data::DirectoryAssignment;
 use crate::folders;
 use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, Swapped};
@@ -61,7 +61,7 @@ pub struct Moves {
 /// The target directory of a move, which the controller must confirm before the partition switches to it.
 pub struct Assignment {
     /// The partition and its target log directory.
-    pub placed: Placed,
+    pub placed: DirectoryAssignment,
     done: oneshot::Sender<Result<(), String>>,
 }
 
@@ -138,7 +138,7 @@ impl Moves {
         }
     }
 
-    async fn assign(&self, placed: Placed) -> Result<(), Failure> {
+    async fn assign(&self, placed: DirectoryAssignment) -> Result<(), Failure> {
         let (done, outcome) = oneshot::channel();
         lock(&self.assignments).push(Assignment { placed, done });
         self.assigning.notify_one();
@@ -418,7 +418,7 @@ async fn restore_assignment(storage: &Storage, partition: &Arc<Partition>) {
     while storage.moves.of(partition).is_none() && !is_reserved(partition.directory().id) {
         match storage
             .moves
-            .assign(Placed { partition: partition.id, directory: partition.directory().id })
+            .assign(DirectoryAssignment { partition: partition.id, directory: partition.directory().id })
             .await
         {
             Ok(()) | Err(Failure::Over) => return,
@@ -436,7 +436,7 @@ async fn drive(storage: &Arc<Storage>, moving: &Arc<Move>) -> Result<(), Failure
     catch_up(storage, moving).await?;
     // Sync the copied data before appends are paused.
     in_background(moving, copy::settle).await?;
-    let placed = Placed { partition: moving.partition.id, directory: moving.target.id };
+    let placed = DirectoryAssignment { partition: moving.partition.id, directory: moving.target.id };
     if !is_reserved(moving.target.id) {
         storage.moves.assign(placed).await?;
     }

@@ -9,7 +9,7 @@ use headwater_runtime::{Runtime, Tick};
 const MAX_PAUSE: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
-struct Debt {
+struct Backlog {
     bytes: f64,
     /// When `bytes` was last updated.
     at: Option<Tick>,
@@ -17,7 +17,7 @@ struct Debt {
 
 #[derive(Default)]
 pub struct Throttle {
-    debt: Mutex<Debt>,
+    backlog: Mutex<Backlog>,
 }
 
 impl Throttle {
@@ -33,16 +33,16 @@ impl Throttle {
         let mut bytes = bytes as f64;
         while !over() {
             let Some(rate) = rate().map(|rate| rate.max(1.0)) else {
-                *self.debt.lock().unwrap_or_else(PoisonError::into_inner) = Debt::default();
+                *self.backlog.lock().unwrap_or_else(PoisonError::into_inner) = Backlog::default();
                 return;
             };
             let pause = {
-                let mut debt = self.debt.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut backlog = self.backlog.lock().unwrap_or_else(PoisonError::into_inner);
                 let now = runtime.now();
-                let paid = debt.at.map_or(0.0, |at| now.since(at).as_secs_f64() * rate);
-                debt.bytes = (debt.bytes - paid).max(0.0) + std::mem::take(&mut bytes);
-                debt.at = Some(now);
-                debt.bytes / rate
+                let drained = backlog.at.map_or(0.0, |at| now.since(at).as_secs_f64() * rate);
+                backlog.bytes = (backlog.bytes - drained).max(0.0) + std::mem::take(&mut bytes);
+                backlog.at = Some(now);
+                backlog.bytes / rate
             };
             if pause < 1e-4 {
                 return;

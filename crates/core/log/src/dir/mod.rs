@@ -74,7 +74,7 @@ impl Checkpoint {
 
 /// The subdirectories of a log directory, by kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Folders {
+pub struct Subdirectories {
     /// Partitions, by directory name.
     pub partitions: Vec<(String, TopicPartition)>,
     /// Partitions whose deletion has begun: their directories may be removed.
@@ -91,8 +91,8 @@ pub struct Folders {
 ///
 /// # Errors
 /// I/O errors.
-pub fn scan(disk: &dyn Disk) -> Result<Folders, LogError> {
-    let mut folders = Folders::default();
+pub fn scan(disk: &dyn Disk) -> Result<Subdirectories, LogError> {
+    let mut folders = Subdirectories::default();
     for entry in disk.list("").map_err(LogError::io(""))? {
         if !entry.is_dir {
             continue;

@@ -17,7 +17,7 @@ use crate::names::{FileKind, Stage, parse_file_name};
 use crate::segment::Segment;
 
 /// Files of segments that are no longer part of the log.
-#[must_use = "the files stay until somebody removes them"]
+#[must_use = "the files are deleted only when the removal runs"]
 #[derive(Clone, Default)]
 pub struct Removal {
     /// The log's segment manifest; `None` if no segment was removed.

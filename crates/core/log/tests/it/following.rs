@@ -69,7 +69,7 @@ fn d16_committed_records_survive_a_truncation_and_a_crash_at_any_step_of_it() {
 }
 
 #[test]
-fn without_room_for_the_copy_nothing_is_truncated() {
+fn without_disk_space_for_the_copy_nothing_is_truncated() {
     let disk = MemDisk::new();
     let mut log = filled(&disk);
     disk.set_capacity(disk.used());

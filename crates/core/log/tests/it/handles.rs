@@ -22,12 +22,12 @@ struct Limited {
     open: Arc<AtomicUsize>,
 }
 
-struct Counted {
+struct CountedFile {
     file: Arc<dyn DiskFile>,
     open: Arc<AtomicUsize>,
 }
 
-impl Drop for Counted {
+impl Drop for CountedFile {
     fn drop(&mut self) {
         self.open.fetch_sub(1, Ordering::Relaxed);
     }
@@ -40,7 +40,7 @@ impl Disk for Limited {
         }
         let file = self.disk.open(path, mode)?;
         self.open.fetch_add(1, Ordering::Relaxed);
-        Ok(Arc::new(Counted { file, open: Arc::clone(&self.open) }))
+        Ok(Arc::new(CountedFile { file, open: Arc::clone(&self.open) }))
     }
 
     fn list(&self, dir: &str) -> io::Result<Vec<DirEntry>> {
@@ -72,7 +72,7 @@ impl Disk for Limited {
     }
 }
 
-impl DiskFile for Counted {
+impl DiskFile for CountedFile {
     fn len(&self) -> io::Result<u64> {
         self.file.len()
     }

@@ -262,7 +262,7 @@ impl Watch {
             return Err(format!("the name {from} is not durable"));
         }
         if self.loose.contains(COMPACTED) || !self.names.contains(COMPACTED) {
-            return Err("nobody knows yet that offsets may be missing".to_owned());
+            return Err("the log is not yet marked as compacted".to_owned());
         }
         if kind == FileKind::Log && cleaned.len() > 1 {
             return Err("its indexes are behind".to_owned());

@@ -518,7 +518,7 @@ fn a_fast_growing_log_reserves_blocks_until_it_is_idle() {
     disk.power_loss(1);
     let (mut log, report) = open(&disk, config, OpenContext::unclean(Offset(0), true, NOW));
     assert!(report.is_quiet(), "{report:?}");
-    assert_eq!(reserved(&disk, &log), 0, "nobody would know of it");
+    assert_eq!(reserved(&disk, &log), 0, "the preallocated space would be untracked");
     append(&mut log, records(2).long(500_000));
     assert!(reserved(&disk, &log) > 0);
     log.close().unwrap();

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition, Uuid};
-use headwater_replica::{Ask, Fetcher, LogEnd, Position, Reset, Step, reset};
+use headwater_replica::{Fetcher, LogEnd, Position, Reset, SessionRequest, Step, reset};
 
 use crate::random::Random;
 
@@ -27,7 +27,11 @@ struct Sessions {
 
 impl Sessions {
     /// Returns the response's top-level error, session ID and partitions.
-    fn fetch(&mut self, ask: Ask, has_room: bool) -> (ErrorCode, i32, BTreeMap<TopicIdPartition, Position>) {
+    fn fetch(
+        &mut self,
+        ask: SessionRequest,
+        has_room: bool,
+    ) -> (ErrorCode, i32, BTreeMap<TopicIdPartition, Position>) {
         if ask.session_epoch == 0 {
             self.open.remove(&ask.session_id);
             assert!(ask.forgotten.is_empty(), "there is nothing to forget in a new session");
@@ -96,7 +100,7 @@ fn play(seed: u64) {
 }
 
 #[test]
-fn a_session_holds_what_the_follower_wants() {
+fn a_session_holds_the_followers_partitions() {
     (1..=500).for_each(play);
 }
 

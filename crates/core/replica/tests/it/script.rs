@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset};
-use headwater_replica::{Answer, Leader, Progress, Registration};
+use headwater_replica::{AlterPartitionResult, Leader, Progress, Registration};
 use headwater_testkit::script::{self, Format};
 
 const EPOCH: LeaderEpoch = LeaderEpoch(5);
@@ -74,12 +74,19 @@ fn run(leader: &mut Leader, command: &str, arguments: &[&str]) -> String {
         }
         ("answer", [name, code]) => {
             let code = ErrorCode::from_code(number(code));
-            format!("{}: {:?}\n", code.name(), leader.answered(number(name), Answer::Refused(code)))
+            format!(
+                "{}: {:?}\n",
+                code.name(),
+                leader.answered(number(name), AlterPartitionResult::Refused(code))
+            )
         }
         ("done", [name, leader_epoch, partition_epoch, isr]) => {
             let leader_epoch = LeaderEpoch(number(leader_epoch));
-            let answer =
-                Answer::Done { leader_epoch, partition_epoch: number(partition_epoch), isr: nodes(isr) };
+            let answer = AlterPartitionResult::Done {
+                leader_epoch,
+                partition_epoch: number(partition_epoch),
+                isr: nodes(isr),
+            };
             format!("{:?}\n", leader.answered(number(name), answer))
         }
         ("metadata", [epoch, isr]) => {

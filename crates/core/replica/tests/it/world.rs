@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, PlantedBug};
 use headwater_replica::{
-    Answer, Leader, LogEnd, Progress, Proposal, Registration, Verdict, truncation_offset,
+    AlterPartitionResult, Leader, LogEnd, Progress, Proposal, Registration, Verdict, truncation_offset,
 };
 
 use crate::random::Random;
@@ -20,9 +20,9 @@ use crate::random::Random;
 /// A record's leader epoch and unique number.
 type Record = (LeaderEpoch, usize);
 /// The result of an invariant check. The error is the invariant's name.
-type Holds = Result<(), &'static str>;
+type InvariantResult = Result<(), &'static str>;
 
-fn require(invariant: &'static str, holds: bool) -> Holds {
+fn require(invariant: &'static str, holds: bool) -> InvariantResult {
     holds.then_some(()).ok_or(invariant)
 }
 
@@ -55,7 +55,7 @@ struct Node {
     /// ISR proposals in flight to the controller.
     proposals: VecDeque<Proposal>,
     /// Responses in flight from the controller.
-    answers: VecDeque<(Proposal, Answer)>,
+    answers: VecDeque<(Proposal, AlterPartitionResult)>,
 }
 
 impl Node {
@@ -88,7 +88,7 @@ pub struct World {
 }
 
 impl World {
-    pub fn play(seed: u64, planted: PlantedBug) -> Holds {
+    pub fn play(seed: u64, planted: PlantedBug) -> InvariantResult {
         let mut random = Random::new(seed);
         let mut all: BTreeSet<NodeId> = (1..=3).map(NodeId).collect();
         let registration = Registration {
@@ -127,7 +127,7 @@ impl World {
         world.converge(&all)
     }
 
-    fn step(&mut self, kind: usize, id: NodeId, random: &mut Random) -> Holds {
+    fn step(&mut self, kind: usize, id: NodeId, random: &mut Random) -> InvariantResult {
         self.now_ms += random.below(10) as i64;
         match kind {
             0 => match random.below(16) {
@@ -161,7 +161,7 @@ impl World {
     }
 
     /// Runs these nodes without faults, and checks that they converge.
-    fn converge(&mut self, ids: &BTreeSet<NodeId>) -> Holds {
+    fn converge(&mut self, ids: &BTreeSet<NodeId>) -> InvariantResult {
         for _ in 0..100 {
             self.now_ms += 20;
             for &id in ids {
@@ -306,7 +306,7 @@ impl World {
         }
     }
 
-    fn advance(&mut self, id: NodeId) -> Holds {
+    fn advance(&mut self, id: NodeId) -> InvariantResult {
         let node = self.nodes.get_mut(&id).expect("a node");
         let Some(leader) = &mut node.leads else { return Ok(()) };
         leader.appended(Offset(node.log.len() as i64), Offset(node.synced as i64));
@@ -336,15 +336,19 @@ impl World {
         let Some(proposal) = node.proposals.pop_front() else { return };
         let Metadata { registration, brokers, .. } = self.newest();
         let answer = if leader_epoch != registration.leader_epoch {
-            Answer::Refused(ErrorCode::FencedLeaderEpoch)
+            AlterPartitionResult::Refused(ErrorCode::FencedLeaderEpoch)
         } else if proposal.partition_epoch != registration.partition_epoch {
-            Answer::Refused(ErrorCode::InvalidUpdateVersion)
+            AlterPartitionResult::Refused(ErrorCode::InvalidUpdateVersion)
         } else if is_fenced || proposal.isr.iter().any(|(id, epoch)| ![-1, brokers[id]].contains(epoch)) {
-            Answer::Refused(ErrorCode::IneligibleReplica)
+            AlterPartitionResult::Refused(ErrorCode::IneligibleReplica)
         } else {
             let next = &mut self.change().registration;
             next.isr = proposal.isr.keys().copied().collect();
-            Answer::Done { leader_epoch, partition_epoch: next.partition_epoch, isr: next.isr.clone() }
+            AlterPartitionResult::Done {
+                leader_epoch,
+                partition_epoch: next.partition_epoch,
+                isr: next.isr.clone(),
+            }
         };
         self.node(id).0.answers.push_back((proposal, answer));
     }
@@ -354,7 +358,8 @@ impl World {
         let (Some(leader), Some((proposal, answer))) = (&mut node.leads, node.answers.pop_front()) else {
             return;
         };
-        let answer = if is_lost { Answer::Refused(ErrorCode::NetworkException) } else { answer };
+        let answer =
+            if is_lost { AlterPartitionResult::Refused(ErrorCode::NetworkException) } else { answer };
         if leader.answered(proposal.number, answer) == Verdict::Retry {
             node.proposals.push_back(proposal);
         }

@@ -33,7 +33,7 @@ const SAMPLED_BYTES: i32 = 1024 * 1024;
 type Offsets = BTreeMap<TopicPartition, i64>;
 
 /// End offsets, and the committed offsets or the progress of each group.
-struct Look {
+struct OffsetSnapshot {
     ends: Offsets,
     commits: BTreeMap<String, Offsets>,
     shares: BTreeMap<String, BTreeMap<TopicPartition, ShareProgress>>,
@@ -47,7 +47,7 @@ pub struct Examination {
     unknown: Vec<Unknown>,
     settings: BTreeMap<String, TopicSettings>,
     began_ms: i64,
-    first: Look,
+    first: OffsetSnapshot,
 }
 
 impl Examination {
@@ -55,7 +55,7 @@ impl Examination {
         let (inventory, unknown) = Inventory::survey(admin).await?;
         let settings =
             TopicSettings::of_readable(admin, &topic_names(&inventory.view), Some(&SETTINGS)).await?;
-        let (began_ms, first) = (clock(), Reader::new(admin, &inventory).look().await?);
+        let (began_ms, first) = (clock(), Reader::new(admin, &inventory).snapshot().await?);
         Ok(Self { inventory, unknown, settings, began_ms, first })
     }
 
@@ -71,7 +71,7 @@ impl Examination {
         inventory.directories.retain(|id, _| !silent.contains(id));
         unknown.extend(Unknown::list(silent, Vec::new()));
         let reader = Reader::new(admin, &inventory);
-        let (now_ms, second) = (clock(), reader.look().await?);
+        let (now_ms, second) = (clock(), reader.snapshot().await?);
         let logs = reader.logs(&inventory, &first, &second, now_ms).await;
         let mut up = inventory.directories.keys().filter_map(|id| inventory.view.members.get(id));
         let any_broker = up.find_map(|member| Some(member.broker.as_ref()?.to_string()));
@@ -136,7 +136,7 @@ impl<'a> Reader<'a> {
         self.listed(spec, isolation).await.map(|(name, offset, _)| (name, offset)).collect()
     }
 
-    async fn look(&self) -> Result<Look> {
+    async fn snapshot(&self) -> Result<OffsetSnapshot> {
         let mut commits = BTreeMap::new();
         let mut shares = BTreeMap::new();
         let groups =
@@ -154,7 +154,7 @@ impl<'a> Reader<'a> {
                 commits.insert(group.group_id, offsets.collect());
             }
         }
-        Ok(Look {
+        Ok(OffsetSnapshot {
             commits,
             shares,
             ends: self.offsets(OffsetSpec::Latest, IsolationLevel::ReadUncommitted).await,
@@ -164,8 +164,8 @@ impl<'a> Reader<'a> {
     async fn logs(
         &self,
         inventory: &Inventory,
-        first: &Look,
-        second: &Look,
+        first: &OffsetSnapshot,
+        second: &OffsetSnapshot,
         now_ms: i64,
     ) -> BTreeMap<TopicPartition, Log> {
         let (sizes, mut logs) = (inventory.sizes(), BTreeMap::new());
@@ -236,7 +236,7 @@ impl<'a> Reader<'a> {
         Ok(samples)
     }
 
-    async fn groups(&self, first: &Look, second: &Look) -> Vec<Group> {
+    async fn groups(&self, first: &OffsetSnapshot, second: &OffsetSnapshot) -> Vec<Group> {
         let ids: Vec<_> = second.commits.keys().cloned().collect();
         let described = self.admin.describe_consumer_groups(&ids).await.into_iter();
         let mut described: BTreeMap<_, _> =
@@ -267,7 +267,7 @@ impl<'a> Reader<'a> {
         groups
     }
 
-    async fn share_groups(&self, first: &Look, second: &Look) -> Vec<ShareGroup> {
+    async fn share_groups(&self, first: &OffsetSnapshot, second: &OffsetSnapshot) -> Vec<ShareGroup> {
         let ids: Vec<_> = second.shares.keys().cloned().collect();
         let mut groups = Vec::new();
         for (id, described) in self.admin.describe_share_groups(&ids).await {

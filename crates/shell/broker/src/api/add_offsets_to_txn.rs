@@ -52,7 +52,7 @@ async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCo
     topic.ensure(&broker.partitions, &broker.quorum, &broker.runtime).await?;
     let index = broker.groups.partition_for(&message.group_id).ok_or(ErrorCode::CoordinatorNotAvailable)?;
     let partition = TopicPartition { topic: OFFSETS_TOPIC.to_owned(), partition: PartitionIndex(index) };
-    let question = AddPartitions {
+    let operation = AddPartitions {
         transactional_id: message.transactional_id,
         producer: ProducerIdAndEpoch {
             id: ProducerId(message.producer_id),
@@ -62,7 +62,7 @@ async fn add(broker: &Broker, message: AddOffsetsToTxnRequest) -> Result<ErrorCo
         // In transaction protocol v2, TxnOffsetCommit adds the partition, and clients do not send this request.
         client_version: 0,
     };
-    broker.transactions.ask_confirmed(question).await
+    broker.transactions.ask_confirmed(operation).await
 }
 
 fn response(error: ErrorCode) -> AddOffsetsToTxnResponse {

@@ -129,16 +129,16 @@ async fn ask(broker: &Broker, transaction: AddPartitionsToTxnTransaction, versio
         return all(ErrorCode::InvalidRequest);
     }
     if transaction.verify_only {
-        let question = VerifyPartitions { transactional_id, producer, partitions: partitions.clone() };
-        return match broker.transactions.ask_confirmed(question).await {
+        let operation = VerifyPartitions { transactional_id, producer, partitions: partitions.clone() };
+        return match broker.transactions.ask_confirmed(operation).await {
             Ok(verdicts) => verdicts.into_iter().collect(),
             Err(error) => all(error),
         };
     }
     let client_version = if version >= FROM_BROKERS { BROKERS_VERSION } else { 0 };
-    let question =
+    let operation =
         AddPartitions { transactional_id, producer, partitions: partitions.clone(), client_version };
-    let error = broker.transactions.ask_confirmed(question).await.unwrap_or_else(|error| error);
+    let error = broker.transactions.ask_confirmed(operation).await.unwrap_or_else(|error| error);
     all(fenced_in(version, FENCED_FROM, error))
 }
 

@@ -13,7 +13,7 @@ use headwater_protocol::messages::alter_configs_response::{
     AlterConfigsResourceResponse, AlterConfigsResponse,
 };
 
-use super::config_changes::{Asked, Key, Outcome, Style, left, outcomes, prepare};
+use super::config_changes::{AlterKind, Key, Outcome, ResourceChange, left, outcomes, prepare};
 use super::controller::ControllerChannel;
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
@@ -28,16 +28,16 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             operation: AlterConfigOp::Set.code(),
             value: config.value,
         });
-        Asked {
+        ResourceChange {
             kind: ResourceType(resource.resource_type),
             name: resource.resource_name,
             keys: keys.collect(),
         }
     };
-    let asked: Vec<Asked> = message.resources.into_iter().map(resource).collect();
+    let asked: Vec<ResourceChange> = message.resources.into_iter().map(resource).collect();
     let validate_only = message.validate_only;
     let mode = AlterMode { validate_only, direct: request.peer.is_at_controller() };
-    let prepared = prepare(request, Style::Replacing, mode, &asked);
+    let prepared = prepare(request, AlterKind::Replacing, mode, &asked);
     Ok(request.answerer.later(async move {
         let decided = decide(&controller, &left(&asked, &prepared), mode).await;
         let response = |outcome: Outcome| AlterConfigsResourceResponse {
@@ -54,13 +54,13 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
 /// Submits the new configurations to the controller. Returns one result for each resource.
 async fn decide(
     controller: &ControllerChannel,
-    asked: &[&Asked],
+    asked: &[&ResourceChange],
     mode: AlterMode,
 ) -> Vec<Result<(), ApiError>> {
     if asked.is_empty() {
         return Vec::new();
     }
-    let replacement = |asked: &&Asked| ConfigReplacement {
+    let replacement = |asked: &&ResourceChange| ConfigReplacement {
         resource: ConfigResource { kind: asked.kind, name: asked.name.as_str().into() },
         configs: asked.keys.iter().filter_map(|key| Some((key.name.clone(), key.value.clone()?))).collect(),
     };

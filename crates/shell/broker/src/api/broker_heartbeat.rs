@@ -26,7 +26,7 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
     }
     let incarnation = (NodeId(message.broker_id), message.broker_epoch);
     let (server, heard) = (Arc::clone(request.server), request.peer.heard_brokers.clone());
-    let pending = server.silences.heartbeat(incarnation.0);
+    let pending = server.heartbeat_ages.heartbeat(incarnation.0);
     Ok(request.answerer.later(async move {
         let answer = server.quorum.submit(message).await.unwrap_or_else(|error| failed(error.error_code()));
         drop(pending);

@@ -29,7 +29,7 @@ pub(super) struct Key {
 
 /// A resource of a request.
 #[derive(Clone, Debug)]
-pub(super) struct Asked {
+pub(super) struct ResourceChange {
     pub kind: ResourceType,
     pub name: String,
     pub keys: Vec<Key>,
@@ -37,7 +37,7 @@ pub(super) struct Asked {
 
 /// How a request changes the existing configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Style {
+pub(super) enum AlterKind {
     /// The request replaces all settings (AlterConfigs).
     Replacing,
     /// Each setting is changed by an operation (IncrementalAlterConfigs).
@@ -55,13 +55,14 @@ fn invalid_config(message: impl Into<String>) -> ApiError {
 /// The result for each resource, or `None` if the controller must decide.
 pub(super) fn prepare(
     request: &ControllerRequest<'_>,
-    style: Style,
+    style: AlterKind,
     mode: AlterMode,
-    asked: &[Asked],
+    asked: &[ResourceChange],
 ) -> Vec<Option<Result<(), ApiError>>> {
-    let twice =
-        |it: &Asked| asked.iter().filter(|other| other.kind == it.kind && other.name == it.name).count() > 1;
-    let one = |it: &Asked| {
+    let twice = |it: &ResourceChange| {
+        asked.iter().filter(|other| other.kind == it.kind && other.name == it.name).count() > 1
+    };
+    let one = |it: &ResourceChange| {
         if twice(it) {
             return Some(Err(invalid_request("Each resource must appear at most once.")));
         }
@@ -87,13 +88,16 @@ pub(super) struct Outcome {
 }
 
 /// The resources that [`prepare`] left to the controller.
-pub(super) fn left<'a>(asked: &'a [Asked], prepared: &[Option<Result<(), ApiError>>]) -> Vec<&'a Asked> {
+pub(super) fn left<'a>(
+    asked: &'a [ResourceChange],
+    prepared: &[Option<Result<(), ApiError>>],
+) -> Vec<&'a ResourceChange> {
     asked.iter().zip(prepared).filter(|(_, result)| result.is_none()).map(|(asked, _)| asked).collect()
 }
 
 /// Merges the local results with those that the controller `decided`.
 pub(super) fn outcomes(
-    asked: Vec<Asked>,
+    asked: Vec<ResourceChange>,
     prepared: Vec<Option<Result<(), ApiError>>>,
     decided: Vec<Result<(), ApiError>>,
 ) -> impl Iterator<Item = Outcome> {
@@ -115,9 +119,9 @@ pub(super) fn outcomes(
 /// Validates one resource's change. Returns true if it must go to the controller.
 fn examine(
     request: &ControllerRequest<'_>,
-    style: Style,
+    style: AlterKind,
     mode: AlterMode,
-    asked: &Asked,
+    asked: &ResourceChange,
 ) -> Result<bool, ApiError> {
     let broker = request.server;
     let names: BTreeSet<&str> = asked.keys.iter().map(|key| key.name.as_str()).collect();
@@ -144,7 +148,7 @@ fn examine(
             }
             check_broker(request, style, mode, asked).map(|()| true)
         }
-        ResourceType::BROKER_LOGGER if style == Style::Incremental => {
+        ResourceType::BROKER_LOGGER if style == AlterKind::Incremental => {
             // The controller never sees this change, so authorize it here. On a controller listener Kafka requires CLUSTER_ACTION.
             let operation =
                 if mode.direct { AclOperation::ClusterAction } else { AclOperation::AlterConfigs };
@@ -163,9 +167,9 @@ fn node_id(name: &str) -> Result<i32, ApiError> {
 /// Validates a change to this broker's settings or to the cluster-wide defaults.
 fn check_broker(
     request: &ControllerRequest<'_>,
-    style: Style,
+    style: AlterKind,
     mode: AlterMode,
-    asked: &Asked,
+    asked: &ResourceChange,
 ) -> Result<(), ApiError> {
     let broker = request.server;
     let image = broker.image();
@@ -181,9 +185,9 @@ fn check_broker(
     };
     let (held_all, held_own) = (held(&all, false), held(&own, true));
     let mut entries = match style {
-        Style::Replacing => Configs::new(),
-        Style::Incremental if of_one => held_own.clone(),
-        Style::Incremental => held_all.clone(),
+        AlterKind::Replacing => Configs::new(),
+        AlterKind::Incremental if of_one => held_own.clone(),
+        AlterKind::Incremental => held_all.clone(),
     };
     if let Some(unknown) = asked.keys.iter().find(|key| AlterConfigOp::from_code(key.operation).is_none()) {
         return Err(invalid_request(format!("Unknown operations type {}", unknown.operation)));
@@ -261,7 +265,7 @@ fn operate(entries: &mut Configs, key: &Key) -> Result<(), ApiError> {
 }
 
 /// Sets this node's log levels (`kafka.server.logger.RuntimeLoggerManager`).
-fn alter_loggers(broker: &SharedServer, validate_only: bool, asked: &Asked) -> Result<(), ApiError> {
+fn alter_loggers(broker: &SharedServer, validate_only: bool, asked: &ResourceChange) -> Result<(), ApiError> {
     let id = node_id(&asked.name)?;
     if id != broker.node_id.0 {
         let ours = broker.node_id;

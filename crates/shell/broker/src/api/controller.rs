@@ -108,7 +108,7 @@ impl ControllerChannel {
                     };
                 ApiError::new(ErrorCode::NotController, message)
             }
-            _ => error.told_to_clients(),
+            _ => error.client_error(),
         }
     }
 }

@@ -42,8 +42,8 @@ async fn describe(broker: &Broker, peer: &Peer, transactional_id: String) -> Tra
     if transactional_id.is_empty() {
         return refused(ErrorCode::InvalidRequest);
     }
-    let question = DescribeTransaction { transactional_id: transactional_id.clone() };
-    match broker.transactions.ask(question).await {
+    let operation = DescribeTransaction { transactional_id: transactional_id.clone() };
+    match broker.transactions.ask(operation).await {
         Ok(mut described) => {
             described
                 .topics

@@ -45,7 +45,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         epoch: ProducerEpoch(message.producer_epoch),
     };
     let last_heard = request.peer.last_heard.clone();
-    let question = EndTransaction {
+    let operation = EndTransaction {
         transactional_id: message.transactional_id,
         producer,
         committed: message.committed,
@@ -55,7 +55,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     };
     let broker = Arc::clone(request.broker);
     Ok(request.answerer.later(async move {
-        let with_id = |new_producer_id| EndTransaction { new_producer_id, ..question.clone() };
+        let with_id = |new_producer_id| EndTransaction { new_producer_id, ..operation.clone() };
         let outcome = broker.ask_transactions(with_id).await;
         last_heard.set(broker.runtime.wall_clock_ms());
         response(outcome.map_err(|error| fenced_in(version, FENCED_FROM, error)))

@@ -76,7 +76,7 @@ fn late(reply: Reply, by: Duration) -> Reply {
 }
 
 /// Builds the error response to a request, decoding the body if necessary.
-type Refuse = fn(&ResponseEncoder, i16, &[u8]) -> Result<Reply, DecodeError>;
+type ErrorResponder = fn(&ResponseEncoder, i16, &[u8]) -> Result<Reply, DecodeError>;
 
 /// Makes the error response builder for an API whose response has a single error code.
 macro_rules! plain {
@@ -86,7 +86,7 @@ macro_rules! plain {
 }
 
 /// The error response builder for an API, if it has one.
-fn refusal(key: ApiKey) -> Option<Refuse> {
+fn refusal(key: ApiKey) -> Option<ErrorResponder> {
     Some(match key {
         ApiKey::Produce => produce,
         ApiKey::Fetch => fetch,

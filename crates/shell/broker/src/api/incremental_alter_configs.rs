@@ -16,7 +16,7 @@ use headwater_protocol::messages::incremental_alter_configs_response::{
     AlterConfigsResourceResponse, IncrementalAlterConfigsResponse,
 };
 
-use super::config_changes::{Asked, Key, Outcome, Style, left, outcomes, prepare};
+use super::config_changes::{AlterKind, Key, Outcome, ResourceChange, left, outcomes, prepare};
 use super::controller::ControllerChannel;
 use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
@@ -31,16 +31,16 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
             operation: config.config_operation,
             value: config.value,
         });
-        Asked {
+        ResourceChange {
             kind: ResourceType(resource.resource_type),
             name: resource.resource_name,
             keys: keys.collect(),
         }
     };
-    let asked: Vec<Asked> = message.resources.into_iter().map(resource).collect();
+    let asked: Vec<ResourceChange> = message.resources.into_iter().map(resource).collect();
     let validate_only = message.validate_only;
     let mode = AlterMode { validate_only, direct: request.peer.is_at_controller() };
-    let prepared = prepare(request, Style::Incremental, mode, &asked);
+    let prepared = prepare(request, AlterKind::Incremental, mode, &asked);
     Ok(request.answerer.later(async move {
         let decided = decide(&controller, &left(&asked, &prepared), mode).await;
         let response = |outcome: Outcome| AlterConfigsResourceResponse {
@@ -57,13 +57,13 @@ fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Clo
 /// Submits the configuration changes to the controller. Returns one result for each resource.
 async fn decide(
     controller: &ControllerChannel,
-    asked: &[&Asked],
+    asked: &[&ResourceChange],
     mode: AlterMode,
 ) -> Vec<Result<(), ApiError>> {
     if asked.is_empty() {
         return Vec::new();
     }
-    let change = |asked: &&Asked| {
+    let change = |asked: &&ResourceChange| {
         let operation = |key: &Key| {
             let operation = AlterConfigOp::from_code(key.operation)?;
             Some((key.name.clone(), (operation, key.value.clone())))

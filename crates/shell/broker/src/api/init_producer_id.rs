@@ -62,13 +62,13 @@ fn transactional(request: &Request<'_>, transactional_id: String, message: &Init
     let (broker, version) = (Arc::clone(request.broker), request.version);
     let timeout_ms = message.transaction_timeout_ms;
     request.answerer.later(async move {
-        let question = |new_producer_id| InitProducerId {
+        let operation = |new_producer_id| InitProducerId {
             transactional_id: transactional_id.clone(),
             timeout_ms,
             expected,
             new_producer_id,
         };
-        match broker.ask_transactions(question).await {
+        match broker.ask_transactions(operation).await {
             Ok(ProducerIdAndEpoch { id, epoch }) => InitProducerIdResponse {
                 producer_id: id.0,
                 producer_epoch: epoch.0,

@@ -20,7 +20,7 @@ use headwater_protocol::messages::list_offsets_response::{
 };
 use headwater_runtime::Runtime;
 use headwater_storage::partition::table::PartitionTable;
-use headwater_storage::partition::{FetchBound, Partition, Timed};
+use headwater_storage::partition::{FetchBound, Partition, TimestampMatch};
 
 use super::{ApiHandler, Close, Reply, Request, Row};
 
@@ -81,7 +81,7 @@ fn searches_times(request: &ListOffsetsRequest) -> bool {
 fn answers(
     version: i16,
     request: &ListOffsetsRequest,
-    find: impl Fn(&str, &ListOffsetsPartition) -> Result<Found, ErrorCode>,
+    find: impl Fn(&str, &ListOffsetsPartition) -> Result<ListedOffset, ErrorCode>,
 ) -> ListOffsetsResponse {
     let mut places: BTreeMap<&str, (usize, BTreeMap<i32, usize>)> = BTreeMap::new();
     let mut topics: Vec<ListOffsetsTopicResponse> = Vec::new();
@@ -139,14 +139,14 @@ async fn wait_for_syncs(
 fn answer(
     version: i16,
     wanted: &ListOffsetsPartition,
-    found: Result<Found, ErrorCode>,
+    found: Result<ListedOffset, ErrorCode>,
 ) -> ListOffsetsPartitionResponse {
     let answer = ListOffsetsPartitionResponse {
         partition_index: wanted.partition_index,
         ..ListOffsetsPartitionResponse::default()
     };
     match found {
-        Ok(Found { offset, timestamp, leader_epoch }) => ListOffsetsPartitionResponse {
+        Ok(ListedOffset { offset, timestamp, leader_epoch }) => ListOffsetsPartitionResponse {
             offset: offset.0,
             timestamp,
             leader_epoch: if version >= 4 { leader_epoch.0 } else { -1 },
@@ -156,14 +156,15 @@ fn answer(
     }
 }
 
-struct Found {
+struct ListedOffset {
     offset: Offset,
     timestamp: i64,
     leader_epoch: LeaderEpoch,
 }
 
-impl Found {
-    const NOTHING: Found = Found { offset: Offset::NONE, timestamp: -1, leader_epoch: LeaderEpoch::NONE };
+impl ListedOffset {
+    const NOTHING: ListedOffset =
+        ListedOffset { offset: Offset::NONE, timestamp: -1, leader_epoch: LeaderEpoch::NONE };
 }
 
 fn find(
@@ -171,14 +172,14 @@ fn find(
     partition: &Partition,
     wanted: &ListOffsetsPartition,
     bound: FetchBound,
-) -> Result<Found, ErrorCode> {
+) -> Result<ListedOffset, ErrorCode> {
     let offsets = partition.offsets(LeaderEpoch(wanted.current_leader_epoch))?;
     let visible = match bound {
         FetchBound::HighWatermark => offsets.high_watermark,
         FetchBound::LastStable => offsets.last_stable,
         FetchBound::LogEnd => offsets.log_end,
     };
-    let at = |offset: Offset, leader_epoch| Ok(Found { offset, timestamp: -1, leader_epoch });
+    let at = |offset: Offset, leader_epoch| Ok(ListedOffset { offset, timestamp: -1, leader_epoch });
     // A smaller offset than the one given before the restart would send a consumer back.
     let not_yet = (bound != FetchBound::LogEnd && offsets.epoch_start > offsets.high_watermark).then_some(
         match version {
@@ -186,11 +187,11 @@ fn find(
             _ => ErrorCode::LeaderNotAvailable,
         },
     );
-    let visible_one = |found: Timed| match found {
+    let visible_one = |found: TimestampMatch| match found {
         Some((found, leader_epoch)) if found.offset < visible => {
-            Ok(Found { offset: found.offset, timestamp: found.timestamp, leader_epoch })
+            Ok(ListedOffset { offset: found.offset, timestamp: found.timestamp, leader_epoch })
         }
-        _ => not_yet.map_or(Ok(Found::NOTHING), Err),
+        _ => not_yet.map_or(Ok(ListedOffset::NOTHING), Err),
     };
     match (wanted.timestamp, version) {
         (LATEST, _) => not_yet.map_or_else(|| at(visible, partition.leader_epoch()), Err),
@@ -199,7 +200,7 @@ fn find(
         }
         (MAX_TIMESTAMP, 7..) => visible_one(partition.max_timestamp()?),
         // Without tiered storage these offsets do not exist.
-        (LATEST_TIERED, 9..) | (EARLIEST_PENDING_UPLOAD, 11..) => Ok(Found::NOTHING),
+        (LATEST_TIERED, 9..) | (EARLIEST_PENDING_UPLOAD, 11..) => Ok(ListedOffset::NOTHING),
         (0.., _) => visible_one(partition.offset_for_timestamp(wanted.timestamp)?),
         _ => Err(ErrorCode::UnsupportedVersion),
     }

@@ -39,7 +39,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         };
     let (known, unknown): (Vec<String>, Vec<String>) =
         message.state_filters.iter().cloned().partition(|name| TransactionState::from_name(name).is_some());
-    let question = ListTransactions {
+    let operation = ListTransactions {
         producer_ids: message.producer_id_filters.iter().copied().map(ProducerId).collect(),
         states: known.iter().filter_map(|name| TransactionState::from_name(name)).collect(),
         filters_states: !message.state_filters.is_empty(),
@@ -48,7 +48,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     };
     let (broker, peer) = (Arc::clone(request.broker), Rc::clone(request.peer));
     Ok(request.answerer.later(async move {
-        let listed = match broker.transactions.ask_all(&question).await {
+        let listed = match broker.transactions.ask_all(&operation).await {
             Ok(listed) => listed,
             Err(error) => return refused(error),
         };

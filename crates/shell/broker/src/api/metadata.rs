@@ -74,7 +74,9 @@ fn missing_topics(request: &Request<'_>, message: &MetadataRequest, image: &Imag
     if !creates_topics(request.broker, request.version, message) {
         return Vec::new();
     }
-    let Wanted::Names(names) = Wanted::of(message, request.version) else { return Vec::new() };
+    let RequestedTopics::Names(names) = RequestedTopics::of(message, request.version) else {
+        return Vec::new();
+    };
     let missing: BTreeSet<&str> = names
         .into_iter()
         .filter(|name| image.topics.by_name(name).is_none() && topic_name::validate(name).is_ok())
@@ -100,14 +102,14 @@ fn answer(
         topic_answer(topic, image, listener, version, topic_operations(&topic.name))
     };
     let creates = creates_topics(broker, version, message);
-    let topics = match Wanted::of(message, version) {
-        Wanted::All => {
+    let topics = match RequestedTopics::of(message, version) {
+        RequestedTopics::All => {
             let may_see = |topic: &&Arc<TopicImage>| {
                 peer.allows_silently(AclOperation::Describe, Resource::Topic(&topic.name))
             };
             image.topics.iter().filter(may_see).map(found).collect()
         }
-        Wanted::Names(names) => names
+        RequestedTopics::Names(names) => names
             .into_iter()
             .map(|name| match image.topics.by_name(name) {
                 // Do not reveal whether the topic exists.
@@ -124,7 +126,7 @@ fn answer(
                 },
             })
             .collect(),
-        Wanted::Ids(ids) => ids
+        RequestedTopics::Ids(ids) => ids
             .into_iter()
             .map(|id| match image.topics.by_id(id) {
                 Some(topic) if !may_describe(peer, &topic.name) => unauthorized(None, id),
@@ -132,7 +134,7 @@ fn answer(
                 None => missing_id(id),
             })
             .collect(),
-        Wanted::Invalid => return invalid(message),
+        RequestedTopics::Invalid => return invalid(message),
     };
     MetadataResponse {
         brokers: brokers(image, listener),
@@ -148,7 +150,7 @@ fn answer(
 }
 
 /// Which topics a request is about.
-enum Wanted<'a> {
+enum RequestedTopics<'a> {
     All,
     Names(BTreeSet<&'a str>),
     Ids(BTreeSet<Uuid>),
@@ -156,23 +158,23 @@ enum Wanted<'a> {
     Invalid,
 }
 
-impl<'a> Wanted<'a> {
+impl<'a> RequestedTopics<'a> {
     /// One id in the request makes all of it a request by ids, in which names do not count: the Java client sends an
     /// empty name beside the id.
     fn of(message: &'a MetadataRequest, version: i16) -> Self {
-        let Some(topics) = &message.topics else { return Wanted::All };
+        let Some(topics) = &message.topics else { return RequestedTopics::All };
         if version == 0 && topics.is_empty() {
-            return Wanted::All;
+            return RequestedTopics::All;
         }
         let ids: BTreeSet<Uuid> =
             topics.iter().map(|topic| topic.topic_id).filter(|id| *id != Uuid::ZERO).collect();
         if version < TOPIC_IDS_FROM && (!ids.is_empty() || topics.iter().any(|topic| topic.name.is_none())) {
-            return Wanted::Invalid;
+            return RequestedTopics::Invalid;
         }
         if ids.is_empty() {
-            Wanted::Names(topics.iter().filter_map(|topic| topic.name.as_deref()).collect())
+            RequestedTopics::Names(topics.iter().filter_map(|topic| topic.name.as_deref()).collect())
         } else {
-            Wanted::Ids(ids)
+            RequestedTopics::Ids(ids)
         }
     }
 }

@@ -53,7 +53,7 @@ const TOPIC_IDS_FROM: i16 = 13;
 
 /// The request fields that apply to all partitions.
 #[derive(Clone, Copy)]
-struct Terms<'a> {
+struct ProduceParameters<'a> {
     /// `None` if the `acks` value is invalid.
     acks: Option<Acks>,
     /// Whether the request's batches are for topics that are exact copies of other topics.
@@ -78,7 +78,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     };
     let may_write = |id: &str| request.allows(AclOperation::Write, Resource::TransactionalId(id));
     let has_transactional_id = view.transactional_id.as_deref().is_some_and(may_write);
-    let terms = Terms {
+    let terms = ProduceParameters {
         acks,
         is_copied: view.acks == COPY_ACKS,
         transactional_id: view.transactional_id.as_deref(),
@@ -158,7 +158,7 @@ fn start_topic(
     request: &Request<'_>,
     body: &mut [u8],
     topic: &TopicProduceView,
-    terms: Terms<'_>,
+    terms: ProduceParameters<'_>,
     deferred: &mut Option<DeferredAppends>,
 ) -> Topic {
     let answer = TopicProduceResponse {
@@ -179,7 +179,7 @@ fn start_partition(
     body: &mut [u8],
     topic: &TopicProduceView,
     wanted: &PartitionProduceView,
-    terms: Terms<'_>,
+    terms: ProduceParameters<'_>,
     deferred: &mut Option<DeferredAppends>,
 ) -> PendingAppend {
     let (partition, batch, acks) = match admit(request, body, topic, wanted, terms) {
@@ -205,7 +205,7 @@ fn admit<'b>(
     body: &'b mut [u8],
     topic: &TopicProduceView,
     wanted: &PartitionProduceView,
-    terms: Terms<'_>,
+    terms: ProduceParameters<'_>,
 ) -> Result<(Arc<Partition>, &'b mut [u8], Acks), Refused> {
     if terms.has_foreign_records {
         return Err(Refused::code(ErrorCode::TransactionalIdAuthorizationFailed));

@@ -24,7 +24,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(1);
 
 /// A batch whose transaction is not open in the partition's log yet.
 pub(super) struct VerifiedAppend {
-    question: Question,
+    operation: VerificationRequest,
     verification: Verification,
     /// The Produce request version.
     version: i16,
@@ -41,21 +41,21 @@ impl VerifiedAppend {
         let adds = version >= ADDS_FROM;
         let verification = partition.start_verification(transaction, adds)?;
         let producer = ProducerIdAndEpoch { id: transaction.producer, epoch: transaction.epoch };
-        let question = Question {
+        let operation = VerificationRequest {
             transactional_id: transactional_id.to_owned(),
             producer,
             partition: partition.name.clone(),
             adds,
         };
-        Some(Self { question, verification, version })
+        Some(Self { operation, verification, version })
     }
 
     /// Has the coordinator add the partition to the transaction, or asks whether it belongs to it.
     pub(super) async fn ask(self, broker: &Broker) -> Result<Verification, ErrorCode> {
-        if self.question.transactional_id.is_empty() {
+        if self.operation.transactional_id.is_empty() {
             return Err(ErrorCode::InvalidRequest);
         }
-        match self.question.ask(broker).await {
+        match self.operation.ask(broker).await {
             ErrorCode::None => Ok(self.verification),
             ErrorCode::TransactionAbortable if self.version < ABORTABLE_FROM => {
                 Err(ErrorCode::InvalidTxnState)
@@ -67,7 +67,7 @@ impl VerifiedAppend {
 }
 
 /// A partition leader's request to verify that the partition belongs to a transaction.
-pub(super) struct Question {
+pub(super) struct VerificationRequest {
     pub(super) transactional_id: String,
     pub(super) producer: ProducerIdAndEpoch,
     pub(super) partition: TopicPartition,
@@ -75,7 +75,7 @@ pub(super) struct Question {
     pub(super) adds: bool,
 }
 
-impl Question {
+impl VerificationRequest {
     /// Returns the coordinator's result as an error code for producers; NETWORK_EXCEPTION if a remote coordinator did not respond.
     pub(super) async fn ask(self, broker: &Broker) -> ErrorCode {
         let values = broker.config.current().transactions();
@@ -142,11 +142,11 @@ impl Question {
         let (transactional_id, producer) = (self.transactional_id.clone(), self.producer);
         let partitions = [self.partition.clone()].into();
         if self.adds {
-            let question = AddPartitions { transactional_id, producer, partitions, client_version: 2 };
-            return broker.transactions.ask_confirmed(question).await.unwrap_or_else(|error| error);
+            let operation = AddPartitions { transactional_id, producer, partitions, client_version: 2 };
+            return broker.transactions.ask_confirmed(operation).await.unwrap_or_else(|error| error);
         }
-        let question = VerifyPartitions { transactional_id, producer, partitions };
-        match broker.transactions.ask_confirmed(question).await {
+        let operation = VerifyPartitions { transactional_id, producer, partitions };
+        match broker.transactions.ask_confirmed(operation).await {
             Ok(verdicts) => verdicts.first().map_or(ErrorCode::UnknownServerError, |(_, verdict)| *verdict),
             Err(error) => error,
         }

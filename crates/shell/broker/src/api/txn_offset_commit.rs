@@ -21,7 +21,7 @@ use headwater_protocol::messages_4_4::txn_offset_commit_response::{
 use headwater_storage::partition::TransactionalBatch;
 use headwater_transaction::ProducerIdAndEpoch;
 
-use super::transactional_appends::Question;
+use super::transactional_appends::VerificationRequest;
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::coordinator::OFFSETS_TOPIC;
@@ -94,13 +94,13 @@ async fn commit(
     let offsets = TransactionalBatch::of_coordinator(producer.id, producer.epoch);
     let verification = partition.start_verification(offsets, version >= ADDS_FROM);
     if verification.is_some() {
-        let question = Question {
+        let operation = VerificationRequest {
             transactional_id: message.transactional_id.clone(),
             producer,
             partition: partition.name.clone(),
             adds: version >= ADDS_FROM,
         };
-        match question.ask(broker).await {
+        match operation.ask(broker).await {
             ErrorCode::None => {}
             ErrorCode::TransactionAbortable if version < ABORTABLE_FROM => {
                 return Err(ErrorCode::InvalidTxnState);

@@ -19,7 +19,7 @@ use headwater_transaction::EPOCH_PER_TRANSACTION;
 use super::{ApiHandler, Close, Reply, Request, Row};
 use crate::broker::Broker;
 use crate::coordinator::TransactionEnd;
-use crate::request::LastHeard;
+use crate::request::LastResponseTime;
 
 pub const ROW: Row = Row { key: ApiKey::WriteTxnMarkers, decides: ApiHandler::Broker(handle) };
 
@@ -80,8 +80,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Whether the sending broker may have abandoned this request after its `request.timeout.ms`. See [`LastHeard`].
-fn may_be_late(broker: &Broker, last_heard: &LastHeard) -> bool {
+/// Whether the sending broker may have abandoned this request after its `request.timeout.ms`. See [`LastResponseTime`].
+fn may_be_late(broker: &Broker, last_heard: &LastResponseTime) -> bool {
     let silence_ms = u128::try_from(broker.runtime.wall_clock_ms() - last_heard.get()).unwrap_or(0);
     2 * silence_ms > broker.config.file().request_timeout().as_millis()
         && broker.image().cluster.brokers().count() > 1

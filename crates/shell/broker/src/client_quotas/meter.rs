@@ -25,7 +25,7 @@ struct State {
 
 /// A snapshot of a client's usage, for metrics.
 #[derive(Clone, Copy, Debug)]
-pub struct Measured {
+pub struct QuotaUsage {
     /// Usage per second.
     pub rate: f64,
     /// The mean throttle time in milliseconds; NaN if the client was not throttled.
@@ -75,10 +75,10 @@ impl ClientMeter {
 
     /// The current rate and mean throttle time.
     #[must_use]
-    pub fn measured(&self, now: Tick) -> Measured {
+    pub fn measured(&self, now: Tick) -> QuotaUsage {
         let (mut state, now_ms) = (self.state(), now.as_millis());
         let rate = state.rate.per_second(self.windows, now_ms);
         let waits = state.waits.per_second(self.windows, now_ms);
-        Measured { rate, throttle_time_ms: waits / state.wait_count.per_second(self.windows, now_ms) }
+        QuotaUsage { rate, throttle_time_ms: waits / state.wait_count.per_second(self.windows, now_ms) }
     }
 }

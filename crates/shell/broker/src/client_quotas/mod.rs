@@ -26,7 +26,7 @@ use headwater_runtime::{LocalBoxFuture, Runtime, Tick};
 
 use crate::quorum::Subscriber;
 use addresses::AddressRates;
-pub use meter::{ClientMeter, Measured};
+pub use meter::{ClientMeter, QuotaUsage};
 
 /// The number of meters from which idle ones are removed.
 const SWEEP_FROM: usize = 1_000;
@@ -60,10 +60,10 @@ pub struct ClientLimits {
 
 /// A connection's cache of its client's limits.
 #[derive(Clone, Debug, Default)]
-pub struct KnownLimits(RefCell<Option<Known>>);
+pub struct LimitsCache(RefCell<Option<CachedLimits>>);
 
 #[derive(Clone, Debug)]
-struct Known {
+struct CachedLimits {
     generation: u64,
     user: String,
     client_id: String,
@@ -100,7 +100,7 @@ impl ClientQuotas {
     }
 
     /// The limits of a client; `None` if no client of the cluster has a quota.
-    pub fn of(&self, known: &KnownLimits, user: &str, client_id: Option<&str>) -> Option<Arc<ClientLimits>> {
+    pub fn of(&self, known: &LimitsCache, user: &str, client_id: Option<&str>) -> Option<Arc<ClientLimits>> {
         let generation = self.generation.load(Ordering::Relaxed);
         if generation == 0 {
             return None;
@@ -115,7 +115,7 @@ impl ClientQuotas {
         }
         let limits = Arc::new(self.look_up(user, client_id));
         let (user, client_id) = (user.to_owned(), client_id.to_owned());
-        *known = Some(Known { generation, user, client_id, limits: Arc::clone(&limits) });
+        *known = Some(CachedLimits { generation, user, client_id, limits: Arc::clone(&limits) });
         Some(limits)
     }
 
@@ -148,7 +148,7 @@ impl ClientQuotas {
 
     /// The recent usage of each client, for metrics.
     #[must_use]
-    pub fn measured(&self, now: Tick) -> Vec<(QuotaKind, String, String, Measured)> {
+    pub fn measured(&self, now: Tick) -> Vec<(QuotaKind, String, String, QuotaUsage)> {
         let mut meters = self.meters();
         meters.retain(|_, meter| Arc::strong_count(meter) > 1 || !meter.is_idle(now));
         let each = meters.iter();

@@ -313,7 +313,7 @@ impl Connection {
                 match reader::receive(&self.transport, cx, |it| it.try_read(unread))
                     .map_err(Ended::reading)?
                 {
-                    Read::Got(n) => end += n,
+                    Read::Throughput(n) => end += n,
                     Read::Again => return Ok(true),
                     Read::Blocked => return Ok(false),
                     Read::Closed => return Err(Ended::ByPeer),
@@ -328,11 +328,11 @@ impl Connection {
 
     fn read_large(&mut self, cx: &mut Context<'_>) -> Result<bool, Ended> {
         match self.reader.read_large(&self.transport, cx).map_err(Ended::reading)? {
-            Read::Got(LargeFrame::Part(bytes)) => {
+            Read::Throughput(LargeFrame::Part(bytes)) => {
                 self.meter.received(bytes);
                 self.clock = self.shared.runtime.now();
             }
-            Read::Got(LargeFrame::Whole(mut frame, reservation, bytes)) => {
+            Read::Throughput(LargeFrame::Whole(mut frame, reservation, bytes)) => {
                 self.received(bytes);
                 let started = self.start(&mut frame);
                 input::recycle(frame);
@@ -382,7 +382,7 @@ impl Connection {
                     self.start(&mut bytes[at + 4..at + 4 + len])?;
                     at += 4 + len;
                 }
-                NextFrame::Large(len) => {
+                NextFrame::LargeFrameState(len) => {
                     let beginning = &bytes[at + 4..];
                     let pool = self.shared.memory_for(peek_api_key(beginning)).clone();
                     self.reader.begin_large(len, beginning, pool);

@@ -56,11 +56,11 @@ impl Output {
 
     /// The next thing to write: the unwritten rest of the first piece, and whether a file range follows it.
     #[must_use]
-    pub fn front(&self) -> Option<(Front<'_>, bool)> {
+    pub fn front(&self) -> Option<(NextWrite<'_>, bool)> {
         let more = matches!(self.pieces.get(1), Some(Piece::File { .. }));
         match self.pieces.front()? {
-            Piece::Bytes(bytes) => Some((Front::Bytes(&bytes[self.written..]), more)),
-            Piece::File { file, position, len } => Some((Front::File(file, *position, *len), more)),
+            Piece::Bytes(bytes) => Some((NextWrite::Bytes(&bytes[self.written..]), more)),
+            Piece::File { file, position, len } => Some((NextWrite::File(file, *position, *len), more)),
         }
     }
 
@@ -93,7 +93,7 @@ impl Output {
 }
 
 /// The next piece to write.
-pub enum Front<'a> {
+pub enum NextWrite<'a> {
     /// Bytes to write.
     Bytes(&'a [u8]),
     /// File, position and length to send.

@@ -15,7 +15,7 @@ use super::input::{self, BadLength, Head};
 type Reserving = Pin<Box<dyn Future<Output = Reservation>>>;
 
 /// A frame too large for the scratch buffer.
-enum Large {
+enum LargeFrameState {
     /// The frame waits for its memory reservation.
     Reserving { len: usize, reserving: Reserving },
     /// The frame is being read.
@@ -25,7 +25,7 @@ enum Large {
 /// The result of a read from the transport.
 pub(super) enum Read<T> {
     /// Data was read.
-    Got(T),
+    Throughput(T),
     /// No data was read, but the read can be retried immediately.
     Again,
     /// No data was read; the task is woken when data arrives.
@@ -39,7 +39,7 @@ pub(super) enum NextFrame {
     /// A frame of this length.
     Whole(usize),
     /// The beginning of a frame of this length, which needs a dedicated buffer.
-    Large(usize),
+    LargeFrameState(usize),
     /// Too few bytes to decide, or part of a frame that will fit the scratch buffer.
     Incomplete,
 }
@@ -56,7 +56,7 @@ pub(super) enum LargeFrame {
 pub(super) struct RequestReader {
     /// The bytes read after the last handled request.
     unread: Vec<u8>,
-    large: Option<Large>,
+    large: Option<LargeFrameState>,
     /// The length of the last frame if it had a dedicated buffer; the next is expected to be similar.
     last_large: usize,
 }
@@ -101,7 +101,9 @@ impl RequestReader {
                 self.last_large = 0;
                 NextFrame::Whole(len)
             }
-            Head::Partial(len) if input::is_real(len, bytes.len(), self.last_large) => NextFrame::Large(len),
+            Head::Partial(len) if input::is_real(len, bytes.len(), self.last_large) => {
+                NextFrame::LargeFrameState(len)
+            }
             Head::Partial(_) | Head::Nothing => NextFrame::Incomplete,
         })
     }
@@ -110,7 +112,7 @@ impl RequestReader {
     pub(super) fn begin_large(&mut self, len: usize, beginning: &[u8], pool: MemoryPool) {
         self.keep(beginning);
         let reserving = Box::pin(async move { pool.reserve(len as u64).await });
-        self.large = Some(Large::Reserving { len, reserving });
+        self.large = Some(LargeFrameState::Reserving { len, reserving });
     }
 
     /// Saves the unhandled bytes.
@@ -129,31 +131,31 @@ impl RequestReader {
         cx: &mut Context<'_>,
     ) -> io::Result<Read<LargeFrame>> {
         match self.large.take() {
-            Some(Large::Reserving { len, mut reserving }) => match reserving.as_mut().poll(cx) {
+            Some(LargeFrameState::Reserving { len, mut reserving }) => match reserving.as_mut().poll(cx) {
                 Poll::Ready(reservation) => {
                     let mut frame = input::frame_buffer(len);
                     frame.extend_from_slice(&std::mem::take(&mut self.unread));
-                    self.large = Some(Large::Reading { frame, len, reservation });
+                    self.large = Some(LargeFrameState::Reading { frame, len, reservation });
                     Ok(Read::Again)
                 }
                 Poll::Pending => {
-                    self.large = Some(Large::Reserving { len, reserving });
+                    self.large = Some(LargeFrameState::Reserving { len, reserving });
                     Ok(Read::Blocked)
                 }
             },
-            Some(Large::Reading { mut frame, len, reservation }) => {
+            Some(LargeFrameState::Reading { mut frame, len, reservation }) => {
                 let missing = len - frame.len();
                 let read = match receive(transport, cx, |it| it.try_read_vec(&mut frame, missing))? {
-                    Read::Got(n) if frame.len() == len => {
+                    Read::Throughput(n) if frame.len() == len => {
                         self.last_large = len;
-                        return Ok(Read::Got(LargeFrame::Whole(frame, reservation, n)));
+                        return Ok(Read::Throughput(LargeFrame::Whole(frame, reservation, n)));
                     }
-                    Read::Got(n) => Read::Got(LargeFrame::Part(n)),
+                    Read::Throughput(n) => Read::Throughput(LargeFrame::Part(n)),
                     Read::Again => Read::Again,
                     Read::Blocked => Read::Blocked,
                     Read::Closed => Read::Closed,
                 };
-                self.large = Some(Large::Reading { frame, len, reservation });
+                self.large = Some(LargeFrameState::Reading { frame, len, reservation });
                 Ok(read)
             }
             None => Ok(Read::Blocked),
@@ -169,7 +171,7 @@ pub(super) fn receive(
 ) -> io::Result<Read<usize>> {
     match read(transport) {
         Ok(0) => Ok(Read::Closed),
-        Ok(n) => Ok(Read::Got(n)),
+        Ok(n) => Ok(Read::Throughput(n)),
         Err(error) if error.kind() == io::ErrorKind::WouldBlock => match transport.poll_readable(cx) {
             Poll::Ready(ready) => ready.map(|()| Read::Again),
             Poll::Pending => Ok(Read::Blocked),

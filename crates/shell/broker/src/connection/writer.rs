@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 use headwater_link::Transport;
 
 use super::meter::Meter;
-use super::output::{Front, Output};
+use super::output::{NextWrite, Output};
 
 /// Writes as much as the transport accepts. Returns whether anything was written.
 ///
@@ -21,8 +21,8 @@ pub(super) fn write(
     let mut wrote = false;
     while let Some((front, more)) = output.front() {
         let result = match front {
-            Front::Bytes(bytes) => transport.try_write_vectored(&[IoSlice::new(bytes)], more),
-            Front::File(file, position, len) => transport.try_send_file(&**file, position, len),
+            NextWrite::Bytes(bytes) => transport.try_write_vectored(&[IoSlice::new(bytes)], more),
+            NextWrite::File(file, position, len) => transport.try_send_file(&**file, position, len),
         };
         match result {
             Ok(0) => return Err(io::ErrorKind::WriteZero.into()),

@@ -7,14 +7,17 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::assign_replicas_to_dirs_request::{
     AssignReplicasToDirsRequest, DirectoryData, PartitionData, TopicData,
 };
-use headwater_storage::data::Placed;
+use headwater_storage::data::DirectoryAssignment;
 
 use crate::broker::Broker;
 
 /// Sends the directory assignments to the controller.
-pub(crate) async fn assign_replicas_to_dirs(broker: &Broker, placed: &[Placed]) -> Result<(), String> {
+pub(crate) async fn assign_replicas_to_dirs(
+    broker: &Broker,
+    placed: &[DirectoryAssignment],
+) -> Result<(), String> {
     let mut directories: BTreeMap<Uuid, BTreeMap<Uuid, Vec<PartitionData>>> = BTreeMap::new();
-    for Placed { partition, directory } in placed {
+    for DirectoryAssignment { partition, directory } in placed {
         let topics = directories.entry(*directory).or_default();
         let partition_index = partition.partition.0;
         topics.entry(partition.topic_id).or_default().push(PartitionData { partition_index });

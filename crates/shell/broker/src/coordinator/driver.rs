@@ -243,7 +243,7 @@ impl<S: CoordinatorService> Driver<S> {
                 Err(Failure::Refused(error)) => drop(sender.send(Err(error))),
                 Err(Failure::Ended(error)) => return Err(error),
             },
-            Message::Look(look) => look(&self.machine),
+            Message::Inspect(look) => look(&self.machine),
             // Only a wake-up: the loop checks for changed topics before the next message.
             Message::TopicsChanged => {}
         }

@@ -209,7 +209,7 @@ impl<S: CoordinatorService> CoordinatorRuntime<S> {
             let (sender, seen) = oneshot::channel();
             counts.queued += shard.status.queued.load(Ordering::Relaxed);
             // The receiver may have timed out.
-            let look = Message::Look(Box::new(move |machine| drop(sender.send(look(machine)))));
+            let look = Message::Inspect(Box::new(move |machine| drop(sender.send(look(machine)))));
             if shard.status.has_failed() {
                 counts.failed += 1;
             } else if !shard.status.is_loaded() {

@@ -35,7 +35,7 @@ pub(super) enum Message<M: Machine> {
     /// A marker for a transaction with records in the partition. The reply is sent after the commit.
     EndTransaction(TransactionEnd, oneshot::Sender<Result<(), ErrorCode>>),
     /// Inspects the current state, including uncommitted changes.
-    Look(Box<dyn FnOnce(&M) + Send>),
+    Inspect(Box<dyn FnOnce(&M) + Send>),
     /// A wake-up after [`Status::changed_topics`] was set.
     TopicsChanged,
 }

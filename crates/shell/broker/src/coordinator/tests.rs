@@ -120,12 +120,12 @@ impl CoordinatorService for Notices {
 
 // ---- the test fixture ----
 
-struct Ground {
+struct Fixture {
     partition: Arc<Partition>,
     coordinators: Arc<CoordinatorRuntime<Notices>>,
 }
 
-impl Ground {
+impl Fixture {
     /// A node that leads the one partition of the topic. Its log outlives it.
     fn new(runtime: &Runtime, notices: &Notices, epoch: i32) -> Self {
         let root = Path::new("/data");
@@ -196,13 +196,13 @@ fn acknowledged_operations_survive_a_kill() {
     let notices = Notices::default();
     let seen = notices.clone();
     life(&sim, node, |runtime| async move {
-        let ground = Ground::new(&runtime, &seen, 0);
+        let ground = Fixture::new(&runtime, &seen, 0);
         assert_eq!(ground.add("a", 3).await, Ok(3));
         assert_eq!(ground.add("b", 4).await, Ok(4));
         assert_eq!(ground.add("a", 5).await, Ok(8));
     });
     life(&sim, node, |runtime| async move {
-        let ground = Ground::new(&runtime, &notices, 1);
+        let ground = Fixture::new(&runtime, &notices, 1);
         assert_eq!(ground.add("a", 1).await, Ok(9));
         assert_eq!(ground.add("b", 0).await, Ok(4));
     });
@@ -216,7 +216,7 @@ fn responses_wait_for_records_left_uncommitted_by_a_kill() {
         let sim = Sim::new(seed);
         let node = sim.add_node("node", 2);
         life(&sim, node, |runtime| async move {
-            let ground = Ground::new(&runtime, &Notices::default(), 0);
+            let ground = Fixture::new(&runtime, &Notices::default(), 0);
             ground.coordinators.settled("a", Duration::from_secs(10)).await;
             let sum = ground.coordinators.ask(Add("a", 1));
             while ground.partition.extent().1 < Offset(1) {
@@ -227,7 +227,7 @@ fn responses_wait_for_records_left_uncommitted_by_a_kill() {
         let early = Arc::new(Mutex::new(false));
         let seen = Arc::clone(&early);
         life(&sim, node, move |runtime| async move {
-            let ground = Ground::new(&runtime, &Notices::default(), 1);
+            let ground = Fixture::new(&runtime, &Notices::default(), 1);
             ground.coordinators.settled("a", Duration::from_secs(10)).await;
             let high_watermark = || ground.partition.standing().expect("open").high_watermark;
             *lock(&seen) = high_watermark() < Offset(1);
@@ -245,7 +245,7 @@ fn an_effect_begins_after_the_commit_and_leads_to_an_operation() {
     let node = sim.add_node("node", 1);
     life(&sim, node, |runtime| async move {
         let notices = Notices::default();
-        let ground = Ground::new(&runtime, &notices, 0);
+        let ground = Fixture::new(&runtime, &notices, 0);
         assert_eq!(ground.add("a", 9).await, Ok(9));
         assert!(lock(&notices.0).is_empty());
         let sum = ground.coordinators.ask(Add("a", 1));
@@ -268,7 +268,7 @@ fn the_operation_of_an_effect_is_repeated_until_it_is_written() {
     let sim = Sim::new(2);
     let node = sim.add_node("node", 1);
     life(&sim, node, |runtime| async move {
-        let ground = Ground::new(&runtime, &Notices::default(), 0);
+        let ground = Fixture::new(&runtime, &Notices::default(), 0);
         assert_eq!(ground.add("a", 9).await, Ok(9));
         assert_eq!(ground.add("a", 1).await, Ok(10));
         // While the effect runs, an out-of-sync follower makes further appends fail.
@@ -299,7 +299,7 @@ fn a_planted_effect_before_the_commit_is_seen() {
     let node = sim.add_node("node", 1);
     life(&sim, node, |runtime| async move {
         let notices = Notices::default();
-        let ground = Ground::new(&runtime, &notices, 0);
+        let ground = Fixture::new(&runtime, &notices, 0);
         assert_eq!(ground.add("a", 9).await, Ok(9));
         let sum = ground.coordinators.ask(Add("a", 1));
         while lock(&notices.0).is_empty() {
@@ -316,7 +316,7 @@ fn losing_leadership_fails_requests_and_the_next_epoch_reloads() {
     let sim = Sim::new(3);
     let node = sim.add_node("node", 1);
     life(&sim, node, |runtime| async move {
-        let ground = Ground::new(&runtime, &Notices::default(), 0);
+        let ground = Fixture::new(&runtime, &Notices::default(), 0);
         assert_eq!(ground.add("a", 1).await, Ok(1));
         let waiting = ground.coordinators.ask(Add("a", 1));
         sample::resign(&ground.partition, 1);

@@ -57,9 +57,9 @@ impl TransactionCoordinators {
         groups: Arc<GroupCoordinators>,
         links: &Links,
     ) -> Arc<Self> {
-        let couriers = Arc::new(BatchSenders::new(runtime.clone(), config.file(), links.brokers.clone()));
+        let senders = Arc::new(BatchSenders::new(runtime.clone(), config.file(), links.brokers.clone()));
         let markers =
-            MarkerWriter { config: Arc::clone(&config), partitions: Arc::clone(&table), groups, couriers };
+            MarkerWriter { config: Arc::clone(&config), partitions: Arc::clone(&table), groups, senders };
         let planted = runtime.planted();
         let service = TransactionService { config, markers, producer_ids: Arc::default(), planted };
         Self::with_service(runtime, table, service)
@@ -215,7 +215,7 @@ struct MarkerWriter {
     config: Arc<LiveConfig>,
     partitions: Arc<PartitionTable>,
     groups: Arc<GroupCoordinators>,
-    couriers: Arc<BatchSenders<Markers>>,
+    senders: Arc<BatchSenders<Markers>>,
 }
 
 impl MarkerWriter {
@@ -287,8 +287,8 @@ impl MarkerWriter {
             Some(leader) => RemoteBroker::find(image, leader, &config.listeners.inter_broker),
         };
         let Some(leader) = leader else { return Box::pin(async { Err(ErrorCode::LeaderNotAvailable) }) };
-        let errand = PartitionOperation { key: end.producer_id, terms: end, partition: partition.clone() };
-        let outcome = self.couriers.send(leader, errand);
+        let operation = PartitionOperation { key: end.producer_id, terms: end, partition: partition.clone() };
+        let outcome = self.senders.send(leader, operation);
         Box::pin(async move {
             match outcome.await {
                 ErrorCode::None => Ok(()),

@@ -6,8 +6,8 @@ use headwater_protocol::messages::write_txn_markers_request::{
 };
 use headwater_protocol::messages::write_txn_markers_response::WriteTxnMarkersResponse;
 
+use super::batching::{BatchedOperations, OperationKind, Verdicts};
 use super::by_topic;
-use super::courier::{Asked, OperationKind, Verdicts};
 use crate::transaction_end::TransactionEnd;
 
 pub(crate) struct Markers;
@@ -15,13 +15,13 @@ pub(crate) struct Markers;
 impl OperationKind for Markers {
     /// The response identifies markers only by producer id.
     type Key = ProducerId;
-    type Terms = TransactionEnd;
+    type Parameters = TransactionEnd;
     type Request = WriteTxnMarkersRequest;
 
     const NAME: &'static str = "txn-marker-sender";
     const LOWEST: i16 = 1;
 
-    fn request(asked: &Asked<Self>) -> WriteTxnMarkersRequest {
+    fn request(asked: &BatchedOperations<Self>) -> WriteTxnMarkersRequest {
         let markers = asked.iter().map(|(producer_id, (end, partitions))| WritableTxnMarker {
             producer_id: producer_id.0,
             producer_epoch: end.producer_epoch.0,

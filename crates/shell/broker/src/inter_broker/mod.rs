@@ -3,12 +3,12 @@
 //! ```text
 //! markers.rs      WriteTxnMarkers: the coordinator is here, a partition is led by another broker
 //! partitions.rs   AddPartitionsToTxn: the partition is led here, the coordinator is on another broker
-//! courier.rs      sends per-partition operations to each broker, batching them while a request is in flight
+//! batching.rs     sends per-partition operations to each broker, batching them while a request is in flight
 //! produce.rs      appends dead letters and audit events at the leader of their partition
 //! sender.rs       sends single requests, pipelined: share state, dead letters, end offsets
 //! ```
 
-mod courier;
+mod batching;
 mod markers;
 mod partitions;
 mod produce;
@@ -20,7 +20,7 @@ use headwater_base::config::host_port::HostPort;
 use headwater_base::{NodeId, TopicPartition};
 use headwater_metadata::Image;
 
-pub(crate) use courier::{BatchSenders, PartitionOperation};
+pub(crate) use batching::{BatchSenders, PartitionOperation};
 pub(crate) use markers::Markers;
 pub(crate) use partitions::{AddedPartitions, AddingProducer};
 pub(crate) use produce::{InternalProducer, Leader, PRODUCE_TIMEOUT};

@@ -7,8 +7,8 @@ use headwater_protocol::messages::add_partitions_to_txn_request::{
 use headwater_protocol::messages::add_partitions_to_txn_response::AddPartitionsToTxnResponse;
 use headwater_transaction::ProducerIdAndEpoch;
 
+use super::batching::{BatchedOperations, OperationKind, Verdicts};
 use super::by_topic;
-use super::courier::{Asked, OperationKind, Verdicts};
 
 pub(crate) struct AddedPartitions;
 
@@ -23,14 +23,14 @@ pub(crate) struct AddingProducer {
 impl OperationKind for AddedPartitions {
     /// The transactional id.
     type Key = String;
-    type Terms = AddingProducer;
+    type Parameters = AddingProducer;
     type Request = AddPartitionsToTxnRequest;
 
     const NAME: &'static str = "add-partitions-to-txn";
     /// The first version that brokers send.
     const LOWEST: i16 = 4;
 
-    fn request(asked: &Asked<Self>) -> AddPartitionsToTxnRequest {
+    fn request(asked: &BatchedOperations<Self>) -> AddPartitionsToTxnRequest {
         let transactions = asked.iter().map(|(id, (terms, partitions))| AddPartitionsToTxnTransaction {
             transactional_id: id.clone(),
             producer_id: terms.producer.id.0,

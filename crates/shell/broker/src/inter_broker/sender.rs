@@ -14,7 +14,7 @@ use headwater_runtime::sync::{Permits, lock, mpsc, oneshot};
 use headwater_runtime::{LocalBoxFuture, Runtime, Tick};
 
 use super::RemoteBroker;
-use super::courier::{MAX_RESPONSE_BYTES, QUEUE, RECONNECT_MS, SETUP_MS};
+use super::batching::{MAX_RESPONSE_BYTES, QUEUE, RECONNECT_MS, SETUP_MS};
 use crate::tls::links::LinkSecurity;
 
 /// The maximum number of in-flight requests on one connection.

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::sync::{Mutex, PoisonError};
 
-use crate::machine::refusals::{Question, Refusals};
+use crate::machine::refusals::{DeniedAccess, Refusals};
 
 /// The most recent failures, counted by address, listener and reason.
 #[derive(Default)]
@@ -12,7 +12,8 @@ pub(crate) struct AuthenticationFailures(Mutex<Refusals>);
 impl AuthenticationFailures {
     pub(crate) fn note(&self, now_ms: i64, host: &str, listener: &str, reason: &str) {
         let resource = format!("at listener {listener}: {reason}");
-        let failure = Question { principal: String::new(), host: host.to_owned(), operation: "", resource };
+        let failure =
+            DeniedAccess { principal: String::new(), host: host.to_owned(), operation: "", resource };
         self.0.lock().unwrap_or_else(PoisonError::into_inner).note(now_ms, failure, Default::default);
     }
 

@@ -58,7 +58,7 @@ mod tests {
     fn an_overloaded_core_sheds_to_the_least_loaded_one() {
         assert_eq!(migration(0, &[900, 400, 100]), Some(Migration::EveryOther(2)));
         assert_eq!(migration(0, &[500, 0, 0]), None, "it bears that");
-        assert_eq!(migration(0, &[900, 700, 800]), None, "nobody has much less");
+        assert_eq!(migration(0, &[900, 700, 800]), None, "no core has much less load");
         assert_eq!(migration(0, &[1_000]), None);
     }
 

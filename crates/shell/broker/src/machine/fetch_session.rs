@@ -43,7 +43,7 @@ pub struct PartitionKey {
 
 /// The fetch parameters of one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wanted {
+pub struct PartitionRequest {
     pub key: PartitionKey,
     pub fetch_offset: i64,
     /// The size limit, which the first batch may exceed.
@@ -58,7 +58,7 @@ pub struct Wanted {
 
 /// The parts of a partition's response that a session tracks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Answered {
+pub struct ResponseSummary {
     /// Kafka's error code; 0 is none.
     pub error_code: i16,
     /// The size of the returned records.
@@ -71,18 +71,18 @@ pub struct Answered {
 
 #[derive(Clone, Debug)]
 struct Cached {
-    wanted: Wanted,
+    wanted: PartitionRequest,
     high_watermark: i64,
     log_start_offset: i64,
 }
 
 impl Cached {
-    fn new(wanted: Wanted) -> Self {
+    fn new(wanted: PartitionRequest) -> Self {
         Self { wanted, high_watermark: -1, log_start_offset: -1 }
     }
 
     /// Updates the cached offsets. Returns whether an incremental response must include the partition.
-    fn update(&mut self, answer: Answered) -> bool {
+    fn update(&mut self, answer: ResponseSummary) -> bool {
         let moved =
             self.high_watermark != answer.high_watermark || self.log_start_offset != answer.log_start_offset;
         self.high_watermark = answer.high_watermark;
@@ -107,7 +107,7 @@ struct Session {
 }
 
 impl Session {
-    fn put(&mut self, wanted: Wanted) {
+    fn put(&mut self, wanted: PartitionRequest) {
         if let Some(order) = self.index.get(&wanted.key) {
             if let Some(cached) = self.order.get_mut(order) {
                 cached.wanted = wanted;
@@ -136,7 +136,7 @@ impl Session {
         }
     }
 
-    fn wanted(&self) -> Vec<Wanted> {
+    fn wanted(&self) -> Vec<PartitionRequest> {
         self.order.values().map(|cached| cached.wanted.clone()).collect()
     }
 }
@@ -173,7 +173,7 @@ pub struct Request {
     /// Whether the request identifies topics by id, as Fetch does from version 13.
     pub uses_topic_ids: bool,
     /// Partitions that the request lists.
-    pub partitions: Vec<Wanted>,
+    pub partitions: Vec<PartitionRequest>,
     /// Partitions that leave the session.
     pub forgotten: Vec<PartitionKey>,
 }
@@ -212,7 +212,7 @@ impl FetchSessions {
         now_ms: u64,
         random: u64,
         request: Request,
-    ) -> Result<(Context, Vec<Wanted>), ErrorCode> {
+    ) -> Result<(Context, Vec<PartitionRequest>), ErrorCode> {
         if request.epoch == INITIAL_EPOCH || request.epoch == FINAL_EPOCH {
             self.remove(request.session_id);
             if request.epoch == FINAL_EPOCH {
@@ -224,7 +224,11 @@ impl FetchSessions {
         self.resume(now_ms, request)
     }
 
-    fn resume(&mut self, now_ms: u64, request: Request) -> Result<(Context, Vec<Wanted>), ErrorCode> {
+    fn resume(
+        &mut self,
+        now_ms: u64,
+        request: Request,
+    ) -> Result<(Context, Vec<PartitionRequest>), ErrorCode> {
         let id = request.session_id;
         let session = self.sessions.get_mut(&id).ok_or(ErrorCode::FetchSessionIdNotFound)?;
         if session.epoch != request.epoch {
@@ -251,7 +255,13 @@ impl FetchSessions {
         Ok((Context::Incremental(id), wanted))
     }
 
-    fn open(&mut self, now_ms: u64, random: u64, uses_topic_ids: bool, partitions: &[Wanted]) -> Context {
+    fn open(
+        &mut self,
+        now_ms: u64,
+        random: u64,
+        uses_topic_ids: bool,
+        partitions: &[PartitionRequest],
+    ) -> Context {
         if self.sessions.len() >= self.slots && !self.evict(now_ms, partitions.len()) {
             return Context::Sessionless;
         }
@@ -307,7 +317,7 @@ impl FetchSessions {
 
     /// Records a response in its session. Returns for each partition whether to include it: always, unless it is unchanged in an
     /// incremental response.
-    pub fn finish(&mut self, context: Context, answers: &[(PartitionKey, Answered)]) -> Vec<bool> {
+    pub fn finish(&mut self, context: Context, answers: &[(PartitionKey, ResponseSummary)]) -> Vec<bool> {
         let all = vec![true; answers.len()];
         let (Context::Full(id) | Context::Incremental(id)) = context else { return all };
         // Another request of the same client may have closed the session meanwhile.
@@ -334,8 +344,8 @@ mod tests {
         PartitionKey { topic_id: Uuid(7), topic: "".into(), partition }
     }
 
-    fn want(partition: i32, fetch_offset: i64) -> Wanted {
-        Wanted {
+    fn want(partition: i32, fetch_offset: i64) -> PartitionRequest {
+        PartitionRequest {
             key: key(partition),
             fetch_offset,
             max_bytes: 1,
@@ -345,12 +355,18 @@ mod tests {
         }
     }
 
-    fn request(session_id: i32, epoch: i32, partitions: Vec<Wanted>) -> Request {
+    fn request(session_id: i32, epoch: i32, partitions: Vec<PartitionRequest>) -> Request {
         Request { session_id, epoch, uses_topic_ids: true, partitions, forgotten: Vec::new() }
     }
 
-    fn answer(records_bytes: usize, high_watermark: i64) -> Answered {
-        Answered { error_code: 0, records_bytes, high_watermark, log_start_offset: 0, redirects: false }
+    fn answer(records_bytes: usize, high_watermark: i64) -> ResponseSummary {
+        ResponseSummary {
+            error_code: 0,
+            records_bytes,
+            high_watermark,
+            log_start_offset: 0,
+            redirects: false,
+        }
     }
 
     #[test]
@@ -376,7 +392,7 @@ mod tests {
     fn a_partition_is_included_once_its_error_clears() {
         let mut sessions = FetchSessions::new(10);
         let (context, _) = sessions.begin(0, 5, request(0, 0, vec![want(0, 0)])).expect("opens");
-        let failed = Answered { error_code: 3, ..answer(0, 9) };
+        let failed = ResponseSummary { error_code: 3, ..answer(0, 9) };
         sessions.finish(context, &[(key(0), failed)]);
         let (context, _) = sessions.begin(0, 0, request(5, 1, vec![])).expect("epoch 1");
         assert_eq!(sessions.finish(context, &[(key(0), answer(0, 9))]), [true]);

@@ -11,7 +11,7 @@ pub const REPEAT_MS: i64 = 10 * 60_000;
 
 /// A denied access.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Question {
+pub struct DeniedAccess {
     /// The principal, such as `User:alice`.
     pub principal: String,
     /// The client's address.
@@ -47,22 +47,22 @@ impl Refusal {
 }
 
 #[derive(Debug, Default)]
-pub struct Refusals(BTreeMap<Question, Refusal>);
+pub struct Refusals(BTreeMap<DeniedAccess, Refusal>);
 
 impl Refusals {
     /// Records a denial. If a log line is due, returns the count since the previous line, including this denial.
     pub fn note(
         &mut self,
         now_ms: i64,
-        question: Question,
+        denied_access: DeniedAccess,
         why: impl FnOnce() -> (String, String),
     ) -> Option<(u64, &Refusal)> {
-        if !self.0.contains_key(&question) && self.0.len() == MAX_REFUSALS {
+        if !self.0.contains_key(&denied_access) && self.0.len() == MAX_REFUSALS {
             let oldest = self.0.iter().min_by_key(|(_, refusal)| refusal.last_ms);
-            let oldest = oldest.map(|(question, _)| question.clone());
-            oldest.map(|question| self.0.remove(&question));
+            let oldest = oldest.map(|(denied_access, _)| denied_access.clone());
+            oldest.map(|denied_access| self.0.remove(&denied_access));
         }
-        let refusal = self.0.entry(question).or_default();
+        let refusal = self.0.entry(denied_access).or_default();
         (refusal.last_ms, refusal.count) = (now_ms, refusal.count + 1);
         let quiet = refusal.logged_ms..refusal.logged_ms.saturating_add(REPEAT_MS);
         if refusal.count > 1 && quiet.contains(&now_ms) {
@@ -76,7 +76,7 @@ impl Refusals {
 
     /// All recorded denials, newest first.
     #[must_use]
-    pub fn latest(&self) -> Vec<(&Question, &Refusal)> {
+    pub fn latest(&self) -> Vec<(&DeniedAccess, &Refusal)> {
         let mut all: Vec<_> = self.0.iter().collect();
         all.sort_by_key(|(_, refusal)| std::cmp::Reverse(refusal.last_ms));
         all
@@ -87,8 +87,8 @@ impl Refusals {
 mod tests {
     use super::*;
 
-    fn question(resource: usize) -> Question {
-        Question {
+    fn denied_access(resource: usize) -> DeniedAccess {
+        DeniedAccess {
             principal: "User:alice".to_owned(),
             host: "10.0.0.1".to_owned(),
             operation: "READ",
@@ -99,7 +99,8 @@ mod tests {
     #[test]
     fn a_repeated_refusal_is_counted_and_logged_now_and_then() {
         let mut refusals = Refusals::default();
-        let mut note = |now_ms| refusals.note(now_ms, question(1), Default::default).map(|(count, _)| count);
+        let mut note =
+            |now_ms| refusals.note(now_ms, denied_access(1), Default::default).map(|(count, _)| count);
         assert_eq!(note(5), Some(1));
         assert!((6..1_000).all(|now_ms| note(now_ms).is_none()));
         assert_eq!(note(5 + REPEAT_MS), Some(995));
@@ -114,13 +115,14 @@ mod tests {
     fn the_oldest_are_forgotten() {
         let mut refusals = Refusals::default();
         for resource in 0..MAX_REFUSALS + 10 {
-            refusals.note(resource as i64, question(resource), Default::default);
+            refusals.note(resource as i64, denied_access(resource), Default::default);
             // This one is refused again and again.
-            refusals.note(resource as i64, question(0), Default::default);
+            refusals.note(resource as i64, denied_access(0), Default::default);
         }
         let latest = refusals.latest();
         assert_eq!(latest.len(), MAX_REFUSALS);
-        let latest: Vec<&str> = latest.iter().map(|(question, _)| &*question.resource).take(2).collect();
+        let latest: Vec<&str> =
+            latest.iter().map(|(denied_access, _)| &*denied_access.resource).take(2).collect();
         assert!(latest.contains(&"TOPIC t0") && latest.contains(&"TOPIC t1009"), "{latest:?}");
     }
 }

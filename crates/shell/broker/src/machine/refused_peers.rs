@@ -12,14 +12,14 @@ const MAX_CAUSE_LETTERS: usize = 200;
 const REPEAT_MS: u64 = 10 * 60_000;
 
 #[derive(Debug)]
-struct Logged {
+struct LastWarning {
     at_ms: u64,
     /// The rejections since the last log line.
     count: u64,
 }
 
 #[derive(Debug, Default)]
-pub struct RefusedPeers(BTreeMap<(IpAddr, String), Logged>);
+pub struct RefusedPeers(BTreeMap<(IpAddr, String), LastWarning>);
 
 impl RefusedPeers {
     /// Records a rejection. If a log line is due, `admit` applies the rate limit; its argument is whether this is the address's first
@@ -40,7 +40,7 @@ impl RefusedPeers {
         }
         let next = self.0.range((address, String::new())..).next();
         let admitted = admit(next.is_none_or(|((known, _), _)| *known != address))?;
-        let before = self.0.insert(key, Logged { at_ms: now_ms, count: 0 });
+        let before = self.0.insert(key, LastWarning { at_ms: now_ms, count: 0 });
         if self.0.len() > MAX_REMEMBERED {
             let oldest = self.0.iter().min_by_key(|(_, logged)| logged.at_ms).map(|(key, _)| key.clone());
             oldest.map(|key| self.0.remove(&key));

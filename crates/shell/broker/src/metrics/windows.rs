@@ -31,7 +31,7 @@ pub struct Windows {
 }
 
 /// The snapshots, locked for one scrape.
-pub struct Look<'a> {
+pub struct ScrapeWindows<'a> {
     states: MutexGuard<'a, States>,
     now: Tick,
     moving: bool,
@@ -39,18 +39,18 @@ pub struct Look<'a> {
 
 impl Windows {
     /// Starts a scrape, which must read every histogram once.
-    pub fn look(&self, now: Tick) -> Look<'_> {
+    pub fn look(&self, now: Tick) -> ScrapeWindows<'_> {
         let mut states = self.states.lock().unwrap_or_else(PoisonError::into_inner);
         let moving = now.since(states.moved) >= STEP;
         if moving {
             states.moved = now;
             states.older = std::mem::take(&mut states.younger);
         }
-        Look { states, now, moving }
+        ScrapeWindows { states, now, moving }
     }
 }
 
-impl Look<'_> {
+impl ScrapeWindows<'_> {
     /// The recent part of the cumulative distribution `all`.
     pub fn lately(&mut self, key: Key, all: &Distribution) -> Distribution {
         let lately = match self.states.older.get(&key) {

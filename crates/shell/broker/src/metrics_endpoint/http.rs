@@ -103,7 +103,7 @@ impl Endpoint {
                 continue;
             }
             let Ok(stream) = incoming.open(&runtime) else { continue };
-            let place = Place::take(&clients);
+            let place = ConnectionPermit::take(&clients);
             let (endpoint, of_task) = (Arc::clone(&self), runtime.clone());
             runtime.spawn_detached("metrics", async move {
                 let _place = place;
@@ -173,16 +173,16 @@ impl Endpoint {
 }
 
 /// Counts a connection toward [`MAX_CLIENTS`] until dropped.
-struct Place(Rc<Cell<usize>>);
+struct ConnectionPermit(Rc<Cell<usize>>);
 
-impl Place {
+impl ConnectionPermit {
     fn take(clients: &Rc<Cell<usize>>) -> Self {
         clients.set(clients.get() + 1);
         Self(Rc::clone(clients))
     }
 }
 
-impl Drop for Place {
+impl Drop for ConnectionPermit {
     fn drop(&mut self) {
         self.0.set(self.0.get() - 1);
     }

@@ -15,7 +15,7 @@ use crate::tls;
 const BACKLOG: u32 = 64;
 
 /// The metrics endpoint and its task, if enabled.
-pub(super) struct Serving {
+pub(super) struct MetricsServer {
     /// Receives the node's phase changes.
     pub(super) endpoint: Arc<Endpoint>,
     /// The bound address.
@@ -23,7 +23,7 @@ pub(super) struct Serving {
     task: Option<TaskHandle<()>>,
 }
 
-impl Drop for Serving {
+impl Drop for MetricsServer {
     fn drop(&mut self) {
         if let Some(task) = &self.task {
             task.abort();
@@ -33,12 +33,12 @@ impl Drop for Serving {
 
 /// Opens the endpoint. An explicitly configured address must be available. If the default port is taken, any free port is used, so that
 /// a second node does not fail over a port that the user never chose.
-pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<Serving, NodeError> {
+pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<MetricsServer, NodeError> {
     const KEY: &str = "headwater.metrics.listener";
     let tls = tls::of_listener(runtime, config, METRICS_LISTENER).map_err(NodeError::Certificate)?;
     let endpoint = Endpoint::new(config.metrics_token(), tls);
     let Some(wanted) = &config.metrics_listener else {
-        return Ok(Serving { endpoint, address: None, task: None });
+        return Ok(MetricsServer { endpoint, address: None, task: None });
     };
     let listener = match listen(runtime, wanted).await {
         Err(_) if !config.is_set(KEY) => listen(runtime, &HostPort { port: 0, ..wanted.clone() }).await,
@@ -48,14 +48,14 @@ pub(super) async fn serve(runtime: &Runtime, config: &NodeConfig) -> Result<Serv
         Ok(listener) => listener,
         Err(error) if !config.is_set(KEY) => {
             tracing::warn!(address = %wanted, %error, "cannot start the metrics endpoint");
-            return Ok(Serving { endpoint, address: None, task: None });
+            return Ok(MetricsServer { endpoint, address: None, task: None });
         }
         Err(error) => return Err(NodeError::Listen(format!("{KEY}={wanted}"), error)),
     };
     let address = listener.local_addr();
     let task =
         runtime.spawn_local("metrics endpoint", Arc::clone(&endpoint).serve(runtime.clone(), listener));
-    Ok(Serving { endpoint, address: Some(address), task: Some(task) })
+    Ok(MetricsServer { endpoint, address: Some(address), task: Some(task) })
 }
 
 async fn listen(runtime: &Runtime, wanted: &HostPort) -> std::io::Result<Listener> {

@@ -58,7 +58,7 @@ pub struct Node {
     /// The controller listeners stop last: the other voters need this node until it has handed over.
     controller_acceptors: Vec<TaskHandle<()>>,
     quotas: Arc<ConnectionQuotas>,
-    metrics: metrics::Serving,
+    metrics: metrics::MetricsServer,
 }
 
 impl Node {

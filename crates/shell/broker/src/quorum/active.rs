@@ -16,7 +16,7 @@ use headwater_raft::KRaftVersion;
 use headwater_runtime::{Tick, exempt};
 
 use super::error::{DecisionError, QuorumError, SubmitError};
-use super::question::Question;
+use super::operation::PendingOperation;
 use super::records::{self, EncodedBatch};
 use super::replica::Replica;
 
@@ -29,7 +29,7 @@ pub(super) struct ActiveController {
     /// The log end offset after the activation records.
     activated_at: Offset,
     /// Pending responses in offset order, each with the end offset that must be committed first.
-    answers: VecDeque<(Offset, Box<dyn Question>)>,
+    answers: VecDeque<(Offset, Box<dyn PendingOperation>)>,
     /// The time of the next preferred leader election.
     balance_at: Tick,
     /// The time of the next election for leaderless partitions.
@@ -91,28 +91,28 @@ impl ActiveController {
     pub(super) fn resign(self, replica: &mut Replica) {
         tracing::info!(epoch = %self.epoch, "metadata quorum resigned");
         replica.proposed.clear();
-        self.answers.into_iter().for_each(|(_, question)| question.refuse(SubmitError::NotController));
+        self.answers.into_iter().for_each(|(_, operation)| operation.refuse(SubmitError::NotController));
     }
 
     /// Decides on an operation and holds its response until the commit.
     pub(super) async fn submit(
         &mut self,
         replica: &mut Replica,
-        mut question: Box<dyn Question>,
+        mut operation: Box<dyn PendingOperation>,
     ) -> Result<(), QuorumError> {
-        let decide = |controller: &Controller, context: &Context| question.decide(controller, context);
+        let decide = |controller: &Controller, context: &Context| operation.decide(controller, context);
         match self.decide(replica, decide).await {
-            Ok(()) => self.answers.push_back((replica.end_offset(), question)),
-            Err(DecisionError::Refused(error)) => question.refuse(error),
+            Ok(()) => self.answers.push_back((replica.end_offset(), operation)),
+            Err(DecisionError::Refused(error)) => operation.refuse(error),
             Err(DecisionError::Fatal(error)) => return Err(error),
         }
         Ok(())
     }
 
     /// Removes and returns the responses whose records are below the high watermark.
-    pub(super) fn committed(&mut self, high_watermark: Offset) -> Vec<Box<dyn Question>> {
+    pub(super) fn committed(&mut self, high_watermark: Offset) -> Vec<Box<dyn PendingOperation>> {
         let count = self.answers.iter().take_while(|(end_offset, _)| *end_offset <= high_watermark).count();
-        self.answers.drain(..count).map(|(_, question)| question).collect()
+        self.answers.drain(..count).map(|(_, operation)| operation).collect()
     }
 
     /// The next time at which a session expires or an election is due.

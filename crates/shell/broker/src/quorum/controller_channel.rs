@@ -52,14 +52,14 @@ pub(super) enum Location {
 pub struct ControllerChannel {
     heartbeats: mpsc::Sender<Box<dyn Call>>,
     requests: mpsc::Sender<Box<dyn Call>>,
-    offered: Arc<Offered>,
+    offered: Arc<AdvertisedVersions>,
     controller: watch::Receiver<Location>,
     runtime: Runtime,
 }
 
 /// The version ranges that the controller last advertised, by API key.
 #[derive(Default)]
-struct Offered(Mutex<BTreeMap<i16, (i16, i16)>>);
+struct AdvertisedVersions(Mutex<BTreeMap<i16, (i16, i16)>>);
 
 /// A type-erased request and its reply channel.
 trait Call: Send {
@@ -74,7 +74,7 @@ trait Call: Send {
 
 type Reply<R> = oneshot::Sender<Result<<R as Request>::Response, SubmitError>>;
 
-struct Asked<R: Request> {
+struct PendingRequest<R: Request> {
     request: R,
     deadline: Tick,
     reply: Option<Reply<R>>,
@@ -88,7 +88,7 @@ impl ControllerChannel {
         security: &LinkSecurity,
         controller: &watch::Receiver<Location>,
     ) -> Self {
-        let offered = Arc::new(Offered::default());
+        let offered = Arc::new(AdvertisedVersions::default());
         let open = |name: &str| {
             let (sender, queue) = mpsc::channel(QUEUE);
             let link = LinkConfig {
@@ -136,13 +136,13 @@ impl ControllerChannel {
             if is_heartbeat { (&self.heartbeats, HEARTBEAT_PATIENCE) } else { (&self.requests, PATIENCE) };
         let (reply, answer) = oneshot::channel();
         let deadline = self.runtime.now() + patience;
-        let call = Box::new(Asked { request, deadline, reply: Some(reply) });
+        let call = Box::new(PendingRequest { request, deadline, reply: Some(reply) });
         queue.send(call).await.map_err(|_| SubmitError::NotController)?;
         answer.await.unwrap_or(Err(SubmitError::NotController))
     }
 }
 
-impl<R> Call for Asked<R>
+impl<R> Call for PendingRequest<R>
 where
     R: Request + Send + 'static,
     R::Response: Send,
@@ -192,7 +192,7 @@ async fn run(
     config: LinkConfig,
     mut queue: mpsc::Receiver<Box<dyn Call>>,
     mut controller: watch::Receiver<Location>,
-    offered: Arc<Offered>,
+    offered: Arc<AdvertisedVersions>,
 ) {
     static LINES: LineLimit = LineLimit::new();
     let config = Rc::new(config);

@@ -146,10 +146,10 @@ impl Driver {
 
     async fn on_message(&mut self, message: Message) -> Result<(), QuorumError> {
         match message {
-            Message::Submit { question, deadline } => match &mut self.active {
-                Some(_) if deadline <= self.replica.runtime.now() => question.refuse(SubmitError::TimedOut),
-                Some(active) => active.submit(&mut self.replica, question).await?,
-                None => question.refuse(SubmitError::NotController),
+            Message::Submit { operation, deadline } => match &mut self.active {
+                Some(_) if deadline <= self.replica.runtime.now() => operation.refuse(SubmitError::TimedOut),
+                Some(active) => active.submit(&mut self.replica, operation).await?,
+                None => operation.refuse(SubmitError::NotController),
             },
             Message::Describe { reply } => drop(reply.send(self.replica.describe())),
             Message::Raft { request, listener, reply } => {

@@ -134,7 +134,7 @@ impl SubmitError {
     /// The error for a broker's client. It is never NOT_CONTROLLER, because brokers retry until the timeout (`ForwardingManager`). As
     /// in Kafka, a timeout has no message.
     #[must_use]
-    pub fn told_to_clients(&self) -> ApiError {
+    pub fn client_error(&self) -> ApiError {
         match self {
             SubmitError::NotController | SubmitError::TimedOut => ApiError::of(ErrorCode::RequestTimedOut),
             SubmitError::Storage(_) | SubmitError::VotersNotReady => {

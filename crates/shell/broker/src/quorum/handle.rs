@@ -14,7 +14,7 @@ use headwater_runtime::{TaskHandle, Tick};
 
 use super::controller_channel::ControllerChannel;
 use super::error::{QuorumError, SubmitError};
-use super::question::{Question, ask};
+use super::operation::{PendingOperation, with_reply};
 use super::status::{QuorumDescription, QuorumStatus};
 
 /// The capacity of the driver's queue; senders wait when it is full.
@@ -24,7 +24,7 @@ pub(super) const QUEUE: usize = 1024;
 pub(super) enum Message {
     /// A controller operation, which is not started after its deadline.
     Submit {
-        question: Box<dyn Question>,
+        operation: Box<dyn PendingOperation>,
         deadline: Tick,
     },
     Describe {
@@ -74,8 +74,8 @@ impl QuorumHandle {
         if !self.status().is_active {
             return Err(SubmitError::NotController);
         }
-        let (question, answer) = ask(operation);
-        let message = Message::Submit { question, deadline };
+        let (operation, answer) = with_reply(operation);
+        let message = Message::Submit { operation, deadline };
         self.queue.send(message).await.map_err(|_| SubmitError::NotController)?;
         answer.await.unwrap_or(Err(SubmitError::NotController))
     }

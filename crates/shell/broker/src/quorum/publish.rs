@@ -10,7 +10,7 @@ use headwater_metadata::{Image, Loaded};
 use headwater_runtime::LocalBoxFuture;
 use headwater_runtime::sync::{mpsc, oneshot, watch};
 
-use super::question::Question;
+use super::operation::PendingOperation;
 
 /// Publications that may wait for slow subscribers before the driver waits too.
 pub(super) const QUEUE: usize = 256;
@@ -25,7 +25,7 @@ pub trait Subscriber {
 #[derive(Default)]
 pub(super) struct Publication {
     pub images: Vec<Loaded>,
-    pub answers: Vec<Box<dyn Question>>,
+    pub answers: Vec<Box<dyn PendingOperation>>,
     /// Notified when the publication is complete.
     pub done: Option<oneshot::Sender<()>>,
 }
@@ -52,7 +52,7 @@ pub(super) async fn run(
             current.store(image.clone());
             changed.send(image);
         }
-        publication.answers.into_iter().for_each(|question| question.answer());
+        publication.answers.into_iter().for_each(|operation| operation.answer());
         if let Some(done) = publication.done {
             let _ = done.send(());
         }

@@ -25,7 +25,7 @@ const INTERVAL: Duration = Duration::from_millis(500);
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const DRAIN_POLL: Duration = Duration::from_millis(10);
 
-struct Leaving {
+struct ImpairedReplica {
     partition: Arc<Partition>,
     impairment: Impairment,
     log_end_offset: Offset,
@@ -60,20 +60,20 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
         if leave_request(broker, &partition).is_some()
             && let Some(log_end_offset) = partition.begin_handover(impairment)
         {
-            leaving.push(Leaving { partition, impairment, log_end_offset });
+            leaving.push(ImpairedReplica { partition, impairment, log_end_offset });
         }
     }
     if leaving.is_empty() {
         return is_impaired;
     }
     let deadline = broker.runtime.now() + DRAIN_TIMEOUT;
-    let is_drained = |it: &Leaving| it.partition.is_replicated_to(it.log_end_offset);
+    let is_drained = |it: &ImpairedReplica| it.partition.is_replicated_to(it.log_end_offset);
     while !leaving.iter().all(is_drained) && broker.runtime.now() < deadline {
         broker.runtime.sleep(DRAIN_POLL).await;
     }
     let outcomes = leave(broker, &leaving).await;
     let mut counts: BTreeMap<(Impairment, HandoverOutcome), usize> = BTreeMap::new();
-    for Leaving { partition, impairment, .. } in leaving {
+    for ImpairedReplica { partition, impairment, .. } in leaving {
         let outcome = outcomes.get(&(partition.id.topic_id, partition.id.partition.0));
         let outcome = outcome.copied().unwrap_or(HandoverOutcome::Retry);
         partition.end_handover(impairment, outcome);
@@ -117,9 +117,9 @@ fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::Part
 }
 
 /// Sends one request to leave the ISR of all these partitions. The results are keyed by topic id and partition index.
-async fn leave(broker: &Broker, leaving: &[Leaving]) -> BTreeMap<(Uuid, i32), HandoverOutcome> {
+async fn leave(broker: &Broker, leaving: &[ImpairedReplica]) -> BTreeMap<(Uuid, i32), HandoverOutcome> {
     let mut topics: BTreeMap<Uuid, Vec<request::PartitionData>> = BTreeMap::new();
-    for Leaving { partition, .. } in leaving {
+    for ImpairedReplica { partition, .. } in leaving {
         topics.entry(partition.id.topic_id).or_default().extend(leave_request(broker, partition));
     }
     let topics = topics.into_iter().map(|(topic_id, partitions)| request::TopicData { topic_id, partitions });

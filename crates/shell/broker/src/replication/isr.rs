@@ -8,7 +8,7 @@ use std::time::Duration;
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Uuid};
 use headwater_protocol::messages::alter_partition_request as request;
 use headwater_protocol::messages::alter_partition_response::{AlterPartitionResponse, PartitionData};
-use headwater_replica::{Answer, Proposal, Verdict};
+use headwater_replica::{AlterPartitionResult, Proposal, Verdict};
 use headwater_storage::partition::{EligibleBrokers, Partition};
 
 use crate::broker::Broker;
@@ -104,13 +104,15 @@ impl Proposed {
             partitions.find(|partition| partition.partition_index == id.partition.0).map(decided)
         };
         let answer = match answer {
-            Ok(answer) => of_partition(answer).unwrap_or(Answer::Refused(ErrorCode::UnknownServerError)),
-            Err(error) => Answer::Refused(*error),
+            Ok(answer) => {
+                of_partition(answer).unwrap_or(AlterPartitionResult::Refused(ErrorCode::UnknownServerError))
+            }
+            Err(error) => AlterPartitionResult::Refused(*error),
         };
-        if let Answer::Refused(error) = &answer {
+        if let AlterPartitionResult::Refused(error) = &answer {
             tracing::info!(partition = %self.partition.name, error = error.name(), "the ISR change failed");
         }
-        if matches!(answer, Answer::Done { .. }) {
+        if matches!(answer, AlterPartitionResult::Done { .. }) {
             let copies = &broker.copies;
             if self.expands { &copies.isr_expands } else { &copies.isr_shrinks }.add_shared(1);
         }
@@ -118,13 +120,13 @@ impl Proposed {
     }
 }
 
-fn decided(partition: &PartitionData) -> Answer {
+fn decided(partition: &PartitionData) -> AlterPartitionResult {
     match ErrorCode::from_code(partition.error_code) {
-        ErrorCode::None => Answer::Done {
+        ErrorCode::None => AlterPartitionResult::Done {
             leader_epoch: LeaderEpoch(partition.leader_epoch),
             partition_epoch: partition.partition_epoch,
             isr: partition.isr.iter().copied().map(NodeId).collect(),
         },
-        error => Answer::Refused(error),
+        error => AlterPartitionResult::Refused(error),
     }
 }

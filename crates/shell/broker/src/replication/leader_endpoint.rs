@@ -16,7 +16,7 @@ use headwater_protocol::messages::list_offsets_request::{
     ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
 };
 use headwater_protocol::{Message as _, Reader, Request};
-use headwater_replica::Ask;
+use headwater_replica::SessionRequest;
 use headwater_runtime::Runtime;
 
 /// The defaults of `socket.connection.setup.timeout.ms` and `socket.connection.setup.timeout.max.ms`.
@@ -86,7 +86,7 @@ impl LeaderEndpoint {
     /// Sends a Fetch request. `broker_epoch` is that of this node's registration.
     pub(super) async fn fetch(
         &mut self,
-        ask: Ask,
+        ask: SessionRequest,
         broker_epoch: i64,
         values: &ReplicaFetchValues,
         version: MetadataVersion,

@@ -16,7 +16,9 @@ use headwater_link::Answer;
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_response::PartitionData;
-use headwater_replica::{Ask, FetchWait, Fetcher, LogEnd, Position, Reset, Round, Step, idle_wait_ms, reset};
+use headwater_replica::{
+    FetchWait, Fetcher, LogEnd, Position, Reset, Round, SessionRequest, Step, idle_wait_ms, reset,
+};
 use headwater_runtime::sync::{Either, select2, watch};
 use headwater_runtime::{LineLimit, Tick};
 use headwater_storage::log_directory::LogDirectory;
@@ -133,7 +135,7 @@ impl ReplicaFetcher {
     }
 
     /// Fetches, or abandons the fetch if partitions are added meanwhile, because their producers wait for this replica.
-    async fn fetch(&mut self, ask: Ask, wait_ms: i32) -> Option<Result<Fetched, String>> {
+    async fn fetch(&mut self, ask: SessionRequest, wait_ms: i32) -> Option<Result<Fetched, String>> {
         let (epoch, version) = (self.broker.broker_epoch(), self.version());
         let max_wait_ms = self.machine.max_wait_ms(wait_ms, self.now_ms());
         let values = ReplicaFetchValues { max_wait_ms, ..self.values };

@@ -15,10 +15,10 @@ pub struct BrokerConnections(watch::Sender<BTreeMap<Incarnation, usize>>);
 
 /// The brokers whose heartbeats have come over one connection. They count as connected until all clones of this are dropped.
 #[derive(Clone, Debug, Default)]
-pub struct HeardBrokers(Arc<Mutex<BTreeMap<NodeId, Counted>>>);
+pub struct HeartbeatingBrokers(Arc<Mutex<BTreeMap<NodeId, ConnectionGuard>>>);
 
 #[derive(Debug)]
-struct Counted {
+struct ConnectionGuard {
     incarnation: Incarnation,
     connections: BrokerConnections,
 }
@@ -31,11 +31,11 @@ impl Default for BrokerConnections {
 
 impl BrokerConnections {
     /// Records an accepted heartbeat on the connection that owns `heard`.
-    pub fn count(&self, heard: &HeardBrokers, incarnation: Incarnation) {
+    pub fn count(&self, heard: &HeartbeatingBrokers, incarnation: Incarnation) {
         let mut heard = lock(&heard.0);
         if heard.get(&incarnation.0).is_none_or(|known| known.incarnation != incarnation) {
             self.0.modify(|open| *open.entry(incarnation).or_default() += 1);
-            heard.insert(incarnation.0, Counted { incarnation, connections: self.clone() });
+            heard.insert(incarnation.0, ConnectionGuard { incarnation, connections: self.clone() });
         }
     }
 
@@ -52,7 +52,7 @@ impl BrokerConnections {
     }
 }
 
-impl Drop for Counted {
+impl Drop for ConnectionGuard {
     fn drop(&mut self) {
         self.connections.0.modify(|open| {
             if let Some(count @ 2..) = open.remove(&self.incarnation) {

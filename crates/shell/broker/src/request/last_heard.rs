@@ -10,9 +10,9 @@ use std::sync::atomic::{AtomicI64, Ordering};
 /// The wall-clock time at which a connection was opened or last got a transactional response. Senders have one such request in flight
 /// at a time, so the next one was sent later. Clones share the value.
 #[derive(Clone, Debug, Default)]
-pub struct LastHeard(Arc<AtomicI64>);
+pub struct LastResponseTime(Arc<AtomicI64>);
 
-impl LastHeard {
+impl LastResponseTime {
     /// Records a lower bound for the time at which the client sends its next request.
     pub fn set(&self, wall_ms: i64) {
         self.0.store(wall_ms, Ordering::Relaxed);

@@ -2,21 +2,21 @@
 
 mod broker_connections;
 mod close_hook;
+mod heartbeat_ages;
 mod last_heard;
 mod ordered_appends;
 mod peer;
 mod response;
 mod session;
-mod silences;
 
-pub use broker_connections::{BrokerConnections, HeardBrokers, Incarnation};
+pub use broker_connections::{BrokerConnections, HeartbeatingBrokers, Incarnation};
 pub use close_hook::CloseHook;
-pub use last_heard::LastHeard;
+pub(crate) use heartbeat_ages::HeartbeatAges;
+pub use last_heard::LastResponseTime;
 pub use ordered_appends::OrderedAppends;
 pub use peer::Peer;
 pub use response::{Piece, Response};
 pub use session::Session;
-pub(crate) use silences::Silences;
 
 /// The role that a listener serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

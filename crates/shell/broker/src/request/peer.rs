@@ -8,9 +8,9 @@ use headwater_audit::Event;
 use headwater_base::{AclOperation, Principal, Resource};
 use headwater_security::acl::Client;
 
-use super::{CloseHook, HeardBrokers, LastHeard, OrderedAppends, Scope, Session};
+use super::{CloseHook, HeartbeatingBrokers, LastResponseTime, OrderedAppends, Scope, Session};
 use crate::authorizer::{Authorizer, java_host};
-use crate::client_quotas::KnownLimits;
+use crate::client_quotas::LimitsCache;
 
 #[derive(Clone, Debug)]
 pub struct Peer {
@@ -32,13 +32,13 @@ pub struct Peer {
     pub is_forwarded: bool,
     pub authorizer: Authorizer,
     /// The client's cached quotas.
-    pub limits: KnownLimits,
+    pub limits: LimitsCache,
     /// Appends that wait for a transaction coordinator.
     pub ordered_appends: OrderedAppends,
     /// Bounds the age of the client's next transactional request.
-    pub last_heard: LastHeard,
+    pub last_heard: LastResponseTime,
     /// The brokers that have sent heartbeats on this connection.
-    pub heard_brokers: HeardBrokers,
+    pub heard_brokers: HeartbeatingBrokers,
     /// Ends its share sessions when the connection closes.
     pub share_sessions: CloseHook,
 }
@@ -49,7 +49,7 @@ impl Peer {
     pub fn accepted(address: SocketAddr, listener: Arc<str>, scope: Scope, authorizer: Authorizer) -> Self {
         let (session, principal) = (None, Principal::anonymous());
         let ordered_appends = OrderedAppends::default();
-        let (host, limits) = (java_host(address.ip()).into(), KnownLimits::default());
+        let (host, limits) = (java_host(address.ip()).into(), LimitsCache::default());
         let is_forwarded = false;
         Self {
             address,
@@ -63,8 +63,8 @@ impl Peer {
             authorizer,
             limits,
             ordered_appends,
-            last_heard: LastHeard::default(),
-            heard_brokers: HeardBrokers::default(),
+            last_heard: LastResponseTime::default(),
+            heard_brokers: HeartbeatingBrokers::default(),
             share_sessions: CloseHook::default(),
         }
     }

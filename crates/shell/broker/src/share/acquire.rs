@@ -13,7 +13,7 @@ use headwater_share::{AcquireRequest, FetchPosition};
 use headwater_storage::partition::{FetchBound, NotCached, Offsets, ParkedFetch, PartitionRead, ReadRequest};
 
 use super::LeaderSharePartition;
-use super::batches::{Walk, WalkError, Walked};
+use super::batches::{ScannedBatches, Walk, WalkError};
 
 /// The maximum number of reads in one call that finds only records that cannot be delivered yet. Other requests run after that.
 const MAX_READS: usize = 16;
@@ -48,7 +48,7 @@ impl Delivery {
 
 /// The position and bound of a share partition's next read.
 #[derive(Clone, Copy)]
-struct Next {
+struct NextRead {
     position: FetchPosition,
     bound: FetchBound,
     /// The group uses an extension that acquires single records out of a batch.
@@ -63,7 +63,7 @@ impl LeaderSharePartition {
 
     /// Registers the fetch as waiting and returns where to read. `None` while the partition loads, checks for an offset reset, or has a
     /// full in-flight window.
-    fn next(&self, parked: &Arc<ParkedFetch>) -> Result<Option<Next>, ErrorCode> {
+    fn next(&self, parked: &Arc<ParkedFetch>) -> Result<Option<NextRead>, ErrorCode> {
         self.park(parked);
         let log_start = self.offsets()?.log_start;
         let next = self.step(|active, _| {
@@ -73,12 +73,15 @@ impl LeaderSharePartition {
             active.machine.advance_log_start(log_start);
             let (bound, may_be_sparse) =
                 (active.settings.bound, active.settings.partition.records_can_wait());
-            (active.machine.fetch_position().map(|position| Next { position, bound, may_be_sparse }), false)
+            (
+                active.machine.fetch_position().map(|position| NextRead { position, bound, may_be_sparse }),
+                false,
+            )
         })?;
         Ok(next.flatten())
     }
 
-    fn read(&self, next: Next, demand: &Demand<'_>) -> Result<PartitionRead, NotCached> {
+    fn read(&self, next: NextRead, demand: &Demand<'_>) -> Result<PartitionRead, NotCached> {
         let request = ReadRequest {
             from: next.position.offset,
             max_bytes: demand.max_bytes,
@@ -147,11 +150,11 @@ impl LeaderSharePartition {
 
     fn acquire_among(
         &self,
-        walked: Walked,
-        next: Next,
+        walked: ScannedBatches,
+        next: NextRead,
         demand: &Demand<'_>,
     ) -> Result<Option<Delivery>, ErrorCode> {
-        let Walked { batches, places } = walked;
+        let ScannedBatches { batches, places } = walked;
         let acquired = self.step(|active, now| {
             active.store_count();
             (active.machine.acquire(now, &demand.request, next.position.offset, batches), false)
@@ -165,7 +168,7 @@ impl LeaderSharePartition {
 
     /// With order by key, a batch of 500 records of one key would otherwise be sent 500 times. If the copy fails, the whole batches
     /// are sent.
-    fn extract_if_sparse(&self, delivery: &mut Delivery, next: Next, mode: ReadMode) {
+    fn extract_if_sparse(&self, delivery: &mut Delivery, next: NextRead, mode: ReadMode) {
         let offsets = delivery.slice.end_offset_bound.0 - delivery.slice.base_offset.0;
         if next.may_be_sparse && delivery.record_count() * SPARSE_DIVISOR <= offsets {
             delivery.extract = self

@@ -39,25 +39,25 @@ fn corrupt(error: impl ToString) -> WalkError {
 }
 
 /// The first record batches of a log range, with their file positions.
-pub(super) struct Walked {
+pub(super) struct ScannedBatches {
     pub(super) batches: Vec<LogBatch>,
-    pub(super) places: Places,
+    pub(super) places: BatchPositions,
 }
 
 /// Where batches are in their file.
-pub(super) struct Places {
+pub(super) struct BatchPositions {
     slice: LogSlice,
-    batches: Vec<Place>,
+    batches: Vec<BatchPosition>,
 }
 
-struct Place {
+struct BatchPosition {
     base_offset: Offset,
     last_offset: Offset,
     position: u64,
     end_position: u64,
 }
 
-impl Places {
+impl BatchPositions {
     /// The batches from the first to the last acquired record; `None` if nothing is acquired.
     pub(super) fn covering(self, acquired: &[AcquiredRecords]) -> Option<LogSlice> {
         let (from, to) = (acquired.first()?.first_offset, acquired.last()?.last_offset);
@@ -150,7 +150,7 @@ impl<'a> Walk<'a> {
         position: FetchPosition,
         max_records: i64,
         aborted: &[AbortedTransaction],
-    ) -> Result<Walked, WalkError> {
+    ) -> Result<ScannedBatches, WalkError> {
         let (mut batches, mut places, mut offsets) = (Vec::new(), Vec::new(), 0);
         while offsets < max_records
             && let Some(header) = self.next_header()?
@@ -165,10 +165,10 @@ impl<'a> Walk<'a> {
             }
             batches.push(LogBatch { base_offset, last_offset, aborted, records });
             let end_position = self.position + self.size as u64;
-            places.push(Place { base_offset, last_offset, position: self.position, end_position });
+            places.push(BatchPosition { base_offset, last_offset, position: self.position, end_position });
             offsets += last_offset.0 - base_offset.max(position.offset).0 + 1;
         }
-        Ok(Walked { batches, places: Places { slice: self.slice.clone(), batches: places } })
+        Ok(ScannedBatches { batches, places: BatchPositions { slice: self.slice.clone(), batches: places } })
     }
 
     /// The header of a compressed message of the formats before Kafka 0.11 has only its last offset.

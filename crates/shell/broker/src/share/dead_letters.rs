@@ -30,7 +30,7 @@ const HEADER_BYTES: usize = 256;
 /// The key and the value of a record.
 type Content = (Option<Vec<u8>>, Option<Vec<u8>>);
 
-struct Letter<'a> {
+struct DeadLetterRecord<'a> {
     offset: Offset,
     due: &'a DeadLetter,
     /// The original key and value; `None` if the group does not copy records, or the record is no longer in the log.
@@ -68,7 +68,7 @@ pub(super) async fn write(
             let copy: Option<Content> = copies.remove(&offset);
             bytes += HEADER_BYTES
                 + copy.iter().flat_map(|(key, value)| [key, value]).flatten().map(Vec::len).sum::<usize>();
-            letters.push(Letter { offset, due, copy });
+            letters.push(DeadLetterRecord { offset, due, copy });
             if bytes >= BATCH_BYTES {
                 writer.send(&std::mem::take(&mut letters)).await?;
                 bytes = 0;
@@ -183,7 +183,7 @@ fn read_records(log: &Arc<Partition>, from: Offset) -> Result<(BTreeMap<Offset, 
 impl Writer<'_> {
     /// Sends dead-letter records, halving a batch that is too large for the topic. A single oversized record is sent without the
     /// original key and value.
-    async fn send(&self, letters: &[Letter<'_>]) -> Result<(), String> {
+    async fn send(&self, letters: &[DeadLetterRecord<'_>]) -> Result<(), String> {
         let mut parts = vec![(letters, true)];
         while let Some((part, with_copies)) = parts.pop() {
             if part.is_empty() {
@@ -201,14 +201,14 @@ impl Writer<'_> {
         Ok(())
     }
 
-    fn batch(&self, letters: &[Letter<'_>], with_copies: bool) -> Vec<u8> {
+    fn batch(&self, letters: &[DeadLetterRecord<'_>], with_copies: bool) -> Vec<u8> {
         let (source, now_ms) = (self.source, self.source.now().wall_ms);
         let (partition, mut builder) =
             (source.key.partition.0.to_string(), BatchBuilder::new(BatchOptions::default()));
         // The topic id and leader epoch let a reader check whether the offset still holds the same record.
         let topic_id = source.key.topic_id.to_string();
         let leader_epoch = source.leader_epoch.0.to_string();
-        for Letter { offset, due, copy } in letters {
+        for DeadLetterRecord { offset, due, copy } in letters {
             let (offset, count) = (offset.0.to_string(), due.delivery_count.to_string());
             let headers = [
                 ("__dlq.errors.topic", source.log.name.topic.as_str()),

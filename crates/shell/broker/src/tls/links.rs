@@ -60,9 +60,9 @@ struct Encrypting {
 
 /// Encrypts each new connection with the current certificates.
 #[derive(Debug)]
-struct Current(Arc<ArcSwap<Encrypting>>);
+struct CurrentEncryption(Arc<ArcSwap<Encrypting>>);
 
-impl Encryption for Current {
+impl Encryption for CurrentEncryption {
     fn connect(&self, host: &str, stream: Stream) -> io::Result<Box<dyn Encrypted>> {
         self.0.load().connector.connect(host, stream)
     }
@@ -78,8 +78,10 @@ impl LinkSecurity {
     /// The security settings in the form that a connection on this core needs.
     #[must_use]
     pub fn security(&self) -> Security {
-        let encryption =
-            self.encryption.clone().map(|encrypting| Rc::new(Current(encrypting)) as Rc<dyn Encryption>);
+        let encryption = self
+            .encryption
+            .clone()
+            .map(|encrypting| Rc::new(CurrentEncryption(encrypting)) as Rc<dyn Encryption>);
         Security { encryption, login: self.login.clone() }
     }
 

@@ -9,15 +9,15 @@ use headwater_tls::{ClientTerms, Connector, try_handshake};
 use super::Tls;
 
 /// Both ends of the connections among nodes on one listener, as one configuration has them.
-pub(super) struct Ends<'a> {
+pub(super) struct PeerTls<'a> {
     pub(super) listener: &'a Tls,
     pub(super) link: ClientTerms,
 }
 
 /// # Errors
 /// Tests TLS handshakes with the current and the new certificates. The error says which handshake fails, and why.
-pub(super) fn check(runtime: &Runtime, current: &Ends<'_>, next: &Ends<'_>) -> Result<(), String> {
-    let connect = |client: &Ends<'_>, server: &Ends<'_>| {
+pub(super) fn check(runtime: &Runtime, current: &PeerTls<'_>, next: &PeerTls<'_>) -> Result<(), String> {
+    let connect = |client: &PeerTls<'_>, server: &PeerTls<'_>| {
         // Each node has its own host name.
         let connector = Connector::new(runtime, &ClientTerms { checks_names: false, ..client.link.clone() });
         try_handshake(&connector, "localhost", &server.listener.acceptor)

@@ -14,7 +14,7 @@ use headwater_runtime::sync::select2;
 
 use super::expiry::ExpiryWarnings;
 use super::links::{LinkSecurity, Links};
-use super::peers::{self, Ends};
+use super::peers::{self, PeerTls};
 use super::{Tls, files, of_listener};
 use crate::live_config::LiveConfig;
 
@@ -106,7 +106,11 @@ impl ActiveTls {
         before.check_next(&after)?;
         let terms = |of: &Self| of.link.as_ref()?.terms().filter(|_| has_peers);
         let (Some(link), Some(next_link)) = (terms(self), terms(next)) else { return Ok(()) };
-        peers::check(runtime, &Ends { listener: &before, link }, &Ends { listener: &after, link: next_link })
+        peers::check(
+            runtime,
+            &PeerTls { listener: &before, link },
+            &PeerTls { listener: &after, link: next_link },
+        )
     }
 
     /// Reloads changed certificates. Returns whether any were replaced.

@@ -10,7 +10,7 @@ use headwater_base::{NodeId, Offset};
 
 use super::leader::LeaderState;
 use super::{Partition, Role, State};
-use headwater_replica::Strength;
+use headwater_replica::ReplicaCounts;
 use headwater_runtime::metrics::Counter;
 
 /// A partition's counters since it was opened, or a sum over partitions.
@@ -73,7 +73,7 @@ pub struct PartitionStats {
     /// Whether the partition is online.
     pub online: bool,
     /// The replica and ISR counts, if this node is the leader.
-    pub strength: Option<Strength>,
+    pub replica_counts: Option<ReplicaCounts>,
     /// Number of committed records that this replica lacks, if it is a follower.
     pub lag: Option<i64>,
     /// Whether the log has damage or set-aside files; see [`Partition::damage`] and [`Partition::truncated_committed`].
@@ -139,7 +139,7 @@ impl Partition {
             size_bytes: state.log.size_bytes().unwrap_or(0),
             segments: state.log.segment_count(),
             online: state.check_open(self).is_ok(),
-            strength: state.strength(),
+            replica_counts: state.replica_counts(),
             lag: state.lag(),
             has_findings: !state.log.set_aside().is_empty() || !state.log.damage().is_empty(),
         }
@@ -147,10 +147,10 @@ impl Partition {
 }
 
 impl State {
-    fn strength(&self) -> Option<Strength> {
-        let alone = Strength { replicas: 1, in_sync: 1, needed: 1 };
+    fn replica_counts(&self) -> Option<ReplicaCounts> {
+        let alone = ReplicaCounts { replicas: 1, in_sync: 1, needed: 1 };
         matches!(self.role, Role::Leader { .. })
-            .then(|| self.leading.as_ref().map_or(alone, LeaderState::strength))
+            .then(|| self.leading.as_ref().map_or(alone, LeaderState::replica_counts))
     }
 
     /// The follower's lag relative to the high watermark in the leader's last response.

@@ -150,7 +150,7 @@ impl State {
     /// The error for a read of a damaged range: retriable while another replica may serve it, and final otherwise.
     pub(super) fn damage_error(&self) -> ErrorCode {
         let Role::Leader { epoch, .. } = self.role else { return ErrorCode::KafkaStorageError };
-        let has_successor = self.leading.as_ref().is_some_and(|leading| leading.strength().in_sync > 1);
+        let has_successor = self.leading.as_ref().is_some_and(|leading| leading.replica_counts().in_sync > 1);
         if self.handover.is_draining(epoch) || (has_successor && self.handover.attempts == 0) {
             ErrorCode::KafkaStorageError
         } else {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug, planted};
 use headwater_metadata::Partition as Registration;
-use headwater_replica::{Answer, Leader, Progress, Proposal, Strength, Verdict};
+use headwater_replica::{AlterPartitionResult, Leader, Progress, Proposal, ReplicaCounts, Verdict};
 use headwater_runtime::sync::oneshot;
 
 use super::{Committed, Partition, PartitionSettings, Role, State, Wakes};
@@ -46,8 +46,8 @@ impl LeaderState {
         self.rules.high_watermark()
     }
 
-    pub(super) fn strength(&self) -> Strength {
-        self.rules.strength()
+    pub(super) fn replica_counts(&self) -> ReplicaCounts {
+        self.rules.replica_counts()
     }
 
     pub(super) fn configure(&mut self, settings: &PartitionSettings) {
@@ -60,7 +60,7 @@ impl LeaderState {
 impl State {
     /// Whether the node is shutting down and another replica will lead, so that a record acknowledged with acks=1 could be lost.
     pub(super) fn is_draining(&self) -> bool {
-        self.is_stopping && self.leading.as_ref().is_some_and(|leading| leading.strength().in_sync > 1)
+        self.is_stopping && self.leading.as_ref().is_some_and(|leading| leading.replica_counts().in_sync > 1)
     }
 
     /// The lowest log start offset of all live replicas.
@@ -188,7 +188,7 @@ impl Partition {
     }
 
     /// Handles the controller's response to an ISR proposal from `epoch`.
-    pub fn isr_answered(&self, epoch: LeaderEpoch, number: u64, answer: Answer) -> Verdict {
+    pub fn isr_answered(&self, epoch: LeaderEpoch, number: u64, answer: AlterPartitionResult) -> Verdict {
         let mut state = self.state();
         match (state.role, &mut state.leading) {
             (Role::Leader { epoch: known, .. }, Some(leading)) if known == epoch => {

@@ -50,7 +50,7 @@ pub use handover::{HandoverOutcome, Impairment};
 pub use integrity::SegmentScrub;
 pub use leader::EligibleBrokers;
 pub use moving::{Copied, Swapped};
-pub use read::{FetchBound, NotCached, Offsets, PartitionRead, ReadRequest, Timed};
+pub use read::{FetchBound, NotCached, Offsets, PartitionRead, ReadRequest, TimestampMatch};
 pub use refetch::{Purpose, Refetch};
 pub use retention::Retired;
 pub use role::Role;

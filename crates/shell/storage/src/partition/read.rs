@@ -108,7 +108,7 @@ impl PartitionRead {
 pub struct NotCached;
 
 /// A record that was found by its time, and the epoch of its batch.
-pub type Timed = Option<(TimestampOffset, LeaderEpoch)>;
+pub type TimestampMatch = Option<(TimestampOffset, LeaderEpoch)>;
 
 /// A partition's current offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -285,7 +285,7 @@ impl Partition {
     ///
     /// # Errors
     /// KAFKA_STORAGE_ERROR if the log cannot be read. Also fails if the partition is offline or this node is not its leader.
-    pub fn offset_for_timestamp(&self, timestamp_ms: i64) -> Result<Timed, ErrorCode> {
+    pub fn offset_for_timestamp(&self, timestamp_ms: i64) -> Result<TimestampMatch, ErrorCode> {
         self.search_times(|search| search.offset_for_timestamp(timestamp_ms))
     }
 
@@ -293,15 +293,15 @@ impl Partition {
     ///
     /// # Errors
     /// As [`Partition::offset_for_timestamp`].
-    pub fn max_timestamp(&self) -> Result<Timed, ErrorCode> {
+    pub fn max_timestamp(&self) -> Result<TimestampMatch, ErrorCode> {
         self.search_times(TimeSearch::max_timestamp)
     }
 
     /// Searches without the lock, so that appends do not wait for a reader's disk I/O.
     fn search_times(
         &self,
-        find: impl Fn(&TimeSearch) -> Result<Timed, LogError>,
-    ) -> Result<Timed, ErrorCode> {
+        find: impl Fn(&TimeSearch) -> Result<TimestampMatch, LogError>,
+    ) -> Result<TimestampMatch, ErrorCode> {
         let mut inspected = false;
         for _ in 0..MAX_LOOKS {
             let directory = self.directory();
@@ -325,7 +325,7 @@ impl Partition {
     }
 
     /// The CRC does not cover the base offset of the batch that a search found, so the offset is read as a fetch would read it.
-    fn verify_timed(&self, found: Timed) -> Result<Timed, LogError> {
+    fn verify_timed(&self, found: TimestampMatch) -> Result<TimestampMatch, LogError> {
         self.check_complete_before(found.map_or(Offset(i64::MAX), |(found, _)| found.offset))?;
         let Some((TimestampOffset { offset, .. }, _)) = found else { return Ok(None) };
         let planned = {

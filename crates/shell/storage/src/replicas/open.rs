@@ -11,7 +11,7 @@ use headwater_metadata::{Image, Partition as Registration};
 use super::Replicas;
 use super::lost::Loss;
 use crate::Storage;
-use crate::data::{Placed, RecoveryHints};
+use crate::data::{DirectoryAssignment, RecoveryHints};
 use crate::folders;
 use crate::log_directory::LogDirectory;
 use crate::partition::{Partition, PartitionSettings};
@@ -93,7 +93,9 @@ impl Replicas {
                     self.storage.note_loss(&name, id, is_replicated, Loss::Rollback);
                 }
                 if directory.id != assigned && !is_reported_lost && !is_reserved(directory.id) {
-                    self.storage.data.place_differs(Placed { partition: id, directory: directory.id });
+                    self.storage
+                        .data
+                        .place_differs(DirectoryAssignment { partition: id, directory: directory.id });
                 }
                 // Before it has registered, the node's metadata may not show the latest role of its previous process.
                 let is_replaceable = is_registered && is_replaceable(state, node);
@@ -298,7 +300,7 @@ fn recreate_lost_directory(opening: &Opening) -> Result<bool, LogError> {
     let disk = &*opening.directory.disk;
     let path = opening.name.to_string();
     // After a crash in a deletion, the checkpoints may be those of an earlier topic with this name.
-    let dir::Folders { deleting, stray, .. } = dir::scan(disk)?;
+    let dir::Subdirectories { deleting, stray, .. } = dir::scan(disk)?;
     if !opening.known.clean && deleting.iter().chain(&stray).any(|name| name.starts_with(&format!("{path}.")))
     {
         return Ok(false);

@@ -8,7 +8,7 @@ use headwater_metadata::{Image, LeaderRecoveryState, Partition as Registration, 
 
 use super::Replicas;
 use super::open::is_replaceable;
-use crate::data::Placed;
+use crate::data::DirectoryAssignment;
 use crate::partition::Partition;
 use crate::partition::table::TopicPartitions;
 
@@ -35,9 +35,10 @@ impl Replicas {
             let partition = before.or_else(|| opened.get(&id).cloned());
             if let Some(partition) = &partition {
                 if is_registered && self.may_leave_lost_directory(registration) {
-                    self.storage
-                        .data
-                        .place_differs(Placed { partition: id, directory: partition.directory().id });
+                    self.storage.data.place_differs(DirectoryAssignment {
+                        partition: id,
+                        directory: partition.directory().id,
+                    });
                 }
                 if registration.leader == node && !is_registered && self.is_replicated(registration) {
                     // Do not lead in the previous process's epoch. Followers may have records of it that a power loss dropped here, and

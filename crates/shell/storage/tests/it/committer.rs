@@ -10,12 +10,12 @@ use headwater_storage::committer::{Committer, LAZY_BYTES, SyncState, SyncedLog, 
 /// The order in which logs were synced.
 type Order = Arc<Mutex<Vec<usize>>>;
 
-struct Counted {
+struct CountedLog {
     number: usize,
     order: Order,
 }
 
-impl SyncedLog for Counted {
+impl SyncedLog for CountedLog {
     fn sync(self: Arc<Self>, committer: &Arc<Committer>) {
         committer.timed(100, || self.order.lock().unwrap().push(self.number));
     }
@@ -30,8 +30,8 @@ fn run<F: Future<Output = ()> + 'static>(scenario: impl FnOnce(Runtime, Arc<Comm
     sim.run_until(scenario(runtime, committer, Order::default()));
 }
 
-fn log(number: usize, order: &Order) -> Arc<Counted> {
-    Arc::new(Counted { number, order: Arc::clone(order) })
+fn log(number: usize, order: &Order) -> Arc<CountedLog> {
+    Arc::new(CountedLog { number, order: Arc::clone(order) })
 }
 
 #[test]

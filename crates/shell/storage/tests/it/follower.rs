@@ -16,7 +16,7 @@ use headwater_storage::partition::{
     Purpose, ReadRequest, TransactionalBatch, sample,
 };
 
-use crate::support::{One, fetch, now, records, with_one};
+use crate::support::{TestPartition, fetch, now, records, with_one};
 
 const OTHER: NodeId = NodeId(2);
 
@@ -50,7 +50,7 @@ pub fn said(high_watermark: i64, log_start_offset: i64) -> LeaderOffsets {
 }
 
 fn append(
-    one: &One,
+    one: &TestPartition,
     epoch: i32,
     from: i64,
     records: &[u8],

@@ -6,17 +6,17 @@ use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset};
 use headwater_metadata::Partition as Registration;
-use headwater_replica::{Answer, Progress, Verdict};
+use headwater_replica::{AlterPartitionResult, Progress, Verdict};
 use headwater_storage::partition::{
     Acks, EligibleBrokers, FetchBound, ParkedFetch, Partition, ReadRequest, sample,
 };
 
-use crate::support::{One, batch, fetch, now, with_one};
+use crate::support::{TestPartition, batch, fetch, now, with_one};
 
 const OTHERS: [NodeId; 2] = [NodeId(2), NodeId(3)];
 
 /// Makes this node the leader of a partition with three replicas and this ISR.
-fn lead(one: &One, partition_epoch: i32, isr: &[NodeId]) {
+fn lead(one: &TestPartition, partition_epoch: i32, isr: &[NodeId]) {
     let registration = Registration {
         replicas: [sample::NODE, OTHERS[0], OTHERS[1]].into(),
         isr: isr.into(),
@@ -26,12 +26,12 @@ fn lead(one: &One, partition_epoch: i32, isr: &[NodeId]) {
     one.partition.follow_registration(sample::NODE, &registration).wake();
 }
 
-fn fetched(one: &One, node: NodeId, offset: i64) {
+fn fetched(one: &TestPartition, node: NodeId, offset: i64) {
     fetched_from(one, node, 0, offset);
 }
 
 /// Records a fetch at `offset` by a follower whose log start offset is `start`.
-fn fetched_from(one: &One, node: NodeId, start: i64, offset: i64) {
+fn fetched_from(one: &TestPartition, node: NodeId, start: i64, offset: i64) {
     let now_ms = one.runtime.now().as_millis() as i64;
     one.partition
         .fetched_by(node, LeaderEpoch(2), progress(start, offset), now_ms)
@@ -98,7 +98,7 @@ fn acks_all_needs_enough_replicas_in_sync() {
         lead(&one, 1, &[sample::NODE]);
         let refused = one.append(Acks::All).made().await.expect_err("one replica is too few");
         assert_eq!(refused.code, ErrorCode::NotEnoughReplicas);
-        one.append(Acks::Leader).made().await.expect("acks=1 asks for nobody");
+        one.append(Acks::Leader).made().await.expect("acks=1 waits for no follower");
         assert!(one.partition.checkpoint().expect("synced"));
         assert_eq!(high_watermark(&one.partition), 0, "the next leader may not have it");
         lead(&one, 2, &[sample::NODE, OTHERS[0]]);
@@ -122,7 +122,7 @@ fn a_caught_up_follower_is_proposed_for_the_isr() {
             (LeaderEpoch(2), vec![sample::NODE, OTHERS[0]])
         );
         let isr = proposal.isr.keys().copied().collect();
-        let done = Answer::Done { leader_epoch: LeaderEpoch(2), partition_epoch: 2, isr };
+        let done = AlterPartitionResult::Done { leader_epoch: LeaderEpoch(2), partition_epoch: 2, isr };
         assert_eq!(
             one.partition.isr_answered(LeaderEpoch(1), proposal.number, done.clone()),
             Verdict::Settled
@@ -166,7 +166,7 @@ fn a_draining_leader_rejects_acks_1() {
         fetched(&one, OTHERS[0], 1);
         assert!(one.partition.is_replicated_to(end), "also where too few are in sync for a commit");
         lead(&one, 2, &[sample::NODE]);
-        one.append(Acks::Leader).made().await.expect("nobody else will lead");
+        one.append(Acks::Leader).made().await.expect("no other replica will lead");
     });
 }
 
@@ -188,7 +188,7 @@ fn delete_records_completes_when_all_live_replicas_have_deleted() {
         fetched_from(&one, OTHERS[0], 2, 3);
         assert!(now(&mut ticket).await.is_none(), "one of them still has them");
         assert!(one.partition.propose_isr(&first, 0).is_none());
-        assert!(now(&mut ticket).await.is_some(), "nobody waits for a broker that is gone");
+        assert!(now(&mut ticket).await.is_some(), "no request waits for a broker that is gone");
         let (low, ticket) = one.partition.wait_for_deletion(Offset(2), &both).expect("it leads");
         assert_eq!((low, ticket.is_some()), (Offset(0), true));
         fetched_from(&one, OTHERS[1], 2, 3);

@@ -35,7 +35,7 @@ fn a_reassigned_replica_stops_leading_and_its_log_is_deleted() {
 }
 
 #[test]
-fn a_replica_that_comes_back_begins_with_nothing() {
+fn a_replica_that_is_assigned_again_starts_empty() {
     with_node(&[], |mut node| async move {
         node.create_topic(&[]).await;
         assert_eq!(node.write("k", "old").await, Ok(0));

@@ -6,11 +6,11 @@ use std::time::Duration;
 use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset};
 use headwater_storage::partition::{Acks, ParkedFetch, PendingAppend, Role, sample};
 
-use crate::support::{One, fetch, with_one};
+use crate::support::{TestPartition, fetch, with_one};
 
 const OTHER: NodeId = NodeId(2);
 
-fn follow(one: &One, leader: NodeId, epoch: i32) {
+fn follow(one: &TestPartition, leader: NodeId, epoch: i32) {
     one.partition.follow_registration(sample::NODE, &sample::registration(leader, epoch)).wake();
 }
 
@@ -59,7 +59,7 @@ fn waiters_are_redirected_to_the_new_leader() {
         follow(&one, OTHER, 2);
         parked.progress.notified().await;
         let deadline = one.runtime.now() + Duration::from_secs(5);
-        let refused = append.committed(&one.runtime, deadline).await.expect_err("nobody can tell");
+        let refused = append.committed(&one.runtime, deadline).await.expect_err("the outcome is unknown");
         assert_eq!(refused.code, ErrorCode::NotLeaderOrFollower);
     });
 }

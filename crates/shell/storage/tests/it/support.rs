@@ -83,14 +83,14 @@ pub async fn now<F: Future>(future: F) -> Option<F::Output> {
 }
 
 /// One partition in a directory of its own.
-pub struct One {
+pub struct TestPartition {
     pub runtime: Runtime,
     pub disk: MemDisk,
     pub directory: Arc<LogDirectory>,
     pub partition: Arc<Partition>,
 }
 
-impl One {
+impl TestPartition {
     /// A partition that leads in epoch 1.
     pub fn new(runtime: Runtime, overrides: &[(&str, &str)]) -> Self {
         let disk = MemDisk::new();
@@ -119,14 +119,14 @@ impl One {
 }
 
 /// Runs a scenario with one partition.
-pub fn with_one<F>(overrides: &[(&str, &str)], scenario: impl FnOnce(One) -> F)
+pub fn with_one<F>(overrides: &[(&str, &str)], scenario: impl FnOnce(TestPartition) -> F)
 where
     F: Future<Output = ()> + 'static,
 {
     let sim = Sim::new(7);
     let node = sim.add_node("node", 1);
     let runtime = sim.start(node, |_| async {});
-    sim.run_until(scenario(One::new(runtime, overrides)));
+    sim.run_until(scenario(TestPartition::new(runtime, overrides)));
 }
 
 /// The storage of a node with the directories `/a` and `/b`, and the metadata that it follows.

@@ -156,13 +156,13 @@ impl Known {
         servers: &[Server],
     ) -> Result<(), Violation> {
         let stats = replica.look();
-        let Some(strength) = stats.strength.filter(|_| replica.leads()) else { return Ok(()) };
+        let Some(replica_counts) = stats.replica_counts.filter(|_| replica.leads()) else { return Ok(()) };
         // Compare partition epochs in the leader's metadata: the ISR may have been large enough briefly between two checks.
         let broker = servers.iter().find(|server| server.id() == node).and_then(Server::broker);
         let epoch = broker.and_then(|broker| {
             let image = broker.image();
             let registered = image.topics.partition(replica.id.topic_id, replica.id.partition)?;
-            (strength.in_sync < strength.needed && registered.isr.len() == strength.in_sync)
+            (replica_counts.in_sync < replica_counts.needed && registered.isr.len() == replica_counts.in_sync)
                 .then_some(registered.partition_epoch)
         });
         let now = epoch.zip(replica.standing().map(|it| it.high_watermark));

@@ -17,7 +17,7 @@ use super::Fetch;
 use super::read::Reads;
 use crate::api::answer::Encoded;
 use crate::api::log_ranges::{COPY_ALL_BYTES, RecordPayload, carry, splice, warm};
-use crate::machine::fetch_session::{Answered, PartitionKey, Wanted};
+use crate::machine::fetch_session::{PartitionKey, PartitionRequest, ResponseSummary};
 use crate::request::Response;
 
 impl Fetch {
@@ -88,7 +88,7 @@ impl Fetch {
 
     fn encode(self, reads: &Reads, records: Vec<RecordPayload>) -> Response {
         let each = self.wanted.iter().zip(&reads.partitions).zip(&records);
-        let answers: Vec<(PartitionKey, Answered)> =
+        let answers: Vec<(PartitionKey, ResponseSummary)> =
             each.map(|((wanted, read), records)| (wanted.key.clone(), answered(read, records))).collect();
         let carried = self.broker.fetch_sessions().finish(self.context, &answers);
         let mut slices = Vec::new();
@@ -125,7 +125,7 @@ impl Fetch {
 
     fn partition_data(
         &self,
-        wanted: &Wanted,
+        wanted: &PartitionRequest,
         read: &PartitionRead,
         records: RecordPayload,
         slices: &mut Vec<LogSlice>,
@@ -152,8 +152,8 @@ impl Fetch {
     }
 }
 
-fn answered(read: &PartitionRead, records: &RecordPayload) -> Answered {
-    Answered {
+fn answered(read: &PartitionRead, records: &RecordPayload) -> ResponseSummary {
+    ResponseSummary {
         error_code: read.error.code(),
         records_bytes: records.bytes() as usize,
         high_watermark: read.high_watermark.0,

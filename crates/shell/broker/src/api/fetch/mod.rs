@@ -30,7 +30,7 @@ use headwater_storage::partition::{FetchBound, ParkedFetch};
 
 use super::{ApiHandler, Close, Reply, Request, ResponseEncoder, Row};
 use crate::broker::Broker;
-use crate::machine::fetch_session::{self, Context, PartitionKey, Wanted};
+use crate::machine::fetch_session::{self, Context, PartitionKey, PartitionRequest};
 use crate::request::Response;
 use read::Reads;
 
@@ -51,7 +51,7 @@ struct Fetch {
     broker: Arc<Broker>,
     answerer: ResponseEncoder,
     context: Context,
-    wanted: Vec<Wanted>,
+    wanted: Vec<PartitionRequest>,
     /// The requested partitions that the client is not authorized to read, each with its error.
     denied: BTreeMap<PartitionKey, ErrorCode>,
     bound: FetchBound,
@@ -137,7 +137,7 @@ fn begin(request: &Request<'_>, message: FetchRequest) -> Result<Fetch, ErrorCod
     let session = session_request(message, uses_topic_ids);
     let now_ms = broker.runtime.now().as_millis();
     let (context, wanted) = broker.fetch_sessions().begin(now_ms, broker.runtime.random_u64(), session)?;
-    let denied = wanted.iter().filter_map(|Wanted { key, .. }| {
+    let denied = wanted.iter().filter_map(|PartitionRequest { key, .. }| {
         check_read(request, replica.is_some(), key).err().map(|error| (key.clone(), error))
     });
     Ok(Fetch {
@@ -183,7 +183,7 @@ fn session_request(message: FetchRequest, uses_topic_ids: bool) -> fetch_session
     let mut partitions = Vec::new();
     for topic in message.topics {
         let name: Arc<str> = topic.topic.into();
-        partitions.extend(topic.partitions.iter().map(|partition| Wanted {
+        partitions.extend(topic.partitions.iter().map(|partition| PartitionRequest {
             key: PartitionKey {
                 topic_id: topic.topic_id,
                 topic: Arc::clone(&name),

@@ -9,7 +9,7 @@ use headwater_replica::Progress;
 use headwater_storage::partition::{NotCached, ParkedFetch, Partition, PartitionRead, ReadRequest};
 
 use super::{FOLLOWERS_FROM, Fetch, TOPIC_IDS_FROM};
-use crate::machine::fetch_session::{PartitionKey, Wanted};
+use crate::machine::fetch_session::{PartitionKey, PartitionRequest};
 
 /// The results of one pass over the partitions, in request order.
 pub(super) struct Reads {
@@ -71,7 +71,7 @@ impl Fetch {
         Ok(reads)
     }
 
-    fn request(&self, wanted: &Wanted, left: u64, first: bool) -> ReadRequest {
+    fn request(&self, wanted: &PartitionRequest, left: u64, first: bool) -> ReadRequest {
         ReadRequest {
             from: Offset(wanted.fetch_offset),
             max_bytes: limit_of(wanted).min(left),
@@ -83,7 +83,7 @@ impl Fetch {
         }
     }
 
-    pub(super) fn partition(&self, wanted: &Wanted) -> Result<Arc<Partition>, ErrorCode> {
+    pub(super) fn partition(&self, wanted: &PartitionRequest) -> Result<Arc<Partition>, ErrorCode> {
         if let Some(error) = self.denied.get(&wanted.key) {
             return Err(*error);
         }
@@ -110,7 +110,7 @@ impl Fetch {
     }
 
     /// The replica that the consumer is to read from instead of this one.
-    fn closest_replica(&self, partition: &Partition, wanted: &Wanted) -> Option<NodeId> {
+    fn closest_replica(&self, partition: &Partition, wanted: &PartitionRequest) -> Option<NodeId> {
         partition.closest_replica(self.nearby.as_ref()?, Offset(wanted.fetch_offset))
     }
 
@@ -158,12 +158,12 @@ impl Fetch {
     }
 }
 
-fn progress(wanted: &Wanted, broker_epoch: i64) -> Progress {
+fn progress(wanted: &PartitionRequest, broker_epoch: i64) -> Progress {
     let (log_start_offset, end_offset) = (Offset(wanted.log_start_offset), Offset(wanted.fetch_offset));
     Progress { broker_epoch, log_start_offset, end_offset }
 }
 
 /// The request's `partition_max_bytes` for one partition.
-fn limit_of(wanted: &Wanted) -> u64 {
+fn limit_of(wanted: &PartitionRequest) -> u64 {
     u64::try_from(wanted.max_bytes).unwrap_or(0)
 }

@@ -33,7 +33,7 @@ use super::{ApiHandler, ROWS, ResponseEncoder, Row, Scope};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
 use node::{Client, bytes, with_node};
-use requests::{Named, ask, message};
+use requests::{TestResources, ask, message};
 
 /// The test's topic, group and record. An unauthorized client must never see the word `secret`.
 const TOPIC: &str = "secret-topic";
@@ -134,7 +134,7 @@ fn p9_s5_without_permissions_no_api_reveals_or_changes_anything() {
 fn the_throttle_time_is_located_in_every_forwarded_response() {
     with_node(|broker| async move {
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(none));
-        let named = Named { topic: NO_TOPIC, topic_id: Uuid::ZERO, group: NO_GROUP };
+        let named = TestResources { topic: NO_TOPIC, topic_id: Uuid::ZERO, group: NO_GROUP };
         let forwarded =
             |row: &&Row| matches!(row.decides, ApiHandler::Controller(_)) && row.serves(Scope::Broker);
         for row in ROWS.iter().filter(forwarded) {
@@ -159,8 +159,9 @@ async fn check_refusal(
     version: i16,
     topic_id: Uuid,
 ) -> Result<(), String> {
-    let existing = Named { topic: TOPIC, topic_id, group: GROUP };
-    let response = ask(client, key, version, Named { topic: NO_TOPIC, group: NO_GROUP, topic_id }).await;
+    let existing = TestResources { topic: TOPIC, topic_id, group: GROUP };
+    let response =
+        ask(client, key, version, TestResources { topic: NO_TOPIC, group: NO_GROUP, topic_id }).await;
     let errors = response.errors.to_string();
     if errors.split(['*', ',']).next() != Some(refusal(key, scope, version)) {
         return Err(format!("answered with {errors:?}"));
@@ -187,17 +188,17 @@ fn allow_and_note(_: &Principal, operation: AclOperation, resource: Resource<'_>
         Resource::DelegationToken(_) => "token",
         Resource::User(_) => "user",
     };
-    let question = format!("{} {kind}", operation.name());
+    let access = format!("{} {kind}", operation.name());
     ASKED.with_borrow_mut(|asked| {
-        if !asked.contains(&question) {
-            asked.push(question);
+        if !asked.contains(&access) {
+            asked.push(access);
         }
     });
     true
 }
 
 /// The authorization checks that Kafka makes for a client with all permissions.
-fn questions(key: ApiKey) -> &'static [&'static str] {
+fn expected_accesses(key: ApiKey) -> &'static [&'static str] {
     match key {
         // There are no transactions to list.
         ApiKey::ApiVersions | ApiKey::ListTransactions | ApiKey::SaslHandshake | ApiKey::SaslAuthenticate => {
@@ -305,10 +306,10 @@ fn each_api_makes_the_same_authorization_checks_as_kafka() {
         for row in ROWS {
             let (_, client) = clients.iter().find(|(scope, _)| row.serves(*scope)).expect("it is served");
             ASKED.take();
-            let named = Named { topic: TOPIC, topic_id: Uuid::ZERO, group: GROUP };
+            let named = TestResources { topic: TOPIC, topic_id: Uuid::ZERO, group: GROUP };
             ask(client, row.key, row.versions().0, named).await;
             let asked = ASKED.take();
-            if asked != questions(row.key) {
+            if asked != expected_accesses(row.key) {
                 wrong.push(format!("{}: {asked:?}", row.key.row().name));
             }
         }
@@ -321,7 +322,7 @@ fn only_open(_: &Principal, _: AclOperation, resource: Resource<'_>) -> bool {
 }
 
 #[test]
-fn lists_have_what_the_client_may_describe() {
+fn lists_have_only_resources_that_the_client_may_describe() {
     with_node(|broker| async move {
         prepare(&broker, TOPIC, GROUP).await;
         prepare(&broker, "open-topic", GROUP).await;
@@ -353,7 +354,7 @@ async fn prepare(broker: &Arc<Broker>, topic: &'static str, group: &'static str)
     let admin = Client::new(broker, Scope::Broker, Authorizer::AllowAll);
     let created = admin.ask(7, &creation(topic)).await;
     let topic_id = created.topics[0].topic_id;
-    let named = Named { topic, topic_id, group };
+    let named = TestResources { topic, topic_id, group };
     let produced = admin.ask(9, &requests::production(topic, RECORD)).await;
     assert_eq!(produced.responses[0].partition_responses[0].error_code, 0, "{produced:?}");
     assert!(ask(&admin, ApiKey::FindCoordinator, 4, named).await.errors.is_clean());

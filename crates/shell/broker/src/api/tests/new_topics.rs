@@ -7,7 +7,7 @@ use headwater_protocol::ApiKey;
 use headwater_protocol::messages::delete_topics_request::{DeleteTopicState, DeleteTopicsRequest};
 
 use super::node::{Client, with_node};
-use super::requests::{Named, ask, message};
+use super::requests::{TestResources, ask, message};
 use super::{GROUP, Scope, TOPIC, creation};
 use crate::authorizer::Authorizer;
 use crate::broker::Broker;
@@ -47,7 +47,7 @@ fn describe_permission_does_not_delete_a_topic_that_is_being_created() {
 #[test]
 fn describe_permission_does_not_read_or_write_a_topic_that_is_being_created() {
     with_node(|broker| async move {
-        let named = Named { topic: TOPIC, topic_id: create_unpublished(&broker).await, group: GROUP };
+        let named = TestResources { topic: TOPIC, topic_id: create_unpublished(&broker).await, group: GROUP };
         let client = Client::new(&broker, Scope::Broker, Authorizer::Rules(describe_only));
         for (key, version) in [(ApiKey::Produce, 13), (ApiKey::Fetch, 13), (ApiKey::OffsetCommit, 10)] {
             let errors = ask(&client, key, version, named).await.errors;

@@ -58,7 +58,7 @@ pub(super) use message;
 
 /// The resources that the requests refer to.
 #[derive(Clone, Copy)]
-pub(super) struct Named {
+pub(super) struct TestResources {
     pub topic: &'static str,
     pub topic_id: Uuid,
     /// The group id, also used as the transactional id.
@@ -80,7 +80,7 @@ pub(crate) fn production(topic: &str, value: &str) -> produce::ProduceRequest {
 }
 
 /// Sends the sample request of an API and returns the response.
-pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
+pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
     match key {
         ApiKey::JoinGroup
         | ApiKey::Heartbeat
@@ -126,7 +126,7 @@ pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: Named
     }
 }
 
-async fn ask_group(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
+async fn ask_group(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
     let (group_id, member_id) = (named.group.to_owned(), "member".to_owned());
     let groups = vec![group_id.clone()];
     match key {
@@ -184,7 +184,7 @@ async fn ask_group(client: &Client, key: ApiKey, version: i16, named: Named) -> 
     }
 }
 
-async fn ask_offsets(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
+async fn ask_offsets(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
     let (group_id, name) = (named.group.to_owned(), named.topic.to_owned());
     let topic_id = if version >= 10 { named.topic_id } else { Uuid::ZERO };
     let by_name = if version >= 10 { String::new() } else { name.clone() };
@@ -221,7 +221,7 @@ async fn ask_offsets(client: &Client, key: ApiKey, version: i16, named: Named) -
     }
 }
 
-async fn ask_records(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
+async fn ask_records(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
     let name = named.topic.to_owned();
     let topic_id = if version >= 13 { named.topic_id } else { Uuid::ZERO };
     let by_name = if version >= 13 { String::new() } else { name.clone() };
@@ -260,7 +260,7 @@ async fn ask_records(client: &Client, key: ApiKey, version: i16, named: Named) -
     }
 }
 
-async fn ask_topic(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
+async fn ask_topic(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
     let (name, resource_name, resource_type) =
         (named.topic.to_owned(), named.topic.to_owned(), ResourceType::TOPIC.0);
     let (config, value) = ("retention.ms".to_owned(), Some("1".to_owned()));
@@ -316,7 +316,7 @@ async fn ask_topic(client: &Client, key: ApiKey, version: i16, named: Named) -> 
     }
 }
 
-async fn ask_transaction(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
+async fn ask_transaction(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
     let (name, group_id, transactional_id) =
         (named.topic.to_owned(), named.group.to_owned(), named.group.to_owned());
     match key {
@@ -359,7 +359,7 @@ async fn ask_transaction(client: &Client, key: ApiKey, version: i16, named: Name
     }
 }
 
-async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
+async fn ask_cluster(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
     let name = named.topic.to_owned();
     match key {
         ApiKey::ApiVersions => {

@@ -11,10 +11,10 @@ use headwater_protocol::messages::{
 };
 
 use super::node::Client;
-use super::requests::{Named, message};
+use super::requests::{TestResources, message};
 use crate::request::Response;
 
-pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: Named) -> Response {
+pub(super) async fn ask(client: &Client, key: ApiKey, version: i16, named: TestResources) -> Response {
     let (group_id, topic_name, topic_id) = (named.group.to_owned(), named.topic.to_owned(), named.topic_id);
     let (group, member_id) = (Some(group_id.clone()), Some("member".to_owned()));
     macro_rules! state {

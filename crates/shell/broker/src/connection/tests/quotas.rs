@@ -49,7 +49,7 @@ struct Client {
 
 /// A client's measured throughput and throttling.
 #[derive(Debug, Default)]
-struct Got {
+struct Throughput {
     per_second: f64,
     longest_throttle_ms: i32,
 }
@@ -86,8 +86,8 @@ impl Client {
     }
 
     /// Repeats `work` and measures its rate after the initial burst.
-    async fn measure(&self, mut work: impl AsyncFnMut() -> (usize, i32)) -> Got {
-        let (begun, mut got, mut sum) = (self.runtime.now(), Got::default(), 0);
+    async fn measure(&self, mut work: impl AsyncFnMut() -> (usize, i32)) -> Throughput {
+        let (begun, mut got, mut sum) = (self.runtime.now(), Throughput::default(), 0);
         while self.runtime.now() < begun + BURST {
             work().await;
         }

@@ -27,9 +27,9 @@ const GROUPS: [&str; 2] = ["orders", "orderq"];
 const PRODUCER: ProducerId = ProducerId(7);
 
 /// A simulated node in memory mode, where nothing is synced incidentally.
-struct Ground(Sim, Node);
+struct Fixture(Sim, Node);
 
-impl Ground {
+impl Fixture {
     fn new(seed: u64) -> Self {
         let sim = Sim::with_config(seed, SimConfig { step_one_in: 2, ..SimConfig::default() });
         let node = sim.add_node("node", 2);
@@ -122,7 +122,7 @@ async fn groups(broker: &Broker) -> Vec<String> {
 fn relocation_survives_a_kill_or_power_loss_at_any_point() {
     let mut interrupted = 0;
     for seed in 0..24 {
-        let ground = Ground::new(seed);
+        let ground = Fixture::new(seed);
         ground.earlier(async |broker| {
             for (group, base) in GROUPS.into_iter().zip([10, 20]) {
                 for (partition, offset) in [(0, 0), (1, 1), (0, 2)] {
@@ -154,7 +154,7 @@ fn relocation_survives_a_kill_or_power_loss_at_any_point() {
 
 #[test]
 fn the_newer_offset_wins_if_both_partitions_have_one() {
-    let ground = Ground::new(1);
+    let ground = Fixture::new(1);
     ground.earlier(async |broker| {
         let (old, new) = (former_place("orders", PARTITIONS), place("orders", PARTITIONS));
         for (index, partition, offset) in [(new, 0, 9), (old, 0, 1), (old, 1, 9), (new, 1, 2)] {
@@ -169,7 +169,7 @@ fn a_transaction_moves_and_ends_before_its_offsets_move() {
     for (state, expected) in
         [(TransactionState::PrepareCommit, "orders [2]"), (TransactionState::Ongoing, "orders [1]")]
     {
-        let ground = Ground::new(2);
+        let ground = Fixture::new(2);
         ground.earlier(async move |broker| {
             let old = former_place("orders", PARTITIONS);
             write(broker, OFFSETS_TOPIC, old, commit(broker, "orders", 0, 1), false).await;

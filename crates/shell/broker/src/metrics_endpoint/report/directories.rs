@@ -7,12 +7,17 @@ use headwater_storage::log_directory::LogDirectory;
 use super::Observed;
 use super::requests::summary;
 use super::text::{Kind, Text};
-use super::topics::Seen;
+use super::topics::TopicSnapshots;
 use crate::metrics::Distribution;
-use crate::metrics::windows::Look;
+use crate::metrics::windows::ScrapeWindows;
 
 /// Writes the log directory metrics.
-pub(super) fn write(text: &mut Text, observed: &Observed, seen: &Seen, look: &mut Look<'_>) {
+pub(super) fn write(
+    text: &mut Text,
+    observed: &Observed,
+    seen: &TopicSnapshots,
+    windows: &mut ScrapeWindows<'_>,
+) {
     let directories: Vec<&LogDirectory> = observed.data.all().map(|directory| &**directory).collect();
     let offline = directories.iter().filter(|directory| directory.failure().is_some()).count();
     let name = "kafka_log_logmanager_offlinelogdirectorycount";
@@ -67,11 +72,11 @@ pub(super) fn write(text: &mut Text, observed: &Observed, seen: &Seen, look: &mu
         let (urgent, lazy) = directory.committer.waiting();
         Some((urgent + lazy) as u64)
     });
-    syncs(text, &directories, look);
+    syncs(text, &directories, windows);
 }
 
 /// Kafka has one histogram of flushes for the node; here each directory has one more of its own.
-fn syncs(text: &mut Text, directories: &[&LogDirectory], look: &mut Look<'_>) {
+fn syncs(text: &mut Text, directories: &[&LogDirectory], windows: &mut ScrapeWindows<'_>) {
     let all: Vec<Distribution> = directories
         .iter()
         .map(|directory| {
@@ -82,14 +87,14 @@ fn syncs(text: &mut Text, directories: &[&LogDirectory], look: &mut Look<'_>) {
         .collect();
     let mut together = Distribution::default();
     directories.iter().for_each(|directory| directory.committer.syncs.add_to(&mut together));
-    let lately = look.lately(("all syncs", 0), &together);
+    let lately = windows.lately(("all syncs", 0), &together);
     let name = "kafka_log_logflushstats_logflushrateandtimems";
     text.family(name, Kind::Summary, "Time of syncs of partitions, in milliseconds, over a recent window.");
     summary(text, name, &[], &lately, &together);
     let name = "headwater_log_directory_sync_milliseconds";
     text.family(name, Kind::Summary, "Sync time by log directory, in milliseconds.");
     for (number, (directory, syncs)) in directories.iter().zip(&all).enumerate() {
-        let lately = look.lately(("syncs", i32::try_from(number).unwrap_or(i32::MAX)), syncs);
+        let lately = windows.lately(("syncs", i32::try_from(number).unwrap_or(i32::MAX)), syncs);
         summary(text, name, &[("directory", &directory.path)], &lately, syncs);
     }
 }

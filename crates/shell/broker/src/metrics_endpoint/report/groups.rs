@@ -6,7 +6,7 @@ use super::requests::summary;
 use super::text::{Kind, Text};
 use crate::broker::Broker;
 use crate::coordinator::{CoordinatorCounts, CoordinatorMetrics, GroupCounts, GroupMetrics};
-use crate::metrics::windows::Look;
+use crate::metrics::windows::ScrapeWindows;
 use crate::metrics::{Counter, Distribution, Histogram};
 
 const METRICS: &str = "kafka_server_group_coordinator_metrics";
@@ -26,14 +26,14 @@ pub(super) fn write(
     text: &mut Text,
     broker: &Broker,
     (coordinators, counts): &(CoordinatorCounts, GroupCounts),
-    look: &mut Look<'_>,
+    windows: &mut ScrapeWindows<'_>,
 ) {
     groups(text, counts);
     let metrics = &broker.groups.service.metrics;
     counters(text, metrics);
     events(text, metrics);
     partitions(text, coordinators);
-    times(text, &broker.groups.metrics, look);
+    times(text, &broker.groups.metrics, windows);
 }
 
 fn groups(text: &mut Text, counts: &GroupCounts) {
@@ -142,7 +142,7 @@ fn partitions(text: &mut Text, counts: &CoordinatorCounts) {
     );
 }
 
-fn times(text: &mut Text, metrics: &CoordinatorMetrics, look: &mut Look<'_>) {
+fn times(text: &mut Text, metrics: &CoordinatorMetrics, windows: &mut ScrapeWindows<'_>) {
     let rows: [(&str, &str, &'static str, &Histogram); 2] = [
         (
             "event_queue_time_ms",
@@ -160,7 +160,7 @@ fn times(text: &mut Text, metrics: &CoordinatorMetrics, look: &mut Look<'_>) {
     for (name, help, key, histogram) in rows {
         let mut all = Distribution::default();
         histogram.add_to(&mut all);
-        let lately = look.lately((key, 0), &all);
+        let lately = windows.lately((key, 0), &all);
         let name = format!("{METRICS}_{name}");
         text.family(&name, Kind::Summary, help);
         summary(text, &name, &[], &lately, &all);

@@ -5,7 +5,7 @@ use headwater_storage::log_directory::IntegrityCounters;
 
 use super::Observed;
 use super::text::{Kind, Text};
-use super::topics::Seen;
+use super::topics::TopicSnapshots;
 
 /// Most samples of a family that has one for each damaged range or file.
 const MAX_SAMPLES: usize = 100;
@@ -24,7 +24,7 @@ const COUNTERS: [Row; 6] = [
 ];
 
 /// Writes the log integrity metrics.
-pub(super) fn write(text: &mut Text, observed: &Observed, seen: &Seen) {
+pub(super) fn write(text: &mut Text, observed: &Observed, seen: &TopicSnapshots) {
     for (name, help, counter) in COUNTERS {
         let name = format!("headwater_log_directory_{name}_total");
         text.family(&name, Kind::Counter, help);

@@ -10,7 +10,7 @@ use headwater_storage::partition::table::PartitionTable;
 use headwater_storage::partition::{Copied, Partition};
 
 use super::text::Kind;
-use super::{Out, Sink};
+use super::{ReportWriter, Sink};
 use crate::broker::Broker;
 
 /// The number of committed offsets processed per I/O job.
@@ -30,7 +30,7 @@ struct Lag {
 type Family = (&'static str, &'static str, fn(&Lag) -> f64);
 
 /// Writes the consumer lag metrics.
-pub(super) async fn write<S: Sink>(out: &mut Out<'_, S>, broker: &Broker) -> io::Result<()> {
+pub(super) async fn write<S: Sink>(out: &mut ReportWriter<'_, S>, broker: &Broker) -> io::Result<()> {
     let most = broker.config.current().metrics_partitions_max();
     let (_, committed) = broker.groups.look(headwater_group::Shard::committed_offsets).await;
     let mut committed: Vec<Committed> = committed.into_iter().flatten().take(most).collect();

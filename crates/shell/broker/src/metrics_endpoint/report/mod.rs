@@ -50,12 +50,12 @@ impl Sink for String {
 }
 
 /// The buffered text and its destination.
-struct Out<'a, S: Sink> {
+struct ReportWriter<'a, S: Sink> {
     text: Text,
     sink: &'a mut S,
 }
 
-impl<S: Sink> Out<'_, S> {
+impl<S: Sink> ReportWriter<'_, S> {
     /// If a full chunk is buffered, sends it and yields to the core's other tasks.
     async fn flush(&mut self) -> io::Result<()> {
         if self.text.len() >= PIECE_BYTES {
@@ -72,7 +72,7 @@ impl<S: Sink> Out<'_, S> {
 /// Errors from the sink.
 pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) -> io::Result<()> {
     let broker = &observed.broker;
-    let mut out = Out { text: Text::new(format), sink };
+    let mut out = ReportWriter { text: Text::new(format), sink };
     let seen = topics::look(broker).await;
     let counts = broker.groups.counts().await;
     let open = transactions::look(broker, &seen).await;

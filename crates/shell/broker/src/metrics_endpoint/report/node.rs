@@ -5,14 +5,14 @@ use headwater_metadata::Image;
 
 use super::replication;
 use super::text::{Kind, Text};
-use super::topics::Seen;
+use super::topics::TopicSnapshots;
 use crate::broker::Broker;
 
 /// The value of Kafka's `BrokerState.RUNNING`.
 const RUNNING: i64 = 3;
 
 /// Writes the node metrics.
-pub(super) fn write(text: &mut Text, broker: &Broker, seen: &Seen) {
+pub(super) fn write(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     identity(text, broker);
     let image = broker.image();
     replicas(text, broker, &image, seen);
@@ -55,15 +55,15 @@ fn identity(text: &mut Text, broker: &Broker) {
     text.single(state, Kind::Gauge, "3 while the broker serves.", RUNNING);
 }
 
-fn replicas(text: &mut Text, broker: &Broker, image: &Image, seen: &Seen) {
+fn replicas(text: &mut Text, broker: &Broker, image: &Image, seen: &TopicSnapshots) {
     let partitions = || seen.topics.iter().flat_map(|topic| &topic.partitions);
     let leaders = partitions().filter(|(partition, _)| partition.leads()).count();
     let unopened: usize = seen.topics.iter().map(|topic| topic.unopened).sum();
     let offline = unopened + partitions().filter(|(_, standing)| !standing.online).count();
-    let strengths = || partitions().filter_map(|(_, standing)| standing.strength);
-    let under_replicated = strengths().filter(|it| it.in_sync < it.replicas).count();
-    let under_min = strengths().filter(|it| it.in_sync < it.needed).count();
-    let at_min = strengths().filter(|it| it.in_sync == it.needed).count();
+    let all_replica_counts = || partitions().filter_map(|(_, standing)| standing.replica_counts);
+    let under_replicated = all_replica_counts().filter(|it| it.in_sync < it.replicas).count();
+    let under_min = all_replica_counts().filter(|it| it.in_sync < it.needed).count();
+    let at_min = all_replica_counts().filter(|it| it.in_sync == it.needed).count();
     let led = image.topics.iter().flat_map(|topic| topic.partitions()).map(|(_, partition)| partition);
     let reassigning = led.filter(|it| it.leader == broker.node_id && it.is_reassigning()).count();
     let counts = [

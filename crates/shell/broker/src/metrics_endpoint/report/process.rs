@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use super::text::{Kind, Text};
 use crate::broker::Broker;
-use crate::metrics::windows::Look;
+use crate::metrics::windows::ScrapeWindows;
 
 /// Writes the process metrics, if the runtime backend has any.
-pub(super) fn write(text: &mut Text, broker: &Broker, look: &mut Look<'_>) {
+pub(super) fn write(text: &mut Text, broker: &Broker, windows: &mut ScrapeWindows<'_>) {
     let Some(usage) = broker.runtime.process_usage() else { return };
     let gauges = [
         ("resident_memory_bytes", "Memory in RAM.", usage.resident_bytes),
@@ -32,7 +32,7 @@ pub(super) fn write(text: &mut Text, broker: &Broker, look: &mut Look<'_>) {
     }
     // One thread per core does what in Kafka network and handler threads do.
     let busy: Duration = usage.core_cpu.iter().sum();
-    let idle = look.idle_share(busy, usage.core_cpu.len());
+    let idle = windows.idle_share(busy, usage.core_cpu.len());
     for name in [
         "kafka_network_socketserver_networkprocessoravgidle_percent",
         "kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent",

@@ -4,10 +4,10 @@ use headwater_quota::QuotaKind;
 
 use super::text::{Kind, Text};
 use crate::broker::Broker;
-use crate::client_quotas::Measured;
+use crate::client_quotas::QuotaUsage;
 
 /// A metric family's name, help text and value function.
-type Family = (&'static str, &'static str, fn(QuotaKind, Measured) -> Option<f64>);
+type Family = (&'static str, &'static str, fn(QuotaKind, QuotaUsage) -> Option<f64>);
 
 const FAMILIES: &[Family] = &[
     ("kafka_server_quota_byte_rate", "Bytes a second of clients with a quota.", |kind, it| {

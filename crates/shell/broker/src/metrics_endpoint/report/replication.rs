@@ -1,12 +1,12 @@
 //! Replication traffic and follower lag.
 
 use super::text::{Kind, Text};
-use super::topics::Seen;
+use super::topics::TopicSnapshots;
 use crate::broker::Broker;
 use crate::replication::spread;
 
 /// Writes the replication metrics.
-pub(super) fn write(text: &mut Text, broker: &Broker, seen: &Seen) {
+pub(super) fn write(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     let copies = &broker.copies;
     let counts = [
         (
@@ -25,7 +25,7 @@ pub(super) fn write(text: &mut Text, broker: &Broker, seen: &Seen) {
 }
 
 /// Writes the lag of each follower replica on this broker, and the maximum.
-fn lags(text: &mut Text, broker: &Broker, seen: &Seen) {
+fn lags(text: &mut Text, broker: &Broker, seen: &TopicSnapshots) {
     let partitions = seen.topics.iter().flat_map(|topic| &topic.partitions);
     let following = partitions.filter_map(|(partition, standing)| Some((partition, standing.lag?)));
     let lags: Vec<_> = following.collect();

@@ -5,7 +5,7 @@ use headwater_protocol::api::ApiKey;
 
 use super::text::{Kind, Text};
 use crate::metrics::requests::{ApiMetrics, MAX_CODES, MAX_VERSIONS, Phase};
-use crate::metrics::windows::Look;
+use crate::metrics::windows::ScrapeWindows;
 use crate::metrics::{Counter, Distribution, Metrics};
 
 /// Kafka's percentiles.
@@ -37,12 +37,12 @@ const TIMES: &[(Phase, &str)] = &[
 ];
 
 /// One API that was used, and its counters on the cores where it was.
-struct Used<'a> {
+struct UsedApi<'a> {
     key: ApiKey,
     cores: Vec<&'a ApiMetrics>,
 }
 
-impl Used<'_> {
+impl UsedApi<'_> {
     fn sum(&self, counter: impl Fn(&ApiMetrics) -> &Counter) -> u64 {
         self.cores.iter().map(|core| counter(core).get()).sum()
     }
@@ -63,10 +63,10 @@ impl Used<'_> {
 }
 
 /// Writes the request metrics.
-pub fn write(text: &mut Text, metrics: &Metrics, look: &mut Look<'_>) {
-    let used: Vec<Used<'_>> = ApiKey::rows()
+pub fn write(text: &mut Text, metrics: &Metrics, windows: &mut ScrapeWindows<'_>) {
+    let used: Vec<UsedApi<'_>> = ApiKey::rows()
         .iter()
-        .map(|row| Used {
+        .map(|row| UsedApi {
             key: row.key,
             cores: metrics.cores.iter().filter_map(|core| core.requests.of(row.key)).collect(),
         })
@@ -79,14 +79,14 @@ pub fn write(text: &mut Text, metrics: &Metrics, look: &mut Look<'_>) {
         text.family(&family, Kind::Summary, help);
         for api in &used {
             let all = api.times(*phase);
-            let lately = look.lately((phase.metric(), i32::from(api.key.code())), &all);
+            let lately = windows.lately((phase.metric(), i32::from(api.key.code())), &all);
             api.names().iter().for_each(|name| summary(text, &family, &[("request", name)], &lately, &all));
         }
     }
     buckets(text, &used);
 }
 
-fn counts(text: &mut Text, used: &[Used<'_>]) {
+fn counts(text: &mut Text, used: &[UsedApi<'_>]) {
     const REQUESTS: &str = "kafka_network_requestmetrics_requests_total";
     text.family(REQUESTS, Kind::Counter, "Requests by API and version.");
     for api in used {
@@ -108,7 +108,7 @@ fn counts(text: &mut Text, used: &[Used<'_>]) {
             }
         }
     }
-    let mut family = |name: &str, kind, help, value: &dyn Fn(&Used<'_>) -> u64| {
+    let mut family = |name: &str, kind, help, value: &dyn Fn(&UsedApi<'_>) -> u64| {
         text.family(name, kind, help);
         for api in used {
             api.names().iter().for_each(|request| text.sample(name, &[("request", request)], value(api)));
@@ -147,7 +147,7 @@ pub fn summary(
 }
 
 /// The total time once more, as a histogram that can be added up over nodes.
-fn buckets(text: &mut Text, used: &[Used<'_>]) {
+fn buckets(text: &mut Text, used: &[UsedApi<'_>]) {
     const NAME: &str = "headwater_request_duration_seconds";
     text.family(
         NAME,

@@ -8,7 +8,7 @@ use headwater_share::state::Shard;
 use headwater_share::{PartitionStats, SharePartitionKey};
 
 use super::text::{Kind, Text};
-use super::{Out, Sink};
+use super::{ReportWriter, Sink};
 use crate::broker::Broker;
 
 /// A share partition whose topic partition this broker leads.
@@ -41,7 +41,7 @@ const FAMILIES: [Family; 8] = [
 ];
 
 /// Writes the share group metrics.
-pub(super) async fn write<S: Sink>(out: &mut Out<'_, S>, broker: &Broker) -> io::Result<()> {
+pub(super) async fn write<S: Sink>(out: &mut ReportWriter<'_, S>, broker: &Broker) -> io::Result<()> {
     totals(&mut out.text, broker);
     let rows = rows(broker).await;
     for (name, kind, help, value) in FAMILIES {

@@ -7,22 +7,22 @@ use headwater_storage::partition::table::TopicPartitions;
 use headwater_storage::partition::{Counts, Partition, PartitionStats};
 
 use super::text::Kind;
-use super::{Out, Sink};
+use super::{ReportWriter, Sink};
 use crate::broker::Broker;
 
 /// The number of partitions inspected per I/O job.
 const LOOK_AT_ONCE: usize = 512;
 
 /// A snapshot of all topics on this node.
-pub struct Seen {
+pub struct TopicSnapshots {
     /// The topics, sorted by name.
-    pub topics: Vec<SeenTopic>,
+    pub topics: Vec<TopicSnapshot>,
     /// Counts of all topics, those that are gone included.
     pub all: Counts,
 }
 
 /// A snapshot of one topic.
-pub struct SeenTopic {
+pub struct TopicSnapshot {
     /// The topic's entry in the partition table.
     pub of: Arc<TopicPartitions>,
     /// The local partitions and their statistics.
@@ -34,9 +34,9 @@ pub struct SeenTopic {
 }
 
 /// Collects the statistics of every partition on an I/O thread, because sizes may need file system calls.
-pub async fn look(broker: &Broker) -> Seen {
+pub async fn look(broker: &Broker) -> TopicSnapshots {
     let (topics, gone) = broker.partitions.topics();
-    let mut seen = Seen { topics: Vec::with_capacity(topics.len()), all: gone };
+    let mut seen = TopicSnapshots { topics: Vec::with_capacity(topics.len()), all: gone };
     let mut waiting = Vec::new();
     let mut partitions = 0;
     for topic in topics {
@@ -51,16 +51,16 @@ pub async fn look(broker: &Broker) -> Seen {
     seen
 }
 
-async fn look_at(broker: &Broker, topics: Vec<Arc<TopicPartitions>>, seen: &mut Seen) {
+async fn look_at(broker: &Broker, topics: Vec<Arc<TopicPartitions>>, seen: &mut TopicSnapshots) {
     let looked =
-        broker.cold_reads.run(move || topics.into_iter().map(SeenTopic::new).collect::<Vec<_>>()).await;
+        broker.cold_reads.run(move || topics.into_iter().map(TopicSnapshot::new).collect::<Vec<_>>()).await;
     for topic in looked {
         seen.all += topic.counts;
         seen.topics.push(topic);
     }
 }
 
-impl SeenTopic {
+impl TopicSnapshot {
     fn new(of: Arc<TopicPartitions>) -> Self {
         let mut counts = Counts::default();
         let partitions: Vec<(Arc<Partition>, PartitionStats)> = of
@@ -156,14 +156,18 @@ const BY_PARTITION: &[ByPartition] = &[
         name: "kafka_cluster_partition_underreplicated",
         help: "1 for a partition that has fewer replicas in sync than it should.",
         value: |standing| {
-            let lacks = standing.strength.is_some_and(|it| it.in_sync < it.replicas);
+            let lacks = standing.replica_counts.is_some_and(|it| it.in_sync < it.replicas);
             i64::from(lacks || !standing.online)
         },
     },
 ];
 
 /// Writes the topic and partition metrics.
-pub(super) async fn write<S: Sink>(out: &mut Out<'_, S>, broker: &Broker, seen: &Seen) -> io::Result<()> {
+pub(super) async fn write<S: Sink>(
+    out: &mut ReportWriter<'_, S>,
+    broker: &Broker,
+    seen: &TopicSnapshots,
+) -> io::Result<()> {
     let most = broker.config.current().metrics_partitions_max();
     for family in BY_TOPIC {
         out.text.family(family.name, Kind::Counter, family.help);

@@ -7,7 +7,7 @@ use headwater_runtime::sync::yield_now;
 use headwater_transaction::ListTransactions;
 
 use super::text::{Kind, Text};
-use super::topics::Seen;
+use super::topics::TopicSnapshots;
 use crate::broker::Broker;
 
 /// The number of partitions inspected before yielding to other tasks.
@@ -20,7 +20,7 @@ const MAX_HELD_BACK: usize = 20;
 const LATE_AFTER_MS: i64 = 5 * 60_000;
 
 /// The oldest transaction of a partition.
-struct Oldest {
+struct OldestTransaction {
     partition: TopicPartition,
     producer_id: ProducerId,
     /// The transactional id; empty if no coordinator on this broker knows the producer.
@@ -32,11 +32,11 @@ struct Oldest {
 pub(super) struct Open {
     transactions: usize,
     late_partitions: usize,
-    held_back: Vec<Oldest>,
+    held_back: Vec<OldestTransaction>,
 }
 
 /// Scans all partitions for open transactions, and gets their details from the coordinators.
-pub(super) async fn look(broker: &Broker, seen: &Seen) -> Open {
+pub(super) async fn look(broker: &Broker, seen: &TopicSnapshots) -> Open {
     let now_ms = broker.runtime.wall_clock_ms();
     let (mut transactions, mut oldest) = (0, Vec::new());
     let partitions = seen.topics.iter().flat_map(|topic| &topic.partitions);
@@ -53,7 +53,7 @@ pub(super) async fn look(broker: &Broker, seen: &Seen) -> Open {
         // Other metrics report offline partitions.
         let Ok((count, first)) = found else { continue };
         transactions += count;
-        oldest.extend(first.map(|(producer_id, last_ms)| Oldest {
+        oldest.extend(first.map(|(producer_id, last_ms)| OldestTransaction {
             partition: partition.name.clone(),
             producer_id,
             transactional_id: String::new(),
@@ -70,7 +70,7 @@ pub(super) async fn look(broker: &Broker, seen: &Seen) -> Open {
 }
 
 /// Adds the transactional ids, and the times at which the transactions began, as far as coordinators of this node know them.
-async fn name(broker: &Broker, open: &mut [Oldest], now_ms: i64) {
+async fn name(broker: &Broker, open: &mut [OldestTransaction], now_ms: i64) {
     if open.is_empty() {
         return;
     }

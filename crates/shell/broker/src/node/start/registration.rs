@@ -14,7 +14,7 @@ use headwater_protocol::messages::broker_registration_request::{
 use headwater_protocol::messages::controller_registration_request as controller;
 use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Runtime, TaskHandle, Tick};
-use headwater_storage::data::Placed;
+use headwater_storage::data::DirectoryAssignment;
 
 use super::listeners::actual_port;
 use crate::broker::Broker;
@@ -149,9 +149,9 @@ async fn register(
 /// Reports the replicas that have lost records. This must precede unfencing, or the broker could be elected their leader.
 async fn report_lost(broker: &Broker, lost: &[TopicIdPartition], deadline: Tick) -> Result<(), NodeError> {
     for partitions in lost.chunks(LOST_PER_REQUEST) {
-        let placed: Vec<Placed> = partitions
+        let placed: Vec<DirectoryAssignment> = partitions
             .iter()
-            .map(|partition| Placed { partition: *partition, directory: directory::LOST })
+            .map(|partition| DirectoryAssignment { partition: *partition, directory: directory::LOST })
             .collect();
         while let Err(why) = assign_replicas_to_dirs(broker, &placed).await {
             if broker.runtime.now() >= deadline {

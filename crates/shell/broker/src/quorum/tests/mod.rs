@@ -79,9 +79,9 @@ fn format(disk: &dyn Disk) {
 
 /// Records the published images, in order.
 #[derive(Clone, Default)]
-struct Seen(Rc<RefCell<Vec<Image>>>);
+struct PublishedImages(Rc<RefCell<Vec<Image>>>);
 
-impl Subscriber for Seen {
+impl Subscriber for PublishedImages {
     fn publish<'a>(&'a mut self, loaded: &'a Loaded) -> LocalBoxFuture<'a, ()> {
         Box::pin(async {
             let mut images = self.0.borrow_mut();
@@ -93,19 +93,19 @@ impl Subscriber for Seen {
 }
 
 async fn open(runtime: &Runtime, config: QuorumConfig) -> Result<RunningQuorum, QuorumError> {
-    open_with(runtime, config, Seen::default()).await
+    open_with(runtime, config, PublishedImages::default()).await
 }
 
 async fn open_with(
     runtime: &Runtime,
     config: QuorumConfig,
-    seen: Seen,
+    seen: PublishedImages,
 ) -> Result<RunningQuorum, QuorumError> {
     let mut quorum = start_on(runtime, config, seen);
     quorum.activated().await.map(|()| quorum)
 }
 
-fn start_on(runtime: &Runtime, config: QuorumConfig, seen: Seen) -> RunningQuorum {
+fn start_on(runtime: &Runtime, config: QuorumConfig, seen: PublishedImages) -> RunningQuorum {
     let disk = runtime.disk(Path::new(ROOT)).expect("disk");
     let pool = |name| runtime.io_pool(name, 2, 64).expect("pool");
     let threads = Threads { io: pool("io"), background: pool("background") };
@@ -192,7 +192,7 @@ fn configured(image: &Image, key: &str) -> Option<String> {
 #[test]
 fn the_first_start_writes_the_bootstrap_and_the_second_continues() {
     let (sim, node, disk) = world(1);
-    let seen = Seen::default();
+    let seen = PublishedImages::default();
     let images = seen.clone();
     let first = life(&sim, node, |runtime| async move {
         let quorum = open_with(&runtime, config(), seen).await.expect("starts");
@@ -222,7 +222,7 @@ fn the_first_start_writes_the_bootstrap_and_the_second_continues() {
 fn without_a_leader_describe_returns_none_and_operations_fail() {
     let (sim, node, _disk) = world(21);
     life(&sim, node, |runtime| async move {
-        let mut quorum = start_on(&runtime, config(), Seen::default());
+        let mut quorum = start_on(&runtime, config(), PublishedImages::default());
         assert!(quorum.handle.describe().await.is_none());
         let refused = quorum.handle.submit(registration(5)).await;
         assert_eq!(refused.err(), Some(SubmitError::NotController));

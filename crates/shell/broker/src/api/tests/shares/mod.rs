@@ -232,7 +232,7 @@ fn a_backoff_ends_on_time_although_every_session_is_shorter() {
 }
 
 #[test]
-fn a_member_is_told_how_to_turn_share_groups_on() {
+fn the_error_explains_how_to_enable_share_groups() {
     /// The upgrade type that lowers a level.
     const SAFE_DOWNGRADE: i8 = 2;
     with_node(|broker| async move {

@@ -9,10 +9,10 @@ use headwater_runtime::sync::lock;
 
 /// The time since each broker's last heartbeat. Cheap to clone.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Silences(Arc<Mutex<BTreeMap<NodeId, Silence>>>);
+pub(crate) struct HeartbeatAges(Arc<Mutex<BTreeMap<NodeId, HeartbeatAge>>>);
 
 #[derive(Debug, Default)]
-struct Silence {
+struct HeartbeatAge {
     pending_heartbeats: usize,
     duration: Duration,
 }
@@ -20,42 +20,42 @@ struct Silence {
 /// A guard for a heartbeat that awaits its response. The broker cannot send the next one meanwhile, so its failover timeout is paused
 /// until this is dropped.
 pub(crate) struct PendingHeartbeat {
-    silences: Silences,
+    heartbeat_ages: HeartbeatAges,
     broker: NodeId,
 }
 
-impl Silences {
+impl HeartbeatAges {
     /// Records a heartbeat from `broker`, which resets its time without heartbeats.
     pub(crate) fn heartbeat(&self, broker: NodeId) -> PendingHeartbeat {
-        let mut silences = lock(&self.0);
-        let silence = silences.entry(broker).or_default();
-        *silence = Silence { pending_heartbeats: silence.pending_heartbeats + 1, duration: Duration::ZERO };
-        PendingHeartbeat { silences: self.clone(), broker }
+        let mut heartbeat_ages = lock(&self.0);
+        let age = heartbeat_ages.entry(broker).or_default();
+        *age = HeartbeatAge { pending_heartbeats: age.pending_heartbeats + 1, duration: Duration::ZERO };
+        PendingHeartbeat { heartbeat_ages: self.clone(), broker }
     }
 
     /// Adds `elapsed` to the time since `broker` last sent a heartbeat, and returns the total.
     pub(crate) fn advance(&self, broker: NodeId, elapsed: Duration) -> Duration {
-        let mut silences = lock(&self.0);
-        let silence = silences.entry(broker).or_default();
-        if silence.pending_heartbeats == 0 {
-            silence.duration += elapsed;
+        let mut heartbeat_ages = lock(&self.0);
+        let age = heartbeat_ages.entry(broker).or_default();
+        if age.pending_heartbeats == 0 {
+            age.duration += elapsed;
         }
-        silence.duration
+        age.duration
     }
 
     /// Gives every broker its full timeout again.
     pub(crate) fn reset(&self) {
-        lock(&self.0).retain(|_, silence| silence.pending_heartbeats > 0);
+        lock(&self.0).retain(|_, age| age.pending_heartbeats > 0);
     }
 }
 
 impl Drop for PendingHeartbeat {
     fn drop(&mut self) {
-        let mut silences = lock(&self.silences.0);
-        match silences.get_mut(&self.broker) {
-            Some(silence) if silence.pending_heartbeats > 1 => silence.pending_heartbeats -= 1,
+        let mut heartbeat_ages = lock(&self.heartbeat_ages.0);
+        match heartbeat_ages.get_mut(&self.broker) {
+            Some(age) if age.pending_heartbeats > 1 => age.pending_heartbeats -= 1,
             _ => {
-                silences.remove(&self.broker);
+                heartbeat_ages.remove(&self.broker);
             }
         }
     }

@@ -6,7 +6,7 @@ use headwater_runtime::sync::oneshot;
 use super::error::SubmitError;
 
 /// A type-erased controller operation.
-pub(super) trait Question: Send {
+pub(super) trait PendingOperation: Send {
     /// Decides on the operation and stores the result until the commit.
     fn decide(&mut self, controller: &Controller, context: &Context) -> Decision<()>;
 
@@ -18,22 +18,24 @@ pub(super) trait Question: Send {
 }
 
 /// The result of an operation.
-pub(super) type Answer<O> = Result<<O as Operation>::Answer, SubmitError>;
+pub(super) type OperationResult<O> = Result<<O as Operation>::Answer, SubmitError>;
 
 /// An operation on its way through the driver.
-struct Asked<O: Operation> {
+struct SubmittedOperation<O: Operation> {
     operation: O,
-    answer: Answer<O>,
-    reply: oneshot::Sender<Answer<O>>,
+    answer: OperationResult<O>,
+    reply: oneshot::Sender<OperationResult<O>>,
 }
 
 /// Wraps an operation for the driver, and returns the receiver for its result.
-pub(super) fn ask<O: Operation>(operation: O) -> (Box<dyn Question>, oneshot::Receiver<Answer<O>>) {
+pub(super) fn with_reply<O: Operation>(
+    operation: O,
+) -> (Box<dyn PendingOperation>, oneshot::Receiver<OperationResult<O>>) {
     let (reply, answer) = oneshot::channel();
-    (Box::new(Asked { operation, answer: Err(SubmitError::NotController), reply }), answer)
+    (Box::new(SubmittedOperation { operation, answer: Err(SubmitError::NotController), reply }), answer)
 }
 
-impl<O: Operation> Question for Asked<O> {
+impl<O: Operation> PendingOperation for SubmittedOperation<O> {
     fn decide(&mut self, controller: &Controller, context: &Context) -> Decision<()> {
         controller.decide(context, &self.operation).map(|answer| self.answer = Ok(answer))
     }

@@ -26,8 +26,8 @@ pub(super) const SETUP_MS: (u64, u64) = (10_000, 30_000);
 pub(super) const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
 /// The contents of one request: the parameters and partitions of each key.
-pub(super) type Asked<K> =
-    BTreeMap<<K as OperationKind>::Key, (<K as OperationKind>::Terms, BTreeSet<TopicPartition>)>;
+pub(super) type BatchedOperations<K> =
+    BTreeMap<<K as OperationKind>::Key, (<K as OperationKind>::Parameters, BTreeSet<TopicPartition>)>;
 
 /// The error code in the response for each key and partition.
 pub(super) type Verdicts<K> = BTreeMap<(<K as OperationKind>::Key, TopicPartition), ErrorCode>;
@@ -37,7 +37,7 @@ pub(crate) trait OperationKind: 'static {
     /// Identifies an entry of the request; unique within one request.
     type Key: Ord + Clone + Send + 'static;
     /// The parameters shared by all partitions of a key.
-    type Terms: PartialEq + Clone + Send + 'static;
+    type Parameters: PartialEq + Clone + Send + 'static;
     type Request: Request;
 
     /// The suffix of the client id.
@@ -45,7 +45,7 @@ pub(crate) trait OperationKind: 'static {
     /// The lowest usable request version.
     const LOWEST: i16;
 
-    fn request(asked: &Asked<Self>) -> Self::Request;
+    fn request(asked: &BatchedOperations<Self>) -> Self::Request;
 
     /// Extracts the per-partition error codes, or the top-level error.
     fn verdicts(response: <Self::Request as Request>::Response) -> Result<Verdicts<Self>, ErrorCode>;
@@ -54,7 +54,7 @@ pub(crate) trait OperationKind: 'static {
 /// An operation on one partition.
 pub(crate) struct PartitionOperation<K: OperationKind + ?Sized> {
     pub(crate) key: K::Key,
-    pub(crate) terms: K::Terms,
+    pub(crate) terms: K::Parameters,
     pub(crate) partition: TopicPartition,
 }
 
@@ -182,8 +182,10 @@ impl BatchSender {
 /// Splits operations into those for this request and those deferred because it has their key with other parameters. Drops operations
 /// whose caller has stopped waiting.
 #[allow(clippy::type_complexity)] // A tuple of three related collections.
-fn gather<K: OperationKind>(waiting: Vec<Waiting<K>>) -> (Asked<K>, Vec<Waiting<K>>, Vec<Waiting<K>>) {
-    let (mut asked, mut together, mut others) = (Asked::<K>::new(), Vec::new(), Vec::new());
+fn gather<K: OperationKind>(
+    waiting: Vec<Waiting<K>>,
+) -> (BatchedOperations<K>, Vec<Waiting<K>>, Vec<Waiting<K>>) {
+    let (mut asked, mut together, mut others) = (BatchedOperations::<K>::new(), Vec::new(), Vec::new());
     for one in waiting.into_iter().filter(|one| !one.reply.is_closed()) {
         let PartitionOperation { key, terms, partition } = &one.errand;
         let (known, partitions) =
