@@ -26,7 +26,7 @@ use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_sim::client::{Client, Connection};
 use headwater_sim::history::History;
 use headwater_sim::server::{Phase, Server, Shape};
-use headwater_sim::workload::record::{Draft, Identity, encode};
+use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 use headwater_sim::workload::topics::{NewTopic, create};
 use headwater_sim::workload::{Switch, Topic};
 
@@ -158,7 +158,7 @@ impl Peer {
 }
 
 fn produce(topic: &Topic, records: usize) -> ProduceRequest {
-    let draft = Draft {
+    let draft = UnsentRecord {
         key: None,
         value: Some(vec![b'x'; 100]),
         identity: Vec::new(),

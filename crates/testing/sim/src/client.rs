@@ -14,7 +14,7 @@ use headwater_protocol::header::{read_response_header, write_request_header};
 use headwater_protocol::{ApiKey, Message, Reader, Writer};
 use headwater_runtime::{Runtime, Stream};
 
-use crate::history::{History, Place};
+use crate::history::{History, PartitionId};
 use crate::routes::{Destination, Leader, Routes};
 
 /// The timeout for connecting and for responses, after which the client abandons the connection.
@@ -53,15 +53,15 @@ pub struct Connection {
     /// Where the last request went.
     address: SocketAddr,
     /// The leaders of the partitions that this connection has used.
-    leaders: BTreeMap<Place, Leader>,
+    leaders: BTreeMap<PartitionId, Leader>,
     next_correlation_id: i32,
     under_way: VecDeque<(SocketAddr, i32, ApiKey, i16)>,
 }
 
 /// Prints a line of the simulation log, if `HEADWATER_STORY=1` is set.
-pub fn tell(life: usize, micros: u64, what: fmt::Arguments<'_>) {
+pub fn tell(incarnation: usize, micros: u64, what: fmt::Arguments<'_>) {
     if tells() {
-        eprintln!("{micros:>12} us life {life}: {what}");
+        eprintln!("{micros:>12} us life {incarnation}: {what}");
     }
 }
 
@@ -102,7 +102,7 @@ impl Client {
 
     /// A partition's leader according to the clients' cached metadata.
     #[must_use]
-    pub fn leader(&self, place: Place) -> Option<Leader> {
+    pub fn leader(&self, place: PartitionId) -> Option<Leader> {
         self.routes.as_ref()?.leader(place)
     }
 
@@ -117,7 +117,7 @@ impl Client {
 
     /// Prints a line of the simulation log, if `HEADWATER_STORY=1` is set.
     pub fn tell(&self, what: fmt::Arguments<'_>) {
-        tell(self.history.borrow().life(), self.runtime.now().as_millis() * 1000, what);
+        tell(self.history.borrow().incarnation(), self.runtime.now().as_millis() * 1000, what);
     }
 
     /// Sleeps for a random time of up to `most`, scaled up in a cluster.

@@ -15,7 +15,7 @@ use crate::workload::transactions;
 
 /// How an incarnation of the node is to end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Death {
+pub enum Termination {
     /// The process is killed.
     Kill,
     /// The node loses power.
@@ -27,7 +27,7 @@ pub enum Death {
         /// If the node still runs after this delay, it loses power (`true`) or is killed (`false`).
         interrupted: Option<(Duration, bool)>,
         /// The node loses power after the shutdown.
-        then_dark: bool,
+        then_power_loss: bool,
     },
 }
 
@@ -35,9 +35,9 @@ pub enum Death {
 #[derive(Clone, Debug)]
 pub struct Swarm {
     /// The number of incarnations with faults before the final one.
-    pub lives: u64,
+    pub incarnations: u64,
     /// The maximum duration of an incarnation.
-    pub longest_life: Duration,
+    pub max_uptime: Duration,
     /// Some incarnations end during startup.
     pub early_deaths: bool,
     /// Kills.
@@ -73,12 +73,12 @@ pub struct Swarm {
 }
 
 impl Swarm {
-    /// `lives` incarnations with all faults disabled.
+    /// `incarnations` incarnations with all faults disabled.
     #[must_use]
-    pub fn none(lives: u64) -> Self {
+    pub fn none(incarnations: u64) -> Self {
         Self {
-            lives,
-            longest_life: Duration::from_millis(150),
+            incarnations,
+            max_uptime: Duration::from_millis(150),
             early_deaths: false,
             kills: false,
             power_losses: false,
@@ -102,8 +102,8 @@ impl Swarm {
     #[must_use]
     pub fn roll(random: &mut Random) -> Self {
         let mut swarm = Self {
-            lives: 1 + random.below(5),
-            longest_life: Duration::from_millis(50 + random.below(250)),
+            incarnations: 1 + random.below(5),
+            max_uptime: Duration::from_millis(50 + random.below(250)),
             early_deaths: random.chance(2),
             kills: random.chance(2),
             power_losses: !random.chance(4),
@@ -156,16 +156,16 @@ impl Swarm {
     }
 
     /// Chooses how the next incarnation ends.
-    pub fn death(&self, random: &mut Random) -> Death {
+    pub fn termination(&self, random: &mut Random) -> Termination {
         loop {
             match random.below(5) {
-                0 if self.kills => return Death::Kill,
-                1 if self.power_losses => return Death::PowerLoss,
-                2 if self.power_losses => return Death::PowerLossAfterChanges(random.below(60)),
+                0 if self.kills => return Termination::Kill,
+                1 if self.power_losses => return Termination::PowerLoss,
+                2 if self.power_losses => return Termination::PowerLossAfterChanges(random.below(60)),
                 3 if self.stops => {
                     let within = Duration::from_micros(random.below(30_000));
                     let interrupted = random.chance(3).then(|| (within, random.chance(2)));
-                    return Death::Stop { interrupted, then_dark: random.chance(2) };
+                    return Termination::Stop { interrupted, then_power_loss: random.chance(2) };
                 }
                 _ => {}
             }
@@ -177,7 +177,7 @@ impl Swarm {
         if self.early_deaths && random.chance(3) {
             return Duration::from_micros(random.below(25_000));
         }
-        Duration::from_nanos(random.below(self.longest_life.as_nanos() as u64))
+        Duration::from_nanos(random.below(self.max_uptime.as_nanos() as u64))
     }
 }
 

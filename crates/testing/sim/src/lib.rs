@@ -1,8 +1,8 @@
 //! Runs whole nodes on the simulated runtime backend and checks named invariants.
 //!
 //! A seed defines a scenario: a node with random settings and faults, producers that retry indefinitely, consumers, and topics that are
-//! created and deleted. The node is killed, loses power and is stopped at random times; each run of its process is an incarnation
-//! (`life` in the code). Finally all responses to clients are checked against the logs ([`invariants`]).
+//! created and deleted. The node is killed, loses power and is stopped at random times; each run of its process is an incarnation.
+//! Finally all responses to clients are checked against the logs ([`invariants`]).
 //!
 //! ```
 //! let report = headwater_sim::run(7, headwater_sim::Planted::Nothing);

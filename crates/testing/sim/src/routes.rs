@@ -27,7 +27,7 @@ use headwater_protocol::messages::produce_request::ProduceRequest;
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::txn_offset_commit_request::TxnOffsetCommitRequest;
 
-use crate::history::Place;
+use crate::history::PartitionId;
 
 /// The broker that a request must be sent to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,7 +112,7 @@ struct MetadataCache {
     at_work: Vec<SocketAddr>,
     /// Id and number of partitions, by name.
     topics: BTreeMap<String, (Uuid, u32)>,
-    leaders: BTreeMap<Place, Leader>,
+    leaders: BTreeMap<PartitionId, Leader>,
 }
 
 impl Routes {
@@ -139,7 +139,7 @@ impl Routes {
                 let leader = Leader { address: *address, epoch: partition.leader_epoch };
                 let known = told
                     .leaders
-                    .entry(Place { topic: topic.topic_id, partition: partition.partition_index })
+                    .entry(PartitionId { topic: topic.topic_id, partition: partition.partition_index })
                     .or_insert(leader);
                 if known.epoch < leader.epoch {
                     *known = leader;
@@ -154,24 +154,24 @@ impl Routes {
         at_work[number as usize % at_work.len()]
     }
 
-    pub(crate) fn leader(&self, place: Place) -> Option<Leader> {
+    pub(crate) fn leader(&self, place: PartitionId) -> Option<Leader> {
         self.told.borrow().leaders.get(&place).copied()
     }
 
     /// The partition that a destination depends on, and its leader.
-    pub(crate) fn find(&self, destination: Destination<'_>) -> Option<(Place, Leader)> {
+    pub(crate) fn find(&self, destination: Destination<'_>) -> Option<(PartitionId, Leader)> {
         let topics = &self.told.borrow().topics;
         let of_key = |topic: &str, key: &str| {
             let (topic, partitions) = *topics.get(topic)?;
             let hash = headwater_java::string_hash(key);
-            Some(Place { topic, partition: hash.unsigned_abs().checked_rem(partitions)? as i32 })
+            Some(PartitionId { topic, partition: hash.unsigned_abs().checked_rem(partitions)? as i32 })
         };
         let place = match destination {
             Destination::Any => return None,
             Destination::Partition(name, Uuid::ZERO, partition) => {
-                Place { topic: topics.get(name)?.0, partition }
+                PartitionId { topic: topics.get(name)?.0, partition }
             }
-            Destination::Partition(_, topic, partition) => Place { topic, partition },
+            Destination::Partition(_, topic, partition) => PartitionId { topic, partition },
             Destination::Group(id) => of_key("__consumer_offsets", id)?,
             Destination::Transaction(id) => of_key("__transaction_state", id)?,
         };

@@ -12,7 +12,7 @@ const TWICE_ONE_IN: u64 = 10;
 
 /// Sums over many seeds.
 #[derive(Clone, Debug, Default)]
-pub struct Sums {
+pub struct Totals {
     /// The number of seeds run.
     pub seeds: u64,
     /// The number of seeds run twice.
@@ -25,7 +25,7 @@ pub struct Sums {
     pub took: Duration,
 }
 
-impl Sums {
+impl Totals {
     /// Runs per minute of wall-clock time.
     #[must_use]
     pub fn per_minute(&self) -> f64 {
@@ -126,9 +126,9 @@ pub fn run_many(
     count: u64,
     play: impl Fn(u64) -> Report,
     mut failed: impl FnMut(&Report),
-) -> Sums {
+) -> Totals {
     let began = Instant::now();
-    let mut sums = Sums::default();
+    let mut sums = Totals::default();
     for seed in first..first + count {
         let (report, twice) = run_checked(seed, &play);
         sums.seeds += 1;

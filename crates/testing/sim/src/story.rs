@@ -10,9 +10,9 @@ use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
 
 /// Begins a line with the virtual time and the node.
-struct Moment<F>(F);
+struct TimePrefix<F>(F);
 
-impl<F: Fn() -> (Duration, String)> FormatTime for Moment<F> {
+impl<F: Fn() -> (Duration, String)> FormatTime for TimePrefix<F> {
     fn format_time(&self, line: &mut Writer<'_>) -> fmt::Result {
         let (now, node) = self.0();
         write!(line, "{:>12} us {node}:", now.as_micros())
@@ -23,8 +23,10 @@ impl<F: Fn() -> (Duration, String)> FormatTime for Moment<F> {
 pub(crate) fn with_logs(sim: &Sim) -> Option<DefaultGuard> {
     crate::client::tells().then(|| {
         let level = if crate::client::tells_all() { Level::DEBUG } else { Level::INFO };
-        let lines =
-            tracing_subscriber::fmt().with_timer(Moment(sim.witness())).with_target(false).with_ansi(false);
+        let lines = tracing_subscriber::fmt()
+            .with_timer(TimePrefix(sim.witness()))
+            .with_target(false)
+            .with_ansi(false);
         tracing::subscriber::set_default(lines.with_max_level(level).with_writer(std::io::stderr).finish())
     })
 }

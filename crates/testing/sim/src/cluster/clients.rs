@@ -11,7 +11,7 @@ use headwater_runtime::{Random, TaskHandle};
 use super::plan::{Plan, keep_tombstones};
 use crate::client::{Client, Lost};
 use crate::faults;
-use crate::history::{History, Place, RecordId};
+use crate::history::{History, PartitionId, RecordId};
 use crate::routes::Routes;
 use crate::scenario::consumer_plan;
 use crate::server::Server;
@@ -37,7 +37,7 @@ type Tasks = Vec<(&'static str, TaskHandle<()>)>;
 
 /// One record that is sent to a partition until it is acknowledged.
 pub(super) struct Probe {
-    pub place: Place,
+    pub place: PartitionId,
     pub min_insync_replicas: usize,
     producer: u32,
 }
@@ -208,7 +208,7 @@ impl Clients {
                 let topics = std::slice::from_ref(topic);
                 let producer = Producer::new(self.client.clone(), plan.clone(), self.switch.clone(), topics);
                 self.spawn("a probe", producer.only(partition).run());
-                let place = Place { topic: topic.id, partition };
+                let place = PartitionId { topic: topic.id, partition };
                 probes.push(Probe { place, min_insync_replicas: configured.unwrap_or(1), producer: number });
             }
         }

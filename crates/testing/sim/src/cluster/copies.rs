@@ -9,7 +9,7 @@ use headwater_records::batches;
 
 use super::ledger::segments;
 use super::world::World;
-use crate::history::Place;
+use crate::history::PartitionId;
 use crate::server::Server;
 
 /// A partition in the newest metadata.
@@ -75,7 +75,7 @@ impl World {
 
     /// Notes that the replica on `node` is damaged; see [`Damage::batch`].
     pub(super) fn note_damage(&mut self, partition: Assigned, node: NodeId, batch: Option<Vec<u8>>) {
-        let place = Place { topic: partition.id.topic_id, partition: partition.id.partition.0 };
+        let place = PartitionId { topic: partition.id.topic_id, partition: partition.id.partition.0 };
         self.client.history.borrow_mut().partition(place).has_damaged_replica = true;
         self.damaged.insert(partition.id, Damage { node, folder: partition.folder, batch });
         self.has_lost_copies = true;

@@ -10,7 +10,7 @@ use headwater_records::batches;
 use super::copies::Assigned;
 use super::fault::Fault;
 use super::world::World;
-use crate::history::Place;
+use crate::history::PartitionId;
 use crate::server::{Phase, Server};
 
 /// `headwater.log.dir.reserve.bytes`.
@@ -127,7 +127,7 @@ pub(super) fn flip_bit(world: &mut World, server: &Server) {
         return;
     }
     let Target { disk, path, position, mut bytes } = world.random.pick(&targets);
-    let place = Place { topic: partition.id.topic_id, partition: partition.id.partition.0 };
+    let place = PartitionId { topic: partition.id.topic_id, partition: partition.id.partition.0 };
     // Between the gaps of a compacted log, a wrong base offset can be as plausible as the right one.
     let first = if world.client.history.borrow().is_compacted(place) { BASE_OFFSET_BYTES } else { 0 };
     let end = if world.random.chance(2) { UNCOVERED_BYTES } else { bytes.len() as u64 };

@@ -9,7 +9,7 @@ use std::time::Duration;
 use headwater_base::{NodeId, TopicIdPartition};
 use headwater_metadata::Image;
 
-use super::whole::Replicas;
+use super::convergence::Replicas;
 use crate::invariants::{Violation, require};
 use crate::server::{Phase, Server};
 

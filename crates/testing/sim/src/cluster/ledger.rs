@@ -26,11 +26,11 @@ impl Batch {
 }
 
 #[derive(Default)]
-pub(super) struct Ledger {
+pub(super) struct CommittedBatches {
     batches: BTreeMap<Offset, (Batch, NodeId)>,
 }
 
-impl Ledger {
+impl CommittedBatches {
     /// The batch with the highest offsets.
     pub(super) fn last(&self) -> Option<Batch> {
         self.batches.values().next_back().map(|(batch, _)| *batch)

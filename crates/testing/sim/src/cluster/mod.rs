@@ -22,6 +22,7 @@
 //! | `whole.rs` | the state to which a cluster must converge after the faults end |
 
 mod clients;
+mod convergence;
 mod copies;
 mod disks;
 mod fault;
@@ -37,7 +38,6 @@ mod quorum;
 mod replicas;
 mod same_records;
 mod shares;
-mod whole;
 mod world;
 mod writable;
 
@@ -123,7 +123,7 @@ async fn read(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     world
         .until(|_| (!reading.is_finished()).then(|| "the final reader does not come to an end".to_owned()))
         .await?;
-    world.until(|world| whole::differences(&world.servers)).await?;
+    world.until(|world| convergence::differences(&world.servers)).await?;
     Ok(same_records::compare(&world.servers)?)
 }
 

@@ -12,8 +12,8 @@ use headwater_protocol::messages::alter_partition_reassignments_response::AlterP
 use headwater_protocol::messages::elect_leaders_request::{ElectLeadersRequest, TopicPartitions};
 use headwater_protocol::messages::elect_leaders_response::ElectLeadersResponse;
 
+use super::convergence::{absent, replicas};
 use super::copies::Assigned;
-use super::whole::{absent, replicas};
 use super::world::{Abort, World};
 use crate::client::{Client, Lost};
 

@@ -17,14 +17,14 @@ use headwater_metadata::Image;
 use headwater_raft::METADATA_DIR;
 use headwater_records::batches;
 
-use super::ledger::{Ledger, segments};
+use super::ledger::{CommittedBatches, segments};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
 #[derive(Default)]
 pub(super) struct QuorumWatch {
     leaders: BTreeMap<LeaderEpoch, NodeId>,
-    ledger: Ledger,
+    ledger: CommittedBatches,
     images: BTreeMap<Offset, Arc<Image>>,
     /// The last image of each process.
     compared: BTreeMap<NodeId, (Weak<Broker>, Offset)>,

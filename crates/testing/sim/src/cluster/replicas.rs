@@ -25,23 +25,23 @@ use headwater_records::batches;
 use headwater_runtime::Random;
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest, Role};
 
+use super::convergence::{Replicas, newest_image, replicas};
 use super::copies::Damage;
-use super::ledger::{Batch, Ledger, segments};
+use super::ledger::{Batch, CommittedBatches, segments};
 use super::markers::Markers;
-use super::whole::{Replicas, newest_image, replicas};
-use crate::history::{History, Place};
+use crate::history::{History, PartitionId};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
 #[derive(Default)]
 pub(super) struct ReplicaWatch {
-    partitions: BTreeMap<TopicIdPartition, Known>,
+    partitions: BTreeMap<TopicIdPartition, ObservedPartition>,
 }
 
 /// The observed state of one partition.
 #[derive(Default)]
-struct Known {
-    ledger: Ledger,
+struct ObservedPartition {
+    ledger: CommittedBatches,
     markers: Markers,
     leaders: BTreeMap<LeaderEpoch, NodeId>,
     /// The highest watermark that any replica had in each epoch.
@@ -67,7 +67,7 @@ impl ReplicaWatch {
         let Some(image) = newest_image(servers) else { return Ok(()) };
         for (id, replicas) in open {
             let known = self.partitions.entry(*id).or_default();
-            let told = history.partitions.get(&Place { topic: id.topic_id, partition: id.partition.0 });
+            let told = history.partitions.get(&PartitionId { topic: id.topic_id, partition: id.partition.0 });
             let acknowledged = Offset(told.map_or(0, |it| it.acknowledged_end));
             for (node, replica) in replicas {
                 let is_damaged = damaged.get(id).is_some_and(|damage| damage.node == *node);
@@ -104,7 +104,7 @@ impl ReplicaWatch {
     }
 }
 
-impl Known {
+impl ObservedPartition {
     fn look(&mut self, node: NodeId, replica: &Arc<Partition>, is_damaged: bool) -> Result<(), Violation> {
         let (Role::Leader { epoch, .. } | Role::Follower { epoch, .. }, Some(standing)) =
             (replica.role(), replica.standing())
@@ -266,7 +266,7 @@ fn has_acknowledged(
     leader: &Partition,
     image: &Image,
     acknowledged: Offset,
-    known: &Known,
+    known: &ObservedPartition,
 ) -> Result<(), Violation> {
     let registered =
         image.topics.partition(leader.id.topic_id, leader.id.partition).map(|it| it.leader_epoch);

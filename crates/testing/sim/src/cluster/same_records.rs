@@ -10,8 +10,8 @@ use headwater_base::Offset;
 use headwater_records::{Scratch, batches, crc32c};
 use headwater_storage::partition::Partition;
 
+use super::convergence::replicas;
 use super::replicas::read;
-use super::whole::replicas;
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
@@ -20,7 +20,7 @@ const MAX_BATCH: usize = 1 << 20;
 
 /// A record, with checksums for its key and value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Served {
+struct ServedRecord {
     offset: Offset,
     key: Option<u32>,
     value: Option<u32>,
@@ -50,13 +50,13 @@ pub(super) fn compare(servers: &[Server]) -> Result<(), Violation> {
 }
 
 /// Reduces each log to the records that must be equal on all replicas.
-fn views(logs: Vec<Vec<Served>>, is_compacted: bool) -> Vec<BTreeSet<Served>> {
+fn views(logs: Vec<Vec<ServedRecord>>, is_compacted: bool) -> Vec<BTreeSet<ServedRecord>> {
     if !is_compacted {
         return logs.into_iter().map(BTreeSet::from_iter).collect();
     }
     let transactional: BTreeSet<_> =
         logs.iter().flatten().filter(|it| it.is_transactional).map(|it| it.key).collect();
-    let last_of_each_key = |log: Vec<Served>| {
+    let last_of_each_key = |log: Vec<ServedRecord>| {
         let compared = log.into_iter().filter(|it| !transactional.contains(&it.key));
         compared.map(|it| (it.key, it)).collect::<BTreeMap<_, _>>().into_values().collect()
     };
@@ -64,7 +64,7 @@ fn views(logs: Vec<Vec<Served>>, is_compacted: bool) -> Vec<BTreeSet<Served>> {
 }
 
 /// The committed records from `start` on.
-fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<Served>, String> {
+fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>, String> {
     let end = replica.standing().ok_or("it is offline")?.high_watermark;
     let (mut served, mut from) = (Vec::new(), start);
     let (mut scratch, mut space) = (Scratch::new(), Vec::new());
@@ -81,7 +81,7 @@ fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<Served>, Strin
                 let record = record.map_err(|error| error.to_string())?;
                 let (key, value) = (record.key.map(crc32c), record.value.map(crc32c));
                 let is_transactional = batch.is_transactional();
-                served.push(Served { offset: record.offset, key, value, is_transactional });
+                served.push(ServedRecord { offset: record.offset, key, value, is_transactional });
             }
         }
         if from <= before {
@@ -98,7 +98,7 @@ mod tests {
 
     /// Logs of `(offset, key)`; key 9 is written in transactions.
     fn agree(logs: [&[(i64, u32)]; 2], is_compacted: bool) -> bool {
-        let served = |&(offset, key): &(i64, u32)| Served {
+        let served = |&(offset, key): &(i64, u32)| ServedRecord {
             offset: Offset(offset),
             key: Some(key),
             value: None,

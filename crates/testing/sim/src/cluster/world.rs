@@ -19,7 +19,7 @@ use super::nemesis::LIED_ABOUT;
 use super::plan::Plan;
 use super::quorum::{QuorumWatch, has_rejoined};
 use super::replicas::{ReplicaWatch, look_at_disks};
-use super::{disks, operator, whole};
+use super::{convergence, disks, operator};
 use crate::client::Client;
 use crate::history::{Counts, History};
 use crate::invariants::{Violation, require};
@@ -27,7 +27,7 @@ use crate::routes::Routes;
 use crate::server::{Phase, STOP_FAILED, Server};
 
 /// The interval between checks of all replicas.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// One in this many checks also inspects the disks.
 const DISKS_ONE_IN: u64 = 12;
 /// The timeout for every awaited condition.
@@ -162,7 +162,7 @@ impl World {
         let end = self.sim.elapsed() + PATIENCE;
         while let Some(what) = missing(self) {
             require(invariant, self.sim.elapsed() < end, || what)?;
-            self.pass(2 * LOOK).await?;
+            self.pass(2 * POLL_INTERVAL).await?;
         }
         Ok(())
     }
@@ -179,7 +179,7 @@ impl World {
                 interventions += 1;
                 operator::intervene(self)?;
             }
-            self.pass(2 * LOOK).await?;
+            self.pass(2 * POLL_INTERVAL).await?;
         }
         self.wanted.clear();
         (self.has_lost_copies, self.forgetful) = (false, None);
@@ -189,13 +189,13 @@ impl World {
 
     fn lack(&self) -> Option<String> {
         let unrepaired = |it: &Damage| format!("{} on node {} is not repaired", it.folder, it.node);
-        whole::lack(&self.servers)
+        convergence::lack(&self.servers)
             .or_else(|| self.rejoining.map(|id| format!("node {id} has not become a voter again")))
             .or_else(|| self.damaged.values().next().map(unrepaired))
     }
 
     async fn tick(&mut self) -> Result<(), Abort> {
-        self.sim.driver().sleep(LOOK).await;
+        self.sim.driver().sleep(POLL_INTERVAL).await;
         self.look()?;
         self.supervise()?;
         if self.random.chance(DISKS_ONE_IN) {
@@ -209,11 +209,11 @@ impl World {
 
     /// Checks the invariants that hold at every moment.
     pub(super) fn look(&mut self) -> Result<(), Abort> {
-        let images = self.image.take().into_iter().chain(whole::newest_image(&self.servers));
+        let images = self.image.take().into_iter().chain(convergence::newest_image(&self.servers));
         self.image = images.max_by_key(|image| image.provenance.offset);
         self.check_protected()?;
         self.quorum.look(&self.servers)?;
-        let open = whole::replicas(&self.servers);
+        let open = convergence::replicas(&self.servers);
         self.replicas.look(&self.servers, &open, &self.damaged, &self.client.history.borrow())?;
         let Some(image) = &self.image else { return Ok(()) };
         let may_delay = self.outages.iter().any(|(_, fault)| fault.delays_requests());

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Place;
+use super::PartitionId;
 
 /// Orders the commits of a partition: by generation (−1 for a non-member), then by the committer's own counter.
 pub type Order = (i32, u64);
@@ -11,13 +11,13 @@ pub type Order = (i32, u64);
 #[derive(Clone, Debug)]
 pub struct SentCommit {
     /// The partition.
-    pub place: Place,
+    pub place: PartitionId,
     /// The offset.
     pub offset: i64,
     /// The commit's position among the partition's commits.
     pub order: Order,
     /// The node incarnation that the commit was sent to.
-    pub life: usize,
+    pub incarnation: usize,
     /// A response arrived, so the commit cannot take effect later.
     pub answered: bool,
     /// The response reported that nothing was committed.
@@ -32,16 +32,16 @@ pub struct AcknowledgedCommit {
     /// The commit's position among the partition's commits.
     pub order: Order,
     /// The node incarnation that acknowledged the commit.
-    pub life: usize,
+    pub incarnation: usize,
 }
 
 /// One partition of an OffsetFetch response.
 #[derive(Clone, Debug)]
 pub struct FetchedOffset {
     /// The node incarnation that responded.
-    pub life: usize,
+    pub incarnation: usize,
     /// The partition.
-    pub place: Place,
+    pub place: PartitionId,
     /// The newest acknowledged commit when the request was sent.
     pub floor: Option<AcknowledgedCommit>,
     /// The offset; −1 for none.
@@ -52,9 +52,9 @@ pub struct FetchedOffset {
 
 /// A generation returned by JoinGroup.
 #[derive(Clone, Copy, Debug)]
-pub struct ToldGeneration {
+pub struct JoinedGeneration {
     /// The node incarnation that responded.
-    pub life: usize,
+    pub incarnation: usize,
     /// The newest generation that members knew when the request was sent.
     pub floor: i32,
     /// The generation in the response.
@@ -65,7 +65,7 @@ pub struct ToldGeneration {
 #[derive(Clone, Copy, Debug)]
 pub struct LateCommit {
     /// The node incarnation that accepted the commit.
-    pub life: usize,
+    pub incarnation: usize,
     /// The committer's generation.
     pub generation: i32,
     /// The newest known generation when the request was sent.
@@ -91,17 +91,17 @@ pub struct GroupHistory {
     /// The newest generation for which a member received an assignment.
     pub synced: i32,
     /// All generations that JoinGroup returned.
-    pub generations: Vec<ToldGeneration>,
+    pub generations: Vec<JoinedGeneration>,
     /// The numbers of join requests and join responses in the consumer protocol.
     pub newcomers: (u64, u64),
     /// The owners of each partition in each generation: member ids, or instance ids of static members.
-    pub owners: BTreeMap<(i32, Place), BTreeSet<String>>,
+    pub owners: BTreeMap<(i32, PartitionId), BTreeSet<String>>,
     /// Partitions that were assigned to a member while the coordinator considered another member their owner.
     pub doubled: Vec<String>,
     /// All commits, by their metadata strings.
     pub sent: BTreeMap<String, SentCommit>,
     /// The newest acknowledged commit of each partition.
-    pub acknowledged: BTreeMap<Place, AcknowledgedCommit>,
+    pub acknowledged: BTreeMap<PartitionId, AcknowledgedCommit>,
     /// Acknowledged commits that should have been fenced.
     pub late: Vec<LateCommit>,
     /// All OffsetFetch results.
@@ -113,8 +113,8 @@ pub struct GroupHistory {
 impl GroupHistory {
     /// The newest generation that members know in a node incarnation.
     #[must_use]
-    pub fn newest(&self, life: usize) -> i32 {
-        self.joined.get(&life).copied().filter(|_| !self.fails_over).unwrap_or(0).max(self.synced)
+    pub fn newest(&self, incarnation: usize) -> i32 {
+        self.joined.get(&incarnation).copied().filter(|_| !self.fails_over).unwrap_or(0).max(self.synced)
     }
 
     /// Identifies the current sequence of generations. A join in the consumer protocol replaces an empty classic group and restarts the
@@ -126,14 +126,14 @@ impl GroupHistory {
     }
 
     /// Records a generation returned by JoinGroup.
-    pub fn told(&mut self, life: usize, floor: i32, generation: i32) {
-        self.generations.push(ToldGeneration { life, floor, generation });
-        let newest = self.joined.entry(life).or_default();
+    pub fn told(&mut self, incarnation: usize, floor: i32, generation: i32) {
+        self.generations.push(JoinedGeneration { incarnation, floor, generation });
+        let newest = self.joined.entry(incarnation).or_default();
         *newest = generation.max(*newest);
     }
 
     /// Records an assignment returned by SyncGroup.
-    pub fn assigned(&mut self, generation: i32, who: &str, places: &[Place]) {
+    pub fn assigned(&mut self, generation: i32, who: &str, places: &[PartitionId]) {
         self.synced = self.synced.max(generation);
         for place in places {
             self.owners.entry((generation, *place)).or_default().insert(who.to_owned());
@@ -144,7 +144,8 @@ impl GroupHistory {
     pub fn acknowledge(&mut self, metadata: &str) {
         let Some(sent) = self.sent.get_mut(metadata) else { return };
         sent.answered = true;
-        let new = AcknowledgedCommit { offset: sent.offset, order: sent.order, life: sent.life };
+        let new =
+            AcknowledgedCommit { offset: sent.offset, order: sent.order, incarnation: sent.incarnation };
         let known = self.acknowledged.entry(sent.place).or_insert(new);
         if known.order < new.order {
             *known = new;

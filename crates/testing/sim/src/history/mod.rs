@@ -10,7 +10,7 @@ use headwater_runtime::sim::Meetings;
 
 /// A partition, by its topic's id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Place {
+pub struct PartitionId {
     /// The topic.
     pub topic: Uuid,
     /// Index of the partition.
@@ -32,7 +32,7 @@ pub struct Acknowledged {
     /// The record's offset; `None` if the response had none (a duplicate).
     pub offset: Option<i64>,
     /// The node incarnation to which the record was last sent.
-    pub life: usize,
+    pub incarnation: usize,
     /// Acknowledged with acks=all in disk mode, so the record must survive a power loss.
     pub on_disk: bool,
 }
@@ -54,9 +54,9 @@ pub struct Sent {
 
 /// A record as a consumer got it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Seen {
+pub struct ConsumedRecord {
     /// The node incarnation that served the record.
-    pub life: usize,
+    pub incarnation: usize,
     /// The record's offset.
     pub offset: i64,
     /// The record's identity; `None` if it cannot be decoded or belongs to another partition.
@@ -79,7 +79,7 @@ pub struct LastRead {
     /// ListOffsets(latest).
     pub end: i64,
     /// The records from `start` to `end`, in the order received.
-    pub records: Vec<Seen>,
+    pub records: Vec<ConsumedRecord>,
     /// ListOffsets lookups: the timestamp and the returned offset (−1 for none).
     pub by_time: Vec<(i64, i64)>,
     /// The total size of the batches read.
@@ -101,7 +101,7 @@ pub struct Deletions {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutOfRange {
     /// The node incarnation that responded.
-    pub life: usize,
+    pub incarnation: usize,
     /// The fetch offset.
     pub position: i64,
     /// The log start offset, which the consumer requested immediately afterwards.
@@ -112,7 +112,7 @@ pub struct OutOfRange {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Move {
     /// The node incarnation that the request was sent to.
-    pub life: usize,
+    pub incarnation: usize,
     /// The target log directory.
     pub directory: String,
     /// The node accepted the request.
@@ -131,7 +131,7 @@ pub struct PartitionHistory {
     /// A replica was damaged: until the repair a consumer may get an error, or a batch with a wrong CRC.
     pub has_damaged_replica: bool,
     /// The records that consumers received, in response order.
-    pub seen: Vec<Seen>,
+    pub seen: Vec<ConsumedRecord>,
     /// The high watermarks in responses, each with the node incarnation.
     pub high_watermarks: Vec<(usize, i64)>,
     /// The leader epochs in Metadata responses, each with the node incarnation.
@@ -202,7 +202,7 @@ pub enum End {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MetadataFault {
     /// The node incarnation that responded.
-    pub life: usize,
+    pub incarnation: usize,
     /// A description of the difference.
     pub what: String,
 }
@@ -305,9 +305,9 @@ pub struct History {
     /// Acknowledged topics by id.
     pub topics: BTreeMap<Uuid, TopicHistory>,
     /// The partitions that any client used.
-    pub partitions: BTreeMap<Place, PartitionHistory>,
+    pub partitions: BTreeMap<PartitionId, PartitionHistory>,
     /// How each incarnation of the node ended; the last entry is the current one.
-    pub lives: Vec<End>,
+    pub incarnations: Vec<End>,
     /// Responses that arrived out of request order.
     pub disorder: Vec<String>,
     /// Unexpected errors.
@@ -335,12 +335,12 @@ pub struct History {
 impl History {
     /// The index of the node's current incarnation.
     #[must_use]
-    pub fn life(&self) -> usize {
-        self.lives.len().saturating_sub(1)
+    pub fn incarnation(&self) -> usize {
+        self.incarnations.len().saturating_sub(1)
     }
 
     /// The history of a partition.
-    pub fn partition(&mut self, place: Place) -> &mut PartitionHistory {
+    pub fn partition(&mut self, place: PartitionId) -> &mut PartitionHistory {
         self.partitions.entry(place).or_default()
     }
 
@@ -351,33 +351,33 @@ impl History {
         group
     }
 
-    /// Whether a power loss or failover may have lost uncommitted records in incarnation `life` or later.
+    /// Whether a power loss or failover may have lost uncommitted records in incarnation `incarnation` or later.
     #[must_use]
-    pub fn forgot_since(&self, life: usize) -> bool {
-        self.replicated || self.lives.iter().skip(life).any(|end| *end == End::PowerLoss)
+    pub fn forgot_since(&self, incarnation: usize) -> bool {
+        self.replicated || self.incarnations.iter().skip(incarnation).any(|end| *end == End::PowerLoss)
     }
 
     /// Whether an acknowledged record must still exist.
     #[must_use]
     pub fn must_survive(&self, acknowledged: &Acknowledged) -> bool {
-        acknowledged.on_disk || !self.forgot_since(acknowledged.life)
+        acknowledged.on_disk || !self.forgot_since(acknowledged.incarnation)
     }
 
     /// Whether the partition's topic is compacted.
     #[must_use]
-    pub fn is_compacted(&self, place: Place) -> bool {
+    pub fn is_compacted(&self, place: PartitionId) -> bool {
         self.topics.get(&place.topic).is_some_and(|topic| topic.compacted)
     }
 
     /// The retention limit of the partition's topic.
     #[must_use]
-    pub fn retention(&self, place: Place) -> Retention {
+    pub fn retention(&self, place: PartitionId) -> Retention {
         self.topics.get(&place.topic).map_or(Retention::All, |topic| topic.retention)
     }
 
     /// Whether acks=all waits for the disk in this topic.
     #[must_use]
-    pub fn is_on_disk(&self, place: Place) -> bool {
+    pub fn is_on_disk(&self, place: PartitionId) -> bool {
         self.topics.get(&place.topic).is_none_or(|topic| topic.on_disk)
     }
 }

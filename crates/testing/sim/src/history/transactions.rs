@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Place, RecordId};
+use super::{PartitionId, RecordId};
 
 /// Producer id and epoch, in the order in which the coordinator gives them.
 pub type Producer = (i64, i16);
@@ -30,7 +30,7 @@ pub struct Transaction {
     /// The outcome, as known to the producer.
     pub outcome: Outcome,
     /// The transaction's records with their partitions. A commit is requested only after all are acknowledged.
-    pub records: BTreeSet<(Place, RecordId)>,
+    pub records: BTreeSet<(PartitionId, RecordId)>,
     /// The transaction includes a consumer offset commit.
     pub has_offsets: bool,
 }
@@ -39,9 +39,9 @@ pub struct Transaction {
 #[derive(Clone, Debug)]
 pub struct CommittedRead {
     /// The node incarnation that responded.
-    pub life: usize,
+    pub incarnation: usize,
     /// The partition.
-    pub place: Place,
+    pub place: PartitionId,
     /// The fetch offset.
     pub from: i64,
     /// The exclusive end of the returned offset range.
@@ -54,7 +54,7 @@ pub struct CommittedRead {
 #[derive(Clone, Copy, Debug)]
 pub struct FetchedOffsets {
     /// The node incarnation that responded.
-    pub life: usize,
+    pub incarnation: usize,
     /// The transactional id.
     pub id: u32,
     /// The last acknowledged transaction with offsets at the time of the request.
@@ -67,7 +67,7 @@ pub struct FetchedOffsets {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LastCommitted {
     /// Offsets of the records that a `read_committed` consumer gets.
-    pub records: BTreeMap<(Place, RecordId), Vec<i64>>,
+    pub records: BTreeMap<(PartitionId, RecordId), Vec<i64>>,
     /// For each transactional id with committed offsets, the transaction that committed them.
     pub offsets: BTreeMap<u32, u32>,
 }

@@ -7,7 +7,7 @@ use crate::history::{History, LastRead, PartitionHistory};
 
 /// The last record of a key that must have survived.
 #[derive(Clone, Copy)]
-struct Newest {
+struct LatestRecord {
     offset: i64,
     tombstone: bool,
     /// A later tombstone may exist, whose offset or survival is unknown.
@@ -25,12 +25,12 @@ pub(super) fn compacted_keeps_last(history: &History) -> Vec<String> {
     violations
 }
 
-fn newest(history: &History, partition: &PartitionHistory) -> BTreeMap<u32, Newest> {
-    let mut newest: BTreeMap<u32, Newest> = BTreeMap::new();
+fn newest(history: &History, partition: &PartitionHistory) -> BTreeMap<u32, LatestRecord> {
+    let mut newest: BTreeMap<u32, LatestRecord> = BTreeMap::new();
     for sent in partition.sent.values() {
         let acknowledged = sent.acknowledged.filter(|it| history.must_survive(it));
         let Some((key, offset)) = sent.key.zip(acknowledged.and_then(|it| it.offset)) else { continue };
-        let entry = Newest { offset, tombstone: sent.tombstone, may_be_deleted: false };
+        let entry = LatestRecord { offset, tombstone: sent.tombstone, may_be_deleted: false };
         let known = newest.entry(key).or_insert(entry);
         if known.offset < offset {
             *known = entry;
@@ -46,7 +46,7 @@ fn newest(history: &History, partition: &PartitionHistory) -> BTreeMap<u32, Newe
 }
 
 /// Describes the first key that violates the invariant.
-fn wrong(newest: &BTreeMap<u32, Newest>, read: &LastRead) -> Option<String> {
+fn wrong(newest: &BTreeMap<u32, LatestRecord>, read: &LastRead) -> Option<String> {
     newest.iter().find_map(|(key, newest)| {
         let of_key = || read.records.iter().filter(|seen| seen.key == Some(*key));
         let last = of_key().map(|seen| seen.offset).max();

@@ -7,17 +7,19 @@ pub(super) fn new_leader_epoch_each_start(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
         let mut latest: Option<(usize, i32)> = None;
-        for &(life, epoch) in &partition.leader_epochs {
+        for &(incarnation, epoch) in &partition.leader_epochs {
             match latest {
-                Some((before, old)) if life > before && epoch <= old => {
-                    violations.push(format!("{place}: epoch {old} in life {before}, {epoch} in life {life}"));
+                Some((before, old)) if incarnation > before && epoch <= old => {
+                    violations.push(format!(
+                        "{place}: epoch {old} in life {before}, {epoch} in life {incarnation}"
+                    ));
                 }
-                Some((before, old)) if life == before && epoch < old => {
-                    violations.push(format!("{place}: epoch {old}, then {epoch}, in life {life}"));
+                Some((before, old)) if incarnation == before && epoch < old => {
+                    violations.push(format!("{place}: epoch {old}, then {epoch}, in life {incarnation}"));
                 }
                 _ => {}
             }
-            latest = Some((life, epoch));
+            latest = Some((incarnation, epoch));
         }
     }
     violations

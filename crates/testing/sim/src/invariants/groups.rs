@@ -49,7 +49,7 @@ pub(super) fn generations_never_go_back(history: &History) -> Vec<String> {
     let check = |group: &GroupHistory| -> Vec<String> {
         let back = group.generations.iter().filter(|told| told.generation < told.floor);
         back.map(|told| {
-            format!("{} was told in life {} when {} was known", told.generation, told.life, told.floor)
+            format!("{} was told in life {} when {} was known", told.generation, told.incarnation, told.floor)
         })
         .collect()
     };
@@ -68,15 +68,15 @@ pub(super) fn commits_stay(history: &History) -> Vec<String> {
 }
 
 fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String> {
-    let (place, life, floor) = (fetched.place, fetched.life, fetched.floor);
+    let (place, incarnation, floor) = (fetched.place, fetched.incarnation, fetched.floor);
     if fetched.offset == -1 {
-        return floor.map(|floor| format!("{place} has no offset in life {life}, and {floor:?}"));
+        return floor.map(|floor| format!("{place} has no offset in life {incarnation}, and {floor:?}"));
     }
     let Some(sent) = group.sent.get(&fetched.metadata) else {
         return Some(format!("{place}: {:?} was never committed", fetched.metadata));
     };
     if sent.refused {
-        return Some(format!("{place}: {sent:?} was refused, and is there in life {life}"));
+        return Some(format!("{place}: {sent:?} was refused, and is there in life {incarnation}"));
     }
     if sent.place != place || sent.offset != fetched.offset {
         return Some(format!(
@@ -86,8 +86,9 @@ fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String>
     }
     let floor = floor.filter(|floor| sent.order < floor.order)?;
     // A commit without a response may take effect at any time during that node incarnation.
-    let may_be_late = !sent.answered && sent.life >= floor.life;
-    (!may_be_late).then(|| format!("{place}: {sent:?} in life {life}, and {floor:?} was acknowledged before"))
+    let may_be_late = !sent.answered && sent.incarnation >= floor.incarnation;
+    (!may_be_late)
+        .then(|| format!("{place}: {sent:?} in life {incarnation}, and {floor:?} was acknowledged before"))
 }
 
 pub(super) fn groups_survive(history: &History) -> Vec<String> {

@@ -5,20 +5,20 @@ use std::time::Duration;
 use headwater_runtime::Runtime;
 
 use super::World;
-use crate::faults::{self, Death};
+use crate::faults::{self, Termination};
 use crate::history::End;
 use crate::server::Phase;
 use crate::workload::audit;
 
 /// Virtual time that a clean stop may take.
 const STOP: Duration = Duration::from_secs(40);
-const LOOK: Duration = Duration::from_millis(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(3);
 /// The free space left on a full disk.
 const LITTLE_ROOM: u64 = 20_000;
 
 /// Starts an incarnation.
 pub(super) fn begin(world: &mut World, with_faults: bool) {
-    world.history.borrow_mut().lives.push(End::None);
+    world.history.borrow_mut().incarnations.push(End::None);
     let slow = with_faults && world.swarm.slow_appends;
     let seed = world.random.next_u64();
     let (sim, client, history) = (world.sim.clone(), world.client.clone(), world.history.clone());
@@ -49,21 +49,21 @@ async fn slow_appends(runtime: &Runtime, broker: &headwater_broker::broker::Brok
 }
 
 /// Runs one incarnation, including its faults and its end.
-pub(super) async fn one_life(world: &mut World) {
-    let death = world.swarm.death(&mut world.random);
+pub(super) async fn run(world: &mut World) {
+    let termination = world.swarm.termination(&mut world.random);
     let lasts = world.swarm.lasts(&mut world.random);
     if world.swarm.clock_jumps {
         let offset_ms = world.random.below(3_600_000) as i64 - 1_800_000;
         world.sim.set_wall_clock_offset(world.server.node(), offset_ms);
     }
     begin(world, true);
-    world.tell(format_args!("begins, lasts {lasts:?}, then {death:?}"));
+    world.tell(format_args!("begins, lasts {lasts:?}, then {termination:?}"));
     let trouble = run_with_faults(world, lasts).await;
     if let (Phase::Failed(why), false) = (world.server.phase(), trouble) {
-        let what = format!("life {}: the node gave up: {why}", world.history.borrow().life());
+        let what = format!("life {}: the node gave up: {why}", world.history.borrow().incarnation());
         world.history.borrow_mut().unexplained.push(what);
     }
-    die(world, death, trouble).await;
+    terminate(world, termination, trouble).await;
     for disk in world.server.disks() {
         disk.heal();
         disk.set_capacity(u64::MAX);
@@ -90,7 +90,7 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
         if matches!(world.server.phase(), Phase::Failed(_)) {
             break;
         }
-        driver.sleep(LOOK).await;
+        driver.sleep(POLL_INTERVAL).await;
         let swarm = world.swarm.clone();
         let random = &mut world.random;
         if swarm.resets && random.chance(10) {
@@ -122,33 +122,33 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
     trouble
 }
 
-async fn die(world: &mut World, death: Death, broken: bool) {
+async fn terminate(world: &mut World, termination: Termination, broken: bool) {
     let driver = world.sim.driver();
-    match death {
-        Death::Kill => kill(world),
-        Death::PowerLoss => power_loss(world),
-        Death::PowerLossAfterChanges(changes) => {
+    match termination {
+        Termination::Kill => kill(world),
+        Termination::PowerLoss => power_loss(world),
+        Termination::PowerLossAfterChanges(changes) => {
             for disk in world.server.disks() {
                 disk.fail_after_changes(changes);
             }
             driver.sleep(Duration::from_micros(world.random.below(20_000))).await;
             power_loss(world);
         }
-        Death::Stop { interrupted, then_dark } => {
+        Termination::Stop { interrupted, then_power_loss } => {
             world.server.stop();
             match interrupted {
                 Some((after, dark)) => {
                     driver.sleep(after).await;
                     if world.server.phase() == Phase::Stopped && !broken {
-                        stopped(world, then_dark);
+                        stopped(world, then_power_loss);
                     } else if dark {
                         power_loss(world);
                     } else {
                         kill(world);
                     }
                 }
-                None if wait_for_stop(&driver, world).await && !broken => stopped(world, then_dark),
-                None if then_dark => power_loss(world),
+                None if wait_for_stop(&driver, world).await && !broken => stopped(world, then_power_loss),
+                None if then_power_loss => power_loss(world),
                 None => kill(world),
             }
         }
@@ -162,7 +162,7 @@ async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
             match world.server.phase() {
                 Phase::Stopped => return true,
                 Phase::Failed(_) => return false,
-                _ => driver.sleep(LOOK).await,
+                _ => driver.sleep(POLL_INTERVAL).await,
             }
         }
     };
@@ -182,8 +182,8 @@ async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
 pub(super) async fn stop(world: &mut World) -> Result<(), String> {
     world.server.stop();
     if wait_for_stop(&world.sim.driver(), world).await {
-        let then_dark = world.random.chance(2);
-        stopped(world, then_dark);
+        let then_power_loss = world.random.chance(2);
+        stopped(world, then_power_loss);
         Ok(())
     } else {
         Err(format!("the node does not stop in order: {:?}", world.server.phase()))
@@ -193,7 +193,7 @@ pub(super) async fn stop(world: &mut World) -> Result<(), String> {
 fn ended(world: &World, end: End) {
     world.tell(format_args!("{:?} ends by {end:?}", world.server.phase()));
     let mut history = world.history.borrow_mut();
-    if let Some(last) = history.lives.last_mut() {
+    if let Some(last) = history.incarnations.last_mut() {
         *last = end;
     }
     match end {
@@ -214,10 +214,10 @@ fn power_loss(world: &World) {
     world.server.power_loss();
 }
 
-fn stopped(world: &World, then_dark: bool) {
+fn stopped(world: &World, then_power_loss: bool) {
     ended(world, End::CleanStop);
     world.server.kill();
-    if then_dark {
+    if then_power_loss {
         world.server.power_loss();
     }
 }

@@ -31,7 +31,7 @@ use crate::workload::{Stage, Switch, Topic, audit, consumer, moves, producer, re
 const PASSING_PRODUCERS: u32 = 1_000;
 /// The virtual-time limit for a fault-free node to start serving and for clients to finish.
 const REST: Duration = Duration::from_secs(60);
-const LOOK: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The virtual time for which clients run without faults.
 const WORK: Duration = Duration::from_millis(60);
 
@@ -112,7 +112,7 @@ pub fn run(seed: u64, planted: Planted) -> Report {
     run_with(seed, planted, |swarm| match planted {
         Planted::Nothing => swarm,
         Planted::OffsetsSyncsLie | Planted::AssignsTwice => {
-            Swarm { kills: false, power_losses: true, stops: false, groups: 2, lives: 4, ..swarm }
+            Swarm { kills: false, power_losses: true, stops: false, groups: 2, incarnations: 4, ..swarm }
         }
         Planted::KeepsTooLittle | Planted::KeepsTooShortly => {
             Swarm { kills: true, shrinks: true, ..Swarm::none(2) }
@@ -130,10 +130,10 @@ fn faults_for_bug(bug: PlantedBug) -> Swarm {
     let swarm = Swarm { transactions: true, ..Swarm::none(3) };
     match bug {
         // A decision that is persisted too late is lost only in a power loss.
-        PlantedBug::AnswersBeforeDecision => Swarm { power_losses: true, lives: 16, ..swarm },
+        PlantedBug::AnswersBeforeDecision => Swarm { power_losses: true, incarnations: 16, ..swarm },
         // The crash must fall between a transaction's decision and its markers.
         PlantedBug::PreparedForgotten => {
-            Swarm { kills: true, power_losses: true, steps: 3, lives: 16, ..swarm }
+            Swarm { kills: true, power_losses: true, steps: 3, incarnations: 16, ..swarm }
         }
         _ => Swarm { kills: true, power_losses: true, ..swarm },
     }
@@ -198,7 +198,7 @@ pub fn run_with(seed: u64, planted: Planted, choose: impl FnOnce(Swarm) -> Swarm
     let mut history = history.borrow_mut();
     history.counts.meetings = sim.meetings();
     history.counts.lost_rightly = invariants::lost::lost_rightly(&history);
-    history.counts.retained = invariants::beginning::retained(&history);
+    history.counts.retained = invariants::log_start::retained(&history);
     Report {
         seed,
         trace_hash: trace.0,
@@ -226,8 +226,8 @@ async fn play(mut world: World) {
     let switch = Switch::default();
     let kept: Rc<RefCell<Vec<Topic>>> = Rc::default();
     let workloads = start_workloads(&mut world, &switch, &kept);
-    for _ in 0..world.swarm.lives {
-        incarnation::one_life(&mut world).await;
+    for _ in 0..world.swarm.incarnations {
+        incarnation::run(&mut world).await;
     }
     let rested = rest(&mut world, &switch, workloads, &kept).await;
     if let Err(what) = rested {
@@ -251,7 +251,7 @@ async fn rest(
     let ending = async {
         // Workloads whose topics are only now being created must also get time to work.
         while kept.borrow().len() < topics_at_least || transacts != world.transactional.borrow().is_some() {
-            runtime.sleep(LOOK).await;
+            runtime.sleep(POLL_INTERVAL).await;
         }
         runtime.sleep(WORK).await;
         switch.set(Stage::Finishing);
@@ -289,7 +289,7 @@ async fn serving(world: &World) -> Result<(), String> {
             match world.server.phase() {
                 Phase::Serving => return Ok(()),
                 Phase::Failed(why) => return Err(format!("the node does not start: {why}")),
-                _ => runtime.sleep(LOOK).await,
+                _ => runtime.sleep(POLL_INTERVAL).await,
             }
         }
     };
@@ -346,7 +346,8 @@ fn start_workloads(
             .map(|number| producer_plan(world, index as u32 * 10 + number as u32))
             .collect();
         let consumer = consumer_plan(&mut world.random);
-        let steady = Steady { new, producers, consumer, reshapers: reshapers(world), planted: world.planted };
+        let steady =
+            LongLivedTopic { new, producers, consumer, reshapers: reshapers(world), planted: world.planted };
         let steady = steady.run(world.client.clone(), switch.clone(), kept.clone());
         workloads.push(runtime.spawn_local("steady", steady));
     }
@@ -390,7 +391,7 @@ fn reshapers(world: &mut World) -> LogAdminWorkloads {
 }
 
 /// A long-lived topic with producers and a consumer.
-struct Steady {
+struct LongLivedTopic {
     new: NewTopic,
     producers: Vec<producer::Plan>,
     consumer: consumer::Plan,
@@ -398,7 +399,7 @@ struct Steady {
     planted: Planted,
 }
 
-impl Steady {
+impl LongLivedTopic {
     async fn run(self, client: Client, switch: Switch, kept: Rc<RefCell<Vec<Topic>>>) {
         let Some(mut topic) = create(&client, &switch, &self.new).await else { return };
         kept.borrow_mut().push(topic.clone());

@@ -16,7 +16,7 @@ use headwater_base::Uuid;
 use headwater_runtime::{Random, TaskHandle};
 
 use crate::client::Client;
-use crate::history::Place;
+use crate::history::PartitionId;
 use crate::invariants::Violation;
 use crate::server::Server;
 use crate::workload::{Stage, Switch};
@@ -116,8 +116,8 @@ impl Workload {
         !self.history.borrow().deliveries.is_empty()
     }
 
-    fn place(&self, partition: i32) -> Place {
-        Place { topic: self.topic_id, partition }
+    fn place(&self, partition: i32) -> PartitionId {
+        PartitionId { topic: self.topic_id, partition }
     }
 }
 

@@ -7,21 +7,21 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::metadata_response::{MetadataResponse, MetadataResponseTopic};
 
 use crate::client::{Client, Lost};
-use crate::history::{History, MetadataFault, Place, TopicHistory};
+use crate::history::{History, MetadataFault, PartitionId, TopicHistory};
 
 /// Requests metadata for all topics and records those that are missing, unexpected or different.
 ///
 /// # Errors
 /// [`Lost`] if there is no response.
 pub async fn audit(client: &Client) -> Result<(), Lost> {
-    let (life, expected) = {
+    let (incarnation, expected) = {
         let history = client.history.borrow();
-        (history.life(), history.topics.clone())
+        (history.incarnation(), history.topics.clone())
     };
     let request = MetadataRequest { topics: None, ..MetadataRequest::default() };
     let answer: MetadataResponse = client.ask(12, &request).await?;
     let mut history = client.history.borrow_mut();
-    if history.life() != life {
+    if history.incarnation() != incarnation {
         return Ok(());
     }
     let found: BTreeMap<Uuid, &MetadataResponseTopic> =
@@ -33,11 +33,11 @@ pub async fn audit(client: &Client) -> Result<(), Lost> {
         if let Some(what) = compare(topic, found.get(id).copied()) {
             history
                 .metadata_faults
-                .push(MetadataFault { life, what: format!("{} {id}: {what}", topic.name) });
+                .push(MetadataFault { incarnation, what: format!("{} {id}: {what}", topic.name) });
         }
     }
     for (id, topic) in found {
-        note_epochs(&mut history, life, id, topic);
+        note_epochs(&mut history, incarnation, id, topic);
     }
     Ok(())
 }
@@ -60,13 +60,13 @@ fn compare(expected: &TopicHistory, found: Option<&MetadataResponseTopic>) -> Op
     }
 }
 
-fn note_epochs(history: &mut History, life: usize, id: Uuid, topic: &MetadataResponseTopic) {
+fn note_epochs(history: &mut History, incarnation: usize, id: Uuid, topic: &MetadataResponseTopic) {
     for partition in &topic.partitions {
         // A leaderless partition has the epoch of its previous leader.
         if partition.leader_id < 0 {
             continue;
         }
-        let place = Place { topic: id, partition: partition.partition_index };
-        history.partition(place).leader_epochs.push((life, partition.leader_epoch));
+        let place = PartitionId { topic: id, partition: partition.partition_index };
+        history.partition(place).leader_epochs.push((incarnation, partition.leader_epoch));
     }
 }

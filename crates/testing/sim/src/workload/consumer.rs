@@ -17,7 +17,7 @@ use super::fetch_session::FetchSession;
 use super::record::decode;
 use super::{Stage, Switch, Topic};
 use crate::client::{Client, Connection, Lost};
-use crate::history::{OutOfRange, Place};
+use crate::history::{OutOfRange, PartitionId};
 
 /// First version of Fetch that names topics by id.
 const TOPIC_IDS_FROM: i16 = 13;
@@ -46,11 +46,11 @@ pub struct Plan {
 
 /// The result of one partition in a Fetch response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Taken {
+pub enum FetchOutcome {
     /// Success, with or without records.
-    Good,
+    Consumed,
     /// A retriable error.
-    Later,
+    Retry,
     /// The fetch offset is out of range.
     OutOfRange,
 }
@@ -60,7 +60,7 @@ pub struct Consumer {
     plan: Plan,
     switch: Switch,
     random: Random,
-    partitions: Vec<(Topic, Place, i64)>,
+    partitions: Vec<(Topic, PartitionId, i64)>,
     fetch_session: FetchSession,
 }
 
@@ -71,7 +71,8 @@ impl Consumer {
         let random = Random::new(client.runtime.random_u64());
         let places = |topic: &Topic| {
             let (topic, partitions) = (topic.clone(), topic.partitions);
-            (0..partitions).map(move |partition| (topic.clone(), Place { topic: topic.id, partition }, 0))
+            (0..partitions)
+                .map(move |partition| (topic.clone(), PartitionId { topic: topic.id, partition }, 0))
         };
         let partitions = topics.iter().flat_map(places).collect();
         let fetch_session = FetchSession::new(plan.session);
@@ -108,16 +109,16 @@ impl Consumer {
             if self.random.chance(8) {
                 self.ask_latest(&mut connection).await?;
             }
-            let life = self.client.history.borrow().life();
+            let incarnation = self.client.history.borrow().incarnation();
             let request = self.request();
             let answer: FetchResponse = connection.ask(self.plan.version, &request).await?;
-            let lost = self.take(life, &answer);
+            let lost = self.take(incarnation, &answer);
             if lost.is_some() {
                 self.client.pause(RETRY_PAUSE).await;
             }
             for index in lost.unwrap_or_default() {
                 let (topic, place, position) = &mut self.partitions[index];
-                reset(&self.client, &mut connection, topic, *place, life, position).await?;
+                reset(&self.client, &mut connection, topic, *place, incarnation, position).await?;
             }
         }
         Ok(())
@@ -150,7 +151,7 @@ impl Consumer {
     }
 
     /// Processes a Fetch response. If it had any error, returns the partitions whose positions were out of range.
-    fn take(&mut self, life: usize, answer: &FetchResponse) -> Option<Vec<usize>> {
+    fn take(&mut self, incarnation: usize, answer: &FetchResponse) -> Option<Vec<usize>> {
         let mut lost = Vec::new();
         let mut good = match self.fetch_session.answered(answer.error_code, answer.session_id) {
             Ok(good) => good,
@@ -172,9 +173,9 @@ impl Consumer {
                 });
                 match entry {
                     Some((index, (_, place, position))) => {
-                        let taken = take(&self.client, life, *place, position, data);
-                        good &= taken == Taken::Good;
-                        lost.extend((taken == Taken::OutOfRange).then_some(index));
+                        let taken = take(&self.client, incarnation, *place, position, data);
+                        good &= taken == FetchOutcome::Consumed;
+                        lost.extend((taken == FetchOutcome::OutOfRange).then_some(index));
                     }
                     None => note(&self.client, "Fetch was answered with what nobody asked for".to_owned()),
                 }
@@ -187,19 +188,19 @@ impl Consumer {
     async fn ask_latest(&mut self, connection: &mut Connection) -> Result<(), Lost> {
         let index = self.random.below(self.partitions.len() as u64) as usize;
         let (topic, place, _) = self.partitions[index].clone();
-        let (life, floor) = {
+        let (incarnation, floor) = {
             let history = self.client.history.borrow();
-            (history.life(), acknowledged_end(&history, place))
+            (history.incarnation(), acknowledged_end(&history, place))
         };
         if let Some(end) = list_offsets(&self.client, connection, &topic, place, LATEST).await? {
-            self.client.history.borrow_mut().partition(place).latest.push((life, floor, end));
+            self.client.history.borrow_mut().partition(place).latest.push((incarnation, floor, end));
         }
         Ok(())
     }
 }
 
 /// The offset after the last acknowledged record that must still exist.
-fn acknowledged_end(history: &crate::history::History, place: Place) -> i64 {
+fn acknowledged_end(history: &crate::history::History, place: PartitionId) -> i64 {
     let Some(partition) = history.partitions.get(&place) else { return 0 };
     let acknowledged = partition.sent.values().filter_map(|sent| sent.acknowledged);
     let surviving = acknowledged.filter(|it| history.must_survive(it));
@@ -235,12 +236,12 @@ pub async fn reset(
     client: &Client,
     connection: &mut Connection,
     topic: &Topic,
-    place: Place,
-    life: usize,
+    place: PartitionId,
+    incarnation: usize,
     position: &mut i64,
 ) -> Result<(), Lost> {
     if let Some(start) = list_offsets(client, connection, topic, place, EARLIEST).await? {
-        let told = OutOfRange { life, position: *position, start };
+        let told = OutOfRange { incarnation, position: *position, start };
         client.history.borrow_mut().partition(place).out_of_range.push(told);
         *position = start;
     }
@@ -248,17 +249,23 @@ pub async fn reset(
 }
 
 /// Records one partition of a Fetch response in the history.
-pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data: &PartitionData) -> Taken {
+pub fn take(
+    client: &Client,
+    incarnation: usize,
+    place: PartitionId,
+    position: &mut i64,
+    data: &PartitionData,
+) -> FetchOutcome {
     let has_damaged_replica =
         client.history.borrow().partitions.get(&place).is_some_and(|it| it.has_damaged_replica);
     match ErrorCode::from_code(data.error_code) {
         ErrorCode::None => {}
-        ErrorCode::CorruptMessage if has_damaged_replica => return Taken::Later,
-        ErrorCode::OffsetOutOfRange => return Taken::OutOfRange,
-        code if is_passing(code) => return Taken::Later,
+        ErrorCode::CorruptMessage if has_damaged_replica => return FetchOutcome::Retry,
+        ErrorCode::OffsetOutOfRange => return FetchOutcome::OutOfRange,
+        code if is_passing(code) => return FetchOutcome::Retry,
         code => {
             note(client, format!("Fetch was answered with {}", code.name()));
-            return Taken::Later;
+            return FetchOutcome::Retry;
         }
     }
     let bytes = match &data.records {
@@ -266,7 +273,7 @@ pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data
         _ => &[],
     };
     let mut history = client.history.borrow_mut();
-    match decode(bytes, place, life) {
+    match decode(bytes, place, incarnation) {
         Ok((mut seen, next)) => {
             // Batches are returned whole, so drop the records before the fetch offset.
             seen.retain(|record| record.offset >= *position);
@@ -281,16 +288,16 @@ pub fn take(client: &Client, life: usize, place: Place, position: &mut i64, data
             history.unexplained.extend(fault);
             *position = next.max(*position);
             let partition = history.partition(place);
-            partition.high_watermarks.push((life, data.high_watermark));
+            partition.high_watermarks.push((incarnation, data.high_watermark));
             partition.seen.append(&mut seen);
-            Taken::Good
+            FetchOutcome::Consumed
         }
-        Err(_) if has_damaged_replica => Taken::Later,
+        Err(_) if has_damaged_replica => FetchOutcome::Retry,
         Err(why) => {
             history
                 .unexplained
                 .push(format!("Fetch from offset {position} gave bytes that are wrong: {why}"));
-            Taken::Later
+            FetchOutcome::Retry
         }
     }
 }
@@ -303,7 +310,7 @@ pub async fn list_offsets(
     client: &Client,
     connection: &mut Connection,
     topic: &Topic,
-    place: Place,
+    place: PartitionId,
     timestamp: i64,
 ) -> Result<Option<i64>, Lost> {
     let partition =

@@ -13,7 +13,7 @@ use super::codes::is_passing;
 use super::consumer::{LATEST, list_offsets};
 use super::{Stage, Switch, Topic};
 use crate::client::{Client, Lost};
-use crate::history::Place;
+use crate::history::PartitionId;
 
 /// The special offset that means the high watermark.
 const ALL: i64 = -1;
@@ -26,13 +26,13 @@ pub async fn delete_records(client: Client, switch: Switch, topic: Topic) {
     while switch.stage() == Stage::Running {
         client.pause(PAUSE).await;
         let partition = random.below(topic.partitions as u64) as i32;
-        let place = Place { topic: topic.id, partition };
+        let place = PartitionId { topic: topic.id, partition };
         // A deletion may take effect without a response, so it is recorded before it is sent.
         let _ = once(&client, &topic, place, &mut random).await;
     }
 }
 
-async fn once(client: &Client, topic: &Topic, place: Place, random: &mut Random) -> Result<(), Lost> {
+async fn once(client: &Client, topic: &Topic, place: PartitionId, random: &mut Random) -> Result<(), Lost> {
     let mut connection = client.connect().await?;
     let Some(end) = list_offsets(client, &mut connection, topic, place, LATEST).await? else { return Ok(()) };
     let offset = match random.below(10) {

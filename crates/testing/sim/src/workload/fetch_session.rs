@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_base::ErrorCode;
 
-use crate::history::Place;
+use crate::history::PartitionId;
 
 /// Epoch of a fetch that belongs to no session.
 const NO_SESSION: i32 = -1;
@@ -14,7 +14,7 @@ pub struct FetchSession {
     wanted: bool,
     id: i32,
     epoch: i32,
-    told: BTreeMap<Place, i64>,
+    told: BTreeMap<PartitionId, i64>,
 }
 
 impl FetchSession {
@@ -36,7 +36,7 @@ impl FetchSession {
     }
 
     /// Returns whether the next request must include this position, and marks it as sent.
-    pub fn tell(&mut self, place: Place, position: i64) -> bool {
+    pub fn tell(&mut self, place: PartitionId, position: i64) -> bool {
         let known = self.told.insert(place, position);
         self.epoch <= 0 || known != Some(position)
     }

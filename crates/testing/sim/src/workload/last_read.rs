@@ -8,9 +8,9 @@ use headwater_protocol::messages::fetch_response::{FetchResponse, PartitionData}
 use headwater_records::batches;
 
 use super::Topic;
-use super::consumer::{EARLIEST, LATEST, Plan, Taken, fetch_request, list_offsets, reset, take};
+use super::consumer::{EARLIEST, FetchOutcome, LATEST, Plan, fetch_request, list_offsets, reset, take};
 use crate::client::{Client, Connection, Lost};
-use crate::history::{LastRead, Place, Seen};
+use crate::history::{ConsumedRecord, LastRead, PartitionId};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// Fetches without anything new after which a reader gives up.
@@ -26,7 +26,7 @@ pub async fn read_all(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
     let mut connection = client.connect().await?;
     for topic in topics {
         for partition in 0..topic.partitions {
-            let place = Place { topic: topic.id, partition };
+            let place = PartitionId { topic: topic.id, partition };
             let read = read(client, &mut connection, topic, place).await?;
             client.history.borrow_mut().partition(place).last_reads.push(read);
         }
@@ -38,7 +38,7 @@ async fn ask(
     client: &Client,
     connection: &mut Connection,
     topic: &Topic,
-    place: Place,
+    place: PartitionId,
     timestamp: i64,
 ) -> Result<i64, Lost> {
     for _ in 0..MAX_IDLE {
@@ -55,7 +55,7 @@ async fn read(
     client: &Client,
     connection: &mut Connection,
     topic: &Topic,
-    place: Place,
+    place: PartitionId,
 ) -> Result<LastRead, Lost> {
     loop {
         let start = ask(client, connection, topic, place, EARLIEST).await?;
@@ -70,12 +70,12 @@ async fn read_from(
     client: &Client,
     connection: &mut Connection,
     topic: &Topic,
-    place: Place,
+    place: PartitionId,
     start: i64,
 ) -> Result<LastRead, Lost> {
     let end = ask(client, connection, topic, place, LATEST).await?;
     let at_ms = client.runtime.wall_clock_ms();
-    let life = client.history.borrow().life();
+    let incarnation = client.history.borrow().incarnation();
     let plan = Plan {
         version: 17,
         session: false,
@@ -99,8 +99,8 @@ async fn read_from(
         let answer: FetchResponse = connection.ask(plan.version, &fetch_request(&plan, topics)).await?;
         let data = answer.responses.iter().flat_map(|topic| &topic.partitions).next();
         if let Some(data) = data {
-            if take(client, life, place, &mut position, data) == Taken::OutOfRange {
-                reset(client, connection, topic, place, life, &mut position).await?;
+            if take(client, incarnation, place, &mut position, data) == FetchOutcome::OutOfRange {
+                reset(client, connection, topic, place, incarnation, &mut position).await?;
             }
             bytes += whole_batches(data);
         }
@@ -122,8 +122,8 @@ async fn ask_times(
     client: &Client,
     connection: &mut Connection,
     topic: &Topic,
-    place: Place,
-    records: &[Seen],
+    place: PartitionId,
+    records: &[ConsumedRecord],
 ) -> Result<Vec<(i64, i64)>, Lost> {
     let Some(latest) = records.iter().map(|record| record.timestamp).max() else { return Ok(Vec::new()) };
     let mut timestamps = vec![latest, latest + 1];

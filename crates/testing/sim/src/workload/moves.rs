@@ -14,11 +14,11 @@ use headwater_runtime::Random;
 use super::codes::is_passing;
 use super::{Stage, Switch, Topic};
 use crate::client::{Client, Lost};
-use crate::history::{Move, Place};
+use crate::history::{Move, PartitionId};
 
 /// Longest pause between two moves.
 const PAUSE: Duration = Duration::from_millis(80);
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Moves partitions at random intervals until `switch` stops it. `astray` plants a bug: moves go to the wrong directory.
 pub async fn move_about(
@@ -32,7 +32,7 @@ pub async fn move_about(
     while switch.stage() == Stage::Running {
         client.pause(PAUSE).await;
         let partition = random.below(topic.partitions as u64) as i32;
-        let place = Place { topic: topic.id, partition };
+        let place = PartitionId { topic: topic.id, partition };
         let chosen = random.below(directories.len() as u64) as usize;
         let path = directories[(chosen + usize::from(astray)) % directories.len()].clone();
         // Without a response, the partition's location is unknown.
@@ -43,13 +43,13 @@ pub async fn move_about(
 async fn once(
     client: &Client,
     topic: &Topic,
-    place: Place,
+    place: PartitionId,
     directory: &str,
     path: String,
 ) -> Result<(), Lost> {
     let mut connection = client.connect().await?;
-    let life = client.history.borrow().life();
-    let moved = Move { life, directory: directory.to_owned(), taken: false };
+    let incarnation = client.history.borrow().incarnation();
+    let moved = Move { incarnation, directory: directory.to_owned(), taken: false };
     client.history.borrow_mut().partition(place).moved = Some(moved.clone());
     let topics =
         vec![AlterReplicaLogDirTopic { name: topic.name.clone(), partitions: vec![place.partition] }];
@@ -90,7 +90,7 @@ pub async fn look(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
         if !partitions.any(|partition| partition.is_future_key) {
             break answer;
         }
-        client.runtime.sleep(LOOK).await;
+        client.runtime.sleep(POLL_INTERVAL).await;
     };
     let mut history = client.history.borrow_mut();
     for topic in topics {
@@ -100,7 +100,7 @@ pub async fn look(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
                 of_topic.flat_map(|found| &found.partitions).any(|found| found.partition_index == partition)
             });
             let lies = lies.map(|directory| directory.log_dir.clone()).collect();
-            history.partition(Place { topic: topic.id, partition }).lies = lies;
+            history.partition(PartitionId { topic: topic.id, partition }).lies = lies;
         }
     }
     Ok(())

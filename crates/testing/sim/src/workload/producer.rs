@@ -16,7 +16,7 @@ use headwater_runtime::Random;
 
 use super::codes::is_passing;
 use super::queue::{Batch, Queue};
-use super::record::{Draft, Identity, random_codec};
+use super::record::{Identity, UnsentRecord, random_codec};
 use super::{Stage, Switch, Topic};
 use crate::client::{Client, Connection, Lost};
 use crate::history::{Acknowledged, RecordId, Sent};
@@ -121,8 +121,8 @@ impl Producer {
                 continue;
             }
             let answer: ProduceResponse = connection.receive().await?;
-            let (life, parts) = self.under_way.pop_front().expect("one entry for each request");
-            if !self.settle(life, &parts, &answer)? {
+            let (incarnation, parts) = self.under_way.pop_front().expect("one entry for each request");
+            if !self.settle(incarnation, &parts, &answer)? {
                 self.client.pause(RETRY_PAUSE).await;
             }
         }
@@ -176,8 +176,8 @@ impl Producer {
         }
         let acks = if self.plan.idempotent { -1 } else { 1 };
         let request = ProduceRequest { transactional_id: None, acks, timeout_ms: 1_500, topic_data: topics };
-        let life = self.client.history.borrow().life();
-        self.under_way.push_back((life, parts));
+        let incarnation = self.client.history.borrow().incarnation();
+        self.under_way.push_back((incarnation, parts));
         connection.send(self.plan.version, &request).await?;
         Ok(true)
     }
@@ -199,7 +199,7 @@ impl Producer {
             for number in queue.next_number..queue.next_number + count {
                 let id = RecordId { producer: self.plan.number, number };
                 let timestamp = now_ms - self.random.below(200) as i64;
-                let make = if queue.topic.compacted { Draft::keyed } else { Draft::random };
+                let make = if queue.topic.compacted { UnsentRecord::keyed } else { UnsentRecord::random };
                 let draft = make(queue.place, id, timestamp, &mut self.random);
                 let sent = Sent {
                     checksum: draft.checksum(),
@@ -219,7 +219,7 @@ impl Producer {
     /// Applies a response to the queues; false if a batch must be resent.
     fn settle(
         &mut self,
-        life: usize,
+        incarnation: usize,
         parts: &[(usize, u64)],
         answer: &ProduceResponse,
     ) -> Result<bool, Lost> {
@@ -232,11 +232,11 @@ impl Producer {
                 return Err(Lost("an answer with a hole".to_owned()));
             };
             match ErrorCode::from_code(found.error_code) {
-                ErrorCode::None => self.acknowledge(life, index, first, Some(found.base_offset)),
-                ErrorCode::DuplicateSequenceNumber => self.acknowledge(life, index, first, None),
+                ErrorCode::None => self.acknowledge(incarnation, index, first, Some(found.base_offset)),
+                ErrorCode::DuplicateSequenceNumber => self.acknowledge(incarnation, index, first, None),
                 code => {
                     all = false;
-                    failed = self.refused(life, index, first, code).or(failed);
+                    failed = self.refused(incarnation, index, first, code).or(failed);
                 }
             }
         }
@@ -244,7 +244,7 @@ impl Producer {
         failed.map_or(Ok(all), Err)
     }
 
-    fn acknowledge(&mut self, life: usize, index: usize, first: u64, base_offset: Option<i64>) {
+    fn acknowledge(&mut self, incarnation: usize, index: usize, first: u64, base_offset: Option<i64>) {
         let on_disk = self.plan.idempotent && self.queues[index].topic.on_disk;
         let queue = &mut self.queues[index];
         let Some(batch) = queue.acknowledged(first) else { return };
@@ -258,13 +258,13 @@ impl Producer {
             let offset = base_offset.map(|base| base + delta as i64);
             let id = RecordId { producer: self.plan.number, number };
             if let Some(sent) = partition.sent.get_mut(&id) {
-                sent.acknowledged.get_or_insert(Acknowledged { offset, life, on_disk });
+                sent.acknowledged.get_or_insert(Acknowledged { offset, incarnation, on_disk });
             }
         }
     }
 
     /// Handles a rejected batch. Returns an error if the connection must be abandoned.
-    fn refused(&mut self, life: usize, index: usize, first: u64, code: ErrorCode) -> Option<Lost> {
+    fn refused(&mut self, incarnation: usize, index: usize, first: u64, code: ErrorCode) -> Option<Lost> {
         let queue = &mut self.queues[index];
         let is_first = queue.batches.front().is_some_and(|batch| batch.first == first);
         self.client.tell(format_args!(
@@ -284,7 +284,12 @@ impl Producer {
                 if is_first && !was_rewinding =>
             {
                 let id = RecordId { producer: self.plan.number, number: first };
-                self.client.history.borrow_mut().partition(queue.place).sequences_lost.push((life, id));
+                self.client
+                    .history
+                    .borrow_mut()
+                    .partition(queue.place)
+                    .sequences_lost
+                    .push((incarnation, id));
                 self.forget_identity();
                 Some(Lost("a new identity is needed".to_owned()))
             }

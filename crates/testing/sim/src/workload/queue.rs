@@ -6,8 +6,8 @@ use std::collections::VecDeque;
 use headwater_records::Codec;
 
 use super::Topic;
-use super::record::{Draft, Identity, encode};
-use crate::history::Place;
+use super::record::{Identity, UnsentRecord, encode};
+use crate::history::PartitionId;
 
 /// A batch that is not acknowledged.
 #[derive(Clone, Debug)]
@@ -15,7 +15,7 @@ pub struct Batch {
     /// The number of the batch's first record.
     pub first: u64,
     /// The batch's records.
-    pub drafts: Vec<Draft>,
+    pub drafts: Vec<UnsentRecord>,
     /// Sequence of its first record.
     pub base_sequence: i32,
     /// How its records are compressed.
@@ -27,7 +27,7 @@ pub struct Queue {
     /// The target topic.
     pub topic: Topic,
     /// The target partition.
-    pub place: Place,
+    pub place: PartitionId,
     /// Number of the next record.
     pub next_number: u64,
     /// The unacknowledged batches, in order.
@@ -49,7 +49,7 @@ impl Queue {
     pub fn new(topic: &Topic, partition: i32) -> Self {
         Self {
             topic: topic.clone(),
-            place: Place { topic: topic.id, partition },
+            place: PartitionId { topic: topic.id, partition },
             next_number: 0,
             batches: VecDeque::new(),
             sent: 0,
@@ -61,7 +61,7 @@ impl Queue {
     }
 
     /// Appends a batch to the queue.
-    pub fn push(&mut self, drafts: Vec<Draft>, codec: Codec) {
+    pub fn push(&mut self, drafts: Vec<UnsentRecord>, codec: Codec) {
         let count = drafts.len();
         let (first, base_sequence) = (self.next_number, self.next_sequence);
         self.next_number += count as u64;

@@ -7,7 +7,7 @@ use headwater_records::{
 };
 use headwater_runtime::Random;
 
-use crate::history::{Place, RecordId, Seen};
+use crate::history::{ConsumedRecord, PartitionId, RecordId};
 
 const CODECS: [Codec; 5] = [Codec::None, Codec::Gzip, Codec::Snappy, Codec::Lz4, Codec::Zstd];
 /// The size of an encoded record identity: topic id, partition, producer, number.
@@ -17,7 +17,7 @@ const MAX_BATCH: usize = 16 << 20;
 
 /// A record before it is put into a batch.
 #[derive(Clone, Debug)]
-pub struct Draft {
+pub struct UnsentRecord {
     /// Key, or null.
     pub key: Option<Vec<u8>>,
     /// Value: identity and padding. Without one, a header has the identity.
@@ -30,10 +30,10 @@ pub struct Draft {
     pub timestamp: i64,
 }
 
-impl Draft {
+impl UnsentRecord {
     /// A record with random key and padding.
     #[must_use]
-    pub fn random(place: Place, id: RecordId, timestamp: i64, random: &mut Random) -> Self {
+    pub fn random(place: PartitionId, id: RecordId, timestamp: i64, random: &mut Random) -> Self {
         let mut value = identity_of(place, id);
         let identity = value.clone();
         let padding = match random.below(20) {
@@ -53,7 +53,7 @@ impl Draft {
 
     /// A record for a compacted topic: it has one of a few keys and is sometimes a tombstone.
     #[must_use]
-    pub fn keyed(place: Place, id: RecordId, timestamp: i64, random: &mut Random) -> Self {
+    pub fn keyed(place: PartitionId, id: RecordId, timestamp: i64, random: &mut Random) -> Self {
         let draft = Self::random(place, id, timestamp, random);
         let value = draft.value.filter(|_| !random.chance(6));
         Self { key: Some(random.below(30).to_be_bytes().to_vec()), value, ..draft }
@@ -72,7 +72,7 @@ impl Draft {
     }
 }
 
-fn identity_of(place: Place, id: RecordId) -> Vec<u8> {
+fn identity_of(place: PartitionId, id: RecordId) -> Vec<u8> {
     let mut identity = Vec::with_capacity(IDENTITY);
     identity.extend_from_slice(&place.topic.0.to_be_bytes());
     identity.extend_from_slice(&place.partition.to_be_bytes());
@@ -102,14 +102,14 @@ impl Identity {
 
 /// A batch as a producer sends it.
 #[must_use]
-pub fn encode(drafts: &[Draft], identity: Identity, base_sequence: i32, codec: Codec) -> Vec<u8> {
+pub fn encode(drafts: &[UnsentRecord], identity: Identity, base_sequence: i32, codec: Codec) -> Vec<u8> {
     build(drafts, identity, base_sequence, codec, false)
 }
 
 /// A batch that is part of a transaction.
 #[must_use]
 pub fn encode_transactional(
-    drafts: &[Draft],
+    drafts: &[UnsentRecord],
     identity: Identity,
     base_sequence: i32,
     codec: Codec,
@@ -118,7 +118,7 @@ pub fn encode_transactional(
 }
 
 fn build(
-    drafts: &[Draft],
+    drafts: &[UnsentRecord],
     identity: Identity,
     base_sequence: i32,
     codec: Codec,
@@ -155,8 +155,12 @@ pub fn random_codec(random: &mut Random, with_zstd: bool) -> Codec {
 ///
 /// # Errors
 /// A description of the corruption.
-pub fn decode(bytes: &[u8], place: Place, life: usize) -> Result<(Vec<Seen>, i64), String> {
-    decode_chosen(bytes, place, life, |_| true)
+pub fn decode(
+    bytes: &[u8],
+    place: PartitionId,
+    incarnation: usize,
+) -> Result<(Vec<ConsumedRecord>, i64), String> {
+    decode_chosen(bytes, place, incarnation, |_| true)
 }
 
 /// Like [`decode`], but only for the batches that `choose` accepts.
@@ -165,10 +169,10 @@ pub fn decode(bytes: &[u8], place: Place, life: usize) -> Result<(Vec<Seen>, i64
 /// A description of the corruption.
 pub fn decode_chosen(
     bytes: &[u8],
-    place: Place,
-    life: usize,
+    place: PartitionId,
+    incarnation: usize,
     mut choose: impl FnMut(&BatchView<'_>) -> bool,
-) -> Result<(Vec<Seen>, i64), String> {
+) -> Result<(Vec<ConsumedRecord>, i64), String> {
     let (mut seen, mut next) = (Vec::new(), 0);
     let (mut scratch, mut space) = (Scratch::new(), Vec::new());
     for batch in batches(bytes) {
@@ -180,7 +184,7 @@ pub fn decode_chosen(
         };
         batch.verify_crc().map_err(|error| format!("batch at {}: {error}", batch.base_offset))?;
         if choose(&batch) {
-            records(&batch, place, life, &mut scratch, &mut space, &mut seen)
+            records(&batch, place, incarnation, &mut scratch, &mut space, &mut seen)
                 .map_err(|error| format!("batch at {}: {error}", batch.base_offset))?;
         }
         next = batch.next_offset().0;
@@ -190,17 +194,17 @@ pub fn decode_chosen(
 
 fn records(
     batch: &BatchView<'_>,
-    place: Place,
-    life: usize,
+    place: PartitionId,
+    incarnation: usize,
     scratch: &mut Scratch,
     space: &mut Vec<u8>,
-    seen: &mut Vec<Seen>,
+    seen: &mut Vec<ConsumedRecord>,
 ) -> Result<(), RecordsError> {
     for record in batch.records(scratch, space, MAX_BATCH)? {
         let record = record?;
         let of_tombstone = || record.headers().find(|header| header.key == b"id")?.value;
-        seen.push(Seen {
-            life,
+        seen.push(ConsumedRecord {
+            incarnation,
             offset: record.offset.0,
             id: record.value.or_else(of_tombstone).and_then(|value| identity(value, place)),
             checksum: checksum(record.key, record.value),
@@ -213,12 +217,13 @@ fn records(
 }
 
 /// Decodes a record's identity, if it belongs to this partition.
-fn identity(value: &[u8], place: Place) -> Option<RecordId> {
+fn identity(value: &[u8], place: PartitionId) -> Option<RecordId> {
     let (topic, rest) = value.split_first_chunk::<16>()?;
     let (partition, rest) = rest.split_first_chunk::<4>()?;
     let (producer, rest) = rest.split_first_chunk::<4>()?;
     let (number, _) = rest.split_first_chunk::<8>()?;
-    let found = Place { topic: Uuid(u128::from_be_bytes(*topic)), partition: i32::from_be_bytes(*partition) };
+    let found =
+        PartitionId { topic: Uuid(u128::from_be_bytes(*topic)), partition: i32::from_be_bytes(*partition) };
     (found == place)
         .then(|| RecordId { producer: u32::from_be_bytes(*producer), number: u64::from_be_bytes(*number) })
 }

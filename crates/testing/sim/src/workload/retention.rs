@@ -7,11 +7,11 @@ use headwater_protocol::messages::describe_log_dirs_response::DescribeLogDirsRes
 
 use super::Topic;
 use crate::client::{Client, Lost};
-use crate::history::{Place, Retention};
+use crate::history::{PartitionId, Retention};
 
 /// The virtual-time limit for retention to finish.
 const PATIENCE: Duration = Duration::from_secs(20);
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The maximum segment size of topics with size-based retention.
 pub const SEGMENT_BYTES: u64 = 60_000;
 
@@ -30,7 +30,7 @@ pub async fn settle(client: &Client, topics: &[Topic]) -> Result<(), Lost> {
             client.history.borrow_mut().hoarded = hoarded;
             return Ok(());
         }
-        client.runtime.sleep(LOOK).await;
+        client.runtime.sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -41,7 +41,7 @@ async fn too_large(client: &Client, topics: &[Topic]) -> Result<Vec<String>, Los
     for found in answer.results.iter().flat_map(|directory| &directory.topics) {
         let Some(topic) = topics.iter().find(|topic| topic.name == found.name) else { continue };
         for partition in &found.partitions {
-            let place = Place { topic: topic.id, partition: partition.partition_index };
+            let place = PartitionId { topic: topic.id, partition: partition.partition_index };
             let most = match history.retention(place) {
                 Retention::All => continue,
                 // An excess smaller than the oldest segment is not deleted.

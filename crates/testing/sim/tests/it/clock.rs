@@ -10,17 +10,22 @@ use headwater_protocol::messages::produce_request::{PartitionProduceData, Produc
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_sim::workload::Topic;
-use headwater_sim::workload::record::{Draft, Identity, encode};
+use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 
-use crate::support::Bench;
+use crate::support::SingleNode;
 
 const HOUR_MS: i64 = 3_600_000;
 
 /// Appends one record and returns its log append time.
-async fn append(bench: &Bench, topic: &Topic) -> i64 {
+async fn append(bench: &SingleNode, topic: &Topic) -> i64 {
     // Large, so that index entries are made.
-    let draft =
-        Draft { key: None, value: Some(vec![7; 3_000]), identity: Vec::new(), header: false, timestamp: 1 };
+    let draft = UnsentRecord {
+        key: None,
+        value: Some(vec![7; 3_000]),
+        identity: Vec::new(),
+        header: false,
+        timestamp: 1,
+    };
     let bytes = encode(&[draft], Identity::NONE, -1, Codec::None);
     let data = PartitionProduceData { index: 0, records: Records::Bytes(bytes) };
     let topic_data =
@@ -34,7 +39,7 @@ async fn append(bench: &Bench, topic: &Topic) -> i64 {
 }
 
 /// The offset and timestamp of the first record at or after `timestamp`.
-async fn look_up(bench: &Bench, topic: &Topic, timestamp: i64) -> (i64, i64) {
+async fn look_up(bench: &SingleNode, topic: &Topic, timestamp: i64) -> (i64, i64) {
     let partition = ListOffsetsPartition { timestamp, ..ListOffsetsPartition::default() };
     let topics = vec![ListOffsetsTopic { name: topic.name.clone(), partitions: vec![partition] }];
     let request = ListOffsetsRequest { replica_id: -1, topics, ..ListOffsetsRequest::default() };
@@ -47,7 +52,7 @@ async fn look_up(bench: &Bench, topic: &Topic, timestamp: i64) -> (i64, i64) {
 #[test]
 fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
     let overrides = [("log.message.timestamp.type", "LogAppendTime"), ("log.index.interval.bytes", "1000")];
-    let bench = Bench::new(4, &overrides);
+    let bench = SingleNode::new(4, &overrides);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -61,12 +66,12 @@ fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
             }
         }
         assert!(times.windows(2).any(|pair| pair[1] < pair[0]), "the clock went back: {times:?}");
-        for life in 0..3 {
+        for incarnation in 0..3 {
             for around in times.clone().into_iter().flat_map(|time| [time - 1, time, time + 1]) {
                 // The result that a full scan of the log would give.
                 let expected = times.iter().position(|time| *time >= around);
                 let expected = expected.map_or((-1, -1), |at| (at as i64, times[at]));
-                assert_eq!(look_up(&bench, &topic, around).await, expected, "{around}, life {life}");
+                assert_eq!(look_up(&bench, &topic, around).await, expected, "{around}, life {incarnation}");
             }
             bench.power_cycle().await;
         }

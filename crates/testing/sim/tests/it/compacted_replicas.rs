@@ -9,11 +9,11 @@ use headwater_client::{Admin, Producer, Record};
 use headwater_log::disk::{Disk, read_whole};
 use headwater_sim::server::{Phase, Server};
 
-use crate::three::{TOPIC, Three, start};
+use crate::three::{TOPIC, ThreeNodes, start};
 
 const UNCOMMITTED: &str = "never committed";
 
-pub fn write(three: &Three, acks: &str, key: &'static str, count: usize) {
+pub fn write(three: &ThreeNodes, acks: &str, key: &'static str, count: usize) {
     let (runtime, mut config) = (three.clients.clone(), three.client());
     config.extend(properties([("acks", acks), ("enable.idempotence", "false")]));
     three.sim.run_until(async move {
@@ -24,7 +24,7 @@ pub fn write(three: &Three, acks: &str, key: &'static str, count: usize) {
     });
 }
 
-pub fn administer(three: &Three, work: impl AsyncFnOnce(&Admin) + 'static) {
+pub fn administer(three: &ThreeNodes, work: impl AsyncFnOnce(&Admin) + 'static) {
     let (runtime, config) = (three.clients.clone(), three.client());
     three.sim.run_until(async move { work(&Admin::from_properties(&runtime, &config).unwrap()).await });
 }
@@ -39,9 +39,9 @@ fn holds(node: &Server, key: &str) -> bool {
 
 #[test]
 fn uncommitted_records_are_truncated_although_compaction_hid_the_divergence() {
-    let three = Three::new(1, &[("log.cleaner.backoff.ms", "100")]);
+    let three = ThreeNodes::new(1, &[("log.cleaner.backoff.ms", "100")]);
     let [first, copy, compacting] = &three.nodes[..] else { panic!("three nodes") };
-    three.until(Three::all_serve);
+    three.until(ThreeNodes::all_serve);
     administer(&three, async |admin| {
         let configs = [("cleanup.policy", "compact"), ("internal.segment.bytes", "1000")];
         let configs = configs.map(|(key, value)| (key.to_owned(), Some(value.to_owned()))).into();
@@ -79,7 +79,7 @@ fn keeps_uncommitted(count: usize, planted: PlantedBug) -> bool {
         ("replica.high.watermark.checkpoint.interval.ms", "999999"),
         ("log.flush.offset.checkpoint.interval.ms", "999999"),
     ];
-    let three = Three::with_voters(1, &no_checkpoints, planted, vec![2]);
+    let three = ThreeNodes::with_voters(1, &no_checkpoints, planted, vec![2]);
     let [first, compacting, copy] = &three.nodes[..] else { panic!("three nodes") };
     let configs = [("cleanup.policy", "compact"), ("internal.segment.bytes", "1000")];
     let configs = configs.map(|(key, value)| (key.to_owned(), Some(value.to_owned()))).into();

@@ -13,9 +13,9 @@ use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_sim::client::Client;
 use headwater_sim::workload::Topic;
-use headwater_sim::workload::record::{Draft, Identity, encode};
+use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 
-use crate::support::Bench;
+use crate::support::SingleNode;
 
 const CONNECTIONS: usize = 6;
 const ROUNDS: usize = 80;
@@ -23,8 +23,13 @@ const ROUNDS: usize = 80;
 const PIPELINED: usize = 4;
 
 fn request(topic: &Topic, bytes: usize) -> ProduceRequest {
-    let draft =
-        Draft { key: None, value: Some(vec![7; bytes]), identity: Vec::new(), header: false, timestamp: 1 };
+    let draft = UnsentRecord {
+        key: None,
+        value: Some(vec![7; bytes]),
+        identity: Vec::new(),
+        header: false,
+        timestamp: 1,
+    };
     let records = Records::Bytes(encode(&[draft], Identity::NONE, -1, Codec::None));
     let topic_data = TopicProduceData {
         name: topic.name.clone(),
@@ -56,7 +61,7 @@ async fn produce(client: Client, topic: Topic) {
 
 #[test]
 fn responses_stay_in_order_while_connections_move() {
-    let bench = Bench::new(11, &[]);
+    let bench = SingleNode::new(11, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         let node = Rc::new(RefCell::new(None));
@@ -113,7 +118,7 @@ async fn wait_for_own_records(client: Client, topic: Topic) {
 /// The second request is processed while the first is still waiting, whichever core the connection moves to.
 #[test]
 fn a_waiting_request_does_not_block_the_next_one() {
-    let bench = Bench::new(12, &[]);
+    let bench = SingleNode::new(12, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;

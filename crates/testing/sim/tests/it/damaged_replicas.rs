@@ -6,7 +6,7 @@ use std::time::Duration;
 use headwater_log::disk::{Disk, OpenMode, read_whole};
 use headwater_sim::server::{Phase, Roles, Server, Shape};
 
-use crate::three::{TOPIC, Three, start};
+use crate::three::{TOPIC, ThreeNodes, start};
 
 const SEGMENT: &str = "00000000000000000000.log";
 
@@ -37,7 +37,7 @@ fn strays(node: &Server) -> usize {
 #[test]
 fn d12_a_damaged_replica_fetches_everything_from_its_leader() {
     for was_gone in [Duration::ZERO, Duration::from_secs(20)] {
-        let three = Three::under_load(1);
+        let three = ThreeNodes::under_load(1);
         let node = &three.nodes[2];
         node.kill();
         let whole = damage(node);
@@ -51,7 +51,7 @@ fn d12_a_damaged_replica_fetches_everything_from_its_leader() {
 
 #[test]
 fn the_damaged_log_of_the_last_replica_in_sync_stays_as_it_is() {
-    let three = Three::with_voters(1, &[], headwater_base::PlantedBug::Nothing, vec![3]);
+    let three = ThreeNodes::with_voters(1, &[], headwater_base::PlantedBug::Nothing, vec![3]);
     three.create_topic();
     (0..3).for_each(|partition| three.write(partition));
     three.pause_ms();
@@ -84,7 +84,7 @@ fn a_damaged_log_is_replaced_in_its_own_log_directory() {
         features: BTreeMap::new(),
     };
     let shape = |_| Shape { cores: 1, directories: 2, overrides: BTreeMap::new(), transaction_version: 0 };
-    let three = Three::with_roles(1, headwater_base::PlantedBug::Nothing, &roles, shape);
+    let three = ThreeNodes::with_roles(1, headwater_base::PlantedBug::Nothing, &roles, shape);
     three.create_topic();
     (0..3).for_each(|partition| three.write(partition));
     three.until(|it| it.acknowledged().iter().all(|count| *count >= 10));

@@ -16,7 +16,7 @@ use headwater_records::{BatchBuilder, BatchOptions, BatchView, batches};
 use headwater_sim::server::Server;
 use headwater_testkit::{Random, seeds};
 
-use crate::three::{TOPIC, Three, start};
+use crate::three::{TOPIC, ThreeNodes, start};
 
 const ORIGIN: Uuid = Uuid(77);
 /// More offsets than a segment can have.
@@ -92,7 +92,7 @@ fn a_copy_keeps_every_offset_through_crashes_and_a_power_loss() {
     for seed in seeds(4) {
         println!("seed {seed}");
         let mut random = Random::new(seed);
-        let three = Three::new(seed, &[]);
+        let three = ThreeNodes::new(seed, &[]);
         let acks_all = if seed % 2 == 0 { "memory" } else { "disk" };
         let configs = [
             ("internal.segment.bytes", "2000"),
@@ -140,7 +140,7 @@ fn a_copy_keeps_every_offset_through_crashes_and_a_power_loss() {
         three.until(|_| is_promoted.get());
         three.nodes.iter().for_each(Server::power_loss);
         three.nodes.iter().for_each(start);
-        three.until(Three::all_in_sync);
+        three.until(ThreeNodes::all_in_sync);
 
         let read = three.sim.run_until(continue_and_read(three.clients.clone(), three.client(), end));
         assert_eq!(read, [offsets, vec![end]].concat());

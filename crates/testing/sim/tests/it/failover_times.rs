@@ -13,7 +13,7 @@ use headwater_metadata::LeaderRecoveryState;
 use headwater_protocol::messages::alter_partition_request::AlterPartitionRequest;
 use headwater_sim::server::{Phase, Server};
 
-use crate::three::{LOOK, TOPIC, Three, start};
+use crate::three::{POLL_INTERVAL, TOPIC, ThreeNodes, start};
 
 /// Asserts that the worst time over all seeds is within the bound.
 #[allow(clippy::print_stdout)]
@@ -25,10 +25,10 @@ fn at_most(bound_ms: u64, what: &str, time_ms: impl Fn(u64) -> u64) {
 }
 
 /// Checks the bound for both a standby controller's node and the active controller's node.
-fn of_any_node(bound_ms: u64, what: &str, time_ms: impl Fn(&Three, &Server) -> u64) {
+fn of_any_node(bound_ms: u64, what: &str, time_ms: impl Fn(&ThreeNodes, &Server) -> u64) {
     for (is_active, who) in [(false, "standby"), (true, "active controller")] {
         at_most(bound_ms, &format!("{what}, {who}"), |seed| {
-            let three = Three::under_load(seed);
+            let three = ThreeNodes::under_load(seed);
             time_ms(&three, three.find(is_active).unwrap())
         });
     }
@@ -36,7 +36,7 @@ fn of_any_node(bound_ms: u64, what: &str, time_ms: impl Fn(&Three, &Server) -> u
 
 #[test]
 fn fresh_nodes_serve_at_once() {
-    at_most(500, "three fresh nodes serve", |seed| Three::new(seed, &[]).until(Three::all_serve));
+    at_most(500, "three fresh nodes serve", |seed| ThreeNodes::new(seed, &[]).until(ThreeNodes::all_serve));
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn a_graceful_stop_barely_pauses_producers() {
 
 /// Whether stopping a leader loses a record acknowledged with acks=1, which shows as the next leader reusing its offset.
 fn a_stop_loses_records(seed: u64, planted: PlantedBug) -> bool {
-    let three = Three::with_bug(seed, &[], planted);
+    let three = ThreeNodes::with_bug(seed, &[], planted);
     three.create_topic();
     let mut config = three.client();
     config.extend(properties([("acks", "1"), ("enable.idempotence", "false"), ("linger.ms", "0")]));
@@ -100,7 +100,7 @@ fn a_killed_node_is_soon_in_sync_again() {
         node.kill();
         three.pause_ms();
         start(node);
-        three.until(Three::all_in_sync)
+        three.until(ThreeNodes::all_in_sync)
     });
 }
 
@@ -108,31 +108,31 @@ fn a_killed_node_is_soon_in_sync_again() {
 fn an_immediate_restart_does_not_wait_for_the_session_timeout() {
     of_any_node(2_000, "in sync after a kill and a start at once", |three, node| {
         start(node);
-        three.until(Three::all_in_sync)
+        three.until(ThreeNodes::all_in_sync)
     });
 }
 
 #[test]
 fn a_restart_of_all_killed_nodes_does_not_wait_for_the_session_timeout() {
     at_most(2_000, "in sync after a kill of all", |seed| {
-        let three = Three::under_load(seed);
+        let three = ThreeNodes::under_load(seed);
         three.nodes.iter().for_each(start);
-        three.until(Three::all_in_sync)
+        three.until(ThreeNodes::all_in_sync)
     });
 }
 
 #[test]
 fn a_node_that_is_cut_off_just_after_it_was_unfenced_starts_later() {
-    let three = Three::under_load(1);
+    let three = ThreeNodes::under_load(1);
     let node = three.find(false).unwrap();
-    let is_unfenced = |it: &Three| it.image().is_some_and(|image| image.cluster.is_active(node.id()));
+    let is_unfenced = |it: &ThreeNodes| it.image().is_some_and(|image| image.cluster.is_active(node.id()));
     node.kill();
     three.until(|it| !is_unfenced(it));
     // The controller's response arrives before the node's own metadata shows it as unfenced.
     three.sim.set_disk_delay(node.node(), Duration::from_millis(200));
     start(node);
     three.until(is_unfenced);
-    three.sim.run_for(LOOK);
+    three.sim.run_for(POLL_INTERVAL);
     let link =
         |is_up| three.nodes.iter().for_each(|peer| three.sim.set_link(node.node(), peer.node(), is_up));
     link(false);
@@ -140,12 +140,12 @@ fn a_node_that_is_cut_off_just_after_it_was_unfenced_starts_later() {
     assert_eq!((node.phase(), is_unfenced(&three)), (Phase::Starting, false));
     link(true);
     three.sim.set_disk_delay(node.node(), Duration::ZERO);
-    three.until(Three::all_in_sync);
+    three.until(ThreeNodes::all_in_sync);
 }
 
 #[test]
 fn a_reelected_controller_receives_requests_again() {
-    let three = Three::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
+    let three = ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
     three.create_topic();
     let [controller, broker, _] = &three.nodes[..] else { panic!("three nodes") };
     let answered = Rc::new(Cell::new(0));
@@ -182,7 +182,7 @@ fn a_silent_node_is_fenced_only_after_the_session_timeout() {
 }
 
 /// How many metadata records are written while the connections of a node to the active controller break again and again.
-fn records_while_flapping(three: &Three, node: &Server) -> i64 {
+fn records_while_flapping(three: &ThreeNodes, node: &Server) -> i64 {
     let offset = || three.image().unwrap().provenance.offset.0;
     let before = offset();
     for _ in 0..4 {
@@ -193,12 +193,12 @@ fn records_while_flapping(three: &Three, node: &Server) -> i64 {
 }
 
 /// Three serving nodes, of which the third is a standby controller.
-fn third_stands_by(of_third: &[(&str, &str)]) -> Three {
-    let three = Three::new(1, of_third);
+fn third_stands_by(of_third: &[(&str, &str)]) -> ThreeNodes {
+    let three = ThreeNodes::new(1, of_third);
     three.nodes[2].kill();
     three.until(|it| it.find(true).is_some());
     start(&three.nodes[2]);
-    three.until(Three::all_serve);
+    three.until(ThreeNodes::all_serve);
     three.sim.run_for(Duration::from_secs(1));
     three
 }
@@ -227,7 +227,7 @@ fn a_living_broker_whose_proxy_is_gone_is_fenced_once() {
 
 #[test]
 fn after_a_stop_of_all_two_nodes_lead_without_the_last() {
-    let three = Three::under_load(1);
+    let three = ThreeNodes::under_load(1);
     for node in &three.nodes {
         node.stop();
         assert!(three.until(|_| node.phase() == Phase::Stopped) < 5_000, "also without a majority");
@@ -240,7 +240,7 @@ fn after_a_stop_of_all_two_nodes_lead_without_the_last() {
 
 #[test]
 fn d14_nodes_refuse_each_others_disks() {
-    let three = Three::under_load(1);
+    let three = ThreeNodes::under_load(1);
     let two = &three.nodes[1..];
     let swap_and_start = || {
         two.iter().for_each(Server::kill);
@@ -251,13 +251,13 @@ fn d14_nodes_refuse_each_others_disks() {
     three
         .until(|_| two.iter().all(|node| matches!(node.phase(), Phase::Failed(why) if why.contains("node"))));
     swap_and_start();
-    three.until(Three::all_in_sync);
+    three.until(ThreeNodes::all_in_sync);
     three.pause_ms();
 }
 
 #[test]
 fn a_controller_whose_log_fails_while_it_watches_a_silent_broker_gives_up() {
-    let three = Three::under_load(1);
+    let three = ThreeNodes::under_load(1);
     let (active, other) = (three.find(true).unwrap(), three.find(false).unwrap());
     three.sim.set_frozen(other.node(), true);
     three.sim.reset_connections(other.node(), active.node());

@@ -20,8 +20,8 @@ use headwater_runtime::sim::Sim;
 use headwater_sim::client::Client;
 use headwater_sim::server::{Phase, Roles, Server, Shape};
 
-use crate::support::Bench;
-use crate::three::{Three, start};
+use crate::support::SingleNode;
+use crate::three::{ThreeNodes, start};
 
 const DAY_MS: i64 = 86_400_000;
 /// The wildcard value in an ACL filter.
@@ -35,7 +35,7 @@ fn files(disk: &MemDisk, folder: &str) -> BTreeMap<String, Vec<u8>> {
 
 #[test]
 fn x7_a_node_that_fails_at_every_start_says_why_and_leaves_its_data() {
-    let bench = Bench::new(7, &[]);
+    let bench = SingleNode::new(7, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -67,7 +67,7 @@ fn n7_a_peer_that_stops_reading_is_disconnected_after_the_idle_time() {
     const REQUESTS: usize = 50_000;
     const IDLE: Duration = Duration::from_secs(10);
     for (silence, is_closed) in [(IDLE / 4, false), (2 * IDLE, true)] {
-        let bench = Bench::new(7, &[("connections.max.idle.ms", "10000")]);
+        let bench = SingleNode::new(7, &[("connections.max.idle.ms", "10000")]);
         let sim = bench.sim.clone();
         sim.run_until(async move {
             bench.start().await;
@@ -89,7 +89,7 @@ fn n7_a_peer_that_stops_reading_is_disconnected_after_the_idle_time() {
 #[test]
 fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
     let often = ["log.retention.check.interval.ms", "log.cleaner.backoff.ms", "log.initial.task.delay.ms"];
-    let bench = Bench::new(3, &often.map(|setting| (setting, "100")));
+    let bench = SingleNode::new(3, &often.map(|setting| (setting, "100")));
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -131,7 +131,7 @@ fn c3_a_clock_that_jumps_ahead_deletes_only_what_the_policy_covers() {
 #[test]
 fn r9_the_producer_writes_each_record_to_its_own_partition() {
     const ROUNDS: usize = 9;
-    let three = Three::new(9, &[]);
+    let three = ThreeNodes::new(9, &[]);
     let places = [("t", 0), ("t", 1), ("u", 0), ("u", 1)];
     for name in ["t", "u"] {
         three.create(NewTopic { partitions: Some(2), replication_factor: Some(3), ..NewTopic::new(name) });

@@ -7,7 +7,7 @@ use headwater_client::{Admin, PartitionIndex, TopicPartition};
 use headwater_log::disk::Disk;
 use headwater_sim::server::{Roles, Shape};
 
-use crate::three::{TOPIC, Three};
+use crate::three::{TOPIC, ThreeNodes};
 
 #[test]
 fn every_replica_of_a_broker_moves_to_each_of_its_directories_under_load() {
@@ -18,7 +18,7 @@ fn every_replica_of_a_broker_moves_to_each_of_its_directories_under_load() {
         features: BTreeMap::new(),
     };
     let shape = |_| Shape { cores: 1, directories: 2, overrides: BTreeMap::new(), transaction_version: 0 };
-    let three = Three::with_roles(1, PlantedBug::Nothing, &roles, shape);
+    let three = ThreeNodes::with_roles(1, PlantedBug::Nothing, &roles, shape);
     three.create_topic();
     (0..3).for_each(|partition| three.write(partition));
     three.pause_ms();

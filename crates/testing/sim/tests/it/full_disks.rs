@@ -8,7 +8,7 @@ use headwater_client::admin::NewTopic;
 use headwater_log::disk::{Fault, FaultKind, Space};
 use headwater_sim::server::Server;
 
-use crate::three::Three;
+use crate::three::ThreeNodes;
 
 const TOTAL: u64 = 1 << 30;
 
@@ -17,8 +17,8 @@ fn set_free(node: &Server, free: u64) {
 }
 
 /// Three partitions under load. Free space is so low that the nodes check it at every append.
-fn nearly_full(planted: PlantedBug) -> Three {
-    let three = Three::with_bug(1, &[], planted);
+fn nearly_full(planted: PlantedBug) -> ThreeNodes {
+    let three = ThreeNodes::with_bug(1, &[], planted);
     three.nodes.iter().for_each(|node| set_free(node, TOTAL / 20 + 500));
     three.create_topic();
     (0..3).for_each(|partition| three.write(partition));
@@ -26,7 +26,7 @@ fn nearly_full(planted: PlantedBug) -> Three {
     three
 }
 
-fn partition_epochs(three: &Three) -> Vec<i32> {
+fn partition_epochs(three: &ThreeNodes) -> Vec<i32> {
     let image = three.image().unwrap();
     image
         .topics
@@ -54,7 +54,7 @@ fn d6_writes_go_on_without_the_full_node_and_it_returns_with_space() {
     assert!(three.pause_ms() < 500);
 
     set_free(full, TOTAL / 2);
-    assert!(three.until(Three::all_in_sync) < 5_000);
+    assert!(three.until(ThreeNodes::all_in_sync) < 5_000);
 }
 
 #[test]
@@ -74,13 +74,13 @@ fn d6_with_all_disks_full_every_partition_keeps_a_leader() {
     three.sim.run_for(Duration::from_secs(10));
     assert!(three.all_partitions(|partition| partition.isr.contains(&partition.leader)));
     three.nodes.iter().for_each(|node| set_free(node, TOTAL / 2));
-    three.until(Three::all_in_sync);
+    three.until(ThreeNodes::all_in_sync);
     three.pause_ms();
 }
 
 #[test]
 fn an_active_controller_that_cannot_append_makes_way_for_another() {
-    let three = Three::under_load(1);
+    let three = ThreeNodes::under_load(1);
     let full = three.find(true).unwrap();
     let (path, error) = ("__cluster_metadata-0/0".to_owned(), std::io::ErrorKind::StorageFull);
     full.disks()[0].inject(Fault { kind: FaultKind::Write, path, after: 0, times: 1_000_000, error });

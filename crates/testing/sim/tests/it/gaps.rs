@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use headwater_sim::server::Phase;
 
-use crate::support::Bench;
+use crate::support::SingleNode;
 
 /// The machine's boot id is recorded only when startup completes, so the start after an interrupted one does not find it.
 #[test]
 fn an_interrupted_start_leaves_no_records_after_lost_ones() {
     let mut lost = 0;
     for seed in 0..40 {
-        let bench = Bench::new(seed, &[]);
+        let bench = SingleNode::new(seed, &[]);
         let sim = bench.sim.clone();
         lost += sim.run_until(async move {
             bench.start().await;

@@ -7,7 +7,7 @@ use headwater_client::admin::NewTopic;
 use headwater_metadata::Partition;
 use headwater_sim::server::Server;
 
-use crate::three::{LOOK, TOPIC, Three, start};
+use crate::three::{POLL_INTERVAL, TOPIC, ThreeNodes, start};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -16,8 +16,8 @@ fn is_active(node: &Server) -> bool {
 }
 
 /// The first node is the only controller. The second leads a topic that is written to, and the third follows.
-fn leader_and_follower(unclean_elections: bool) -> Three {
-    let three = Three::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
+fn leader_and_follower(unclean_elections: bool) -> ThreeNodes {
+    let three = ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
     let mut topic = NewTopic::new(TOPIC);
     topic.assignments = (0..3).map(|partition| (partition, vec![2, 3])).collect();
     topic.configs.push(("min.insync.replicas".to_owned(), Some("1".to_owned())));
@@ -30,7 +30,7 @@ fn leader_and_follower(unclean_elections: bool) -> Three {
 
 #[test]
 fn x3_a_controller_that_was_frozen_commits_nothing() {
-    let three = Three::under_load(1);
+    let three = ThreeNodes::under_load(1);
     let old = three.find(true).unwrap();
     let others: Vec<&Server> = three.nodes.iter().filter(|node| node.id() != old.id()).collect();
     let link = |is_up| others.iter().for_each(|other| three.sim.set_link(old.node(), other.node(), is_up));
@@ -64,7 +64,7 @@ fn n3_a_leader_without_a_controller_acknowledges_only_with_its_whole_isr() {
     assert!(three.pause_ms() < 100);
 
     follower.kill();
-    three.sim.run_for(10 * LOOK);
+    three.sim.run_for(10 * POLL_INTERVAL);
     let acknowledged = three.acknowledged();
     // Longer than `replica.lag.time.max.ms` plus its check interval.
     three.sim.run_for(50 * SECOND);
@@ -77,7 +77,7 @@ fn n3_a_leader_without_a_controller_acknowledges_only_with_its_whole_isr() {
 #[test]
 fn n4_a_flapping_link_causes_no_election() {
     for down in [SECOND, 10 * SECOND] {
-        let three = Three::under_load(1);
+        let three = ThreeNodes::under_load(1);
         let (active, standby) = (three.find(true).unwrap(), three.find(false).unwrap());
         let epoch = || active.broker().unwrap().quorum.status().epoch;
         let before = epoch();
@@ -87,13 +87,13 @@ fn n4_a_flapping_link_causes_no_election() {
                 three.sim.run_for(lasts);
             }
         }
-        three.until(Three::all_in_sync);
+        three.until(ThreeNodes::all_in_sync);
         assert_eq!(epoch(), before, "down for {down:?}");
     }
 }
 
 /// The follower is killed, the leader accepts more records and loses power, and the follower restarts.
-fn without_the_last_replica_in_sync(unclean_elections: bool) -> Three {
+fn without_the_last_replica_in_sync(unclean_elections: bool) -> ThreeNodes {
     let three = leader_and_follower(unclean_elections);
     let [_, leader, follower] = &three.nodes[..] else { panic!("three nodes") };
     follower.kill();

@@ -6,7 +6,7 @@ use headwater_base::{PlantedBug, Uuid};
 use headwater_protocol::messages::broker_registration_request::{BrokerRegistrationRequest, Feature};
 use headwater_sim::server::Server;
 
-use crate::three::{Three, start};
+use crate::three::{ThreeNodes, start};
 
 #[test]
 fn b3_a_starting_broker_whose_registration_was_replaced_registers_again() {
@@ -29,8 +29,8 @@ fn b3_a_running_broker_whose_registration_was_replaced_registers_again() {
 }
 
 /// `end_session` leaves the third node without a session, so that the controller accepts the late request.
-fn registers_again(end_session: impl FnOnce(&Three, &Server)) {
-    let three = Three::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
+fn registers_again(end_session: impl FnOnce(&ThreeNodes, &Server)) {
+    let three = ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![1]);
     let [controller, _, restarted] = &three.nodes[..] else { panic!("three nodes") };
     three.create_topic();
     let registration = || three.image().unwrap().cluster.broker(restarted.id()).unwrap().clone();

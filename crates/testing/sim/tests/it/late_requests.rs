@@ -19,8 +19,8 @@ use headwater_protocol::messages::write_txn_markers_request::{
 use headwater_protocol::messages::write_txn_markers_response::WriteTxnMarkersResponse;
 use headwater_sim::client::{Client, Connection};
 
-use crate::support::Bench;
-use crate::three::{TOPIC, Three};
+use crate::support::SingleNode;
+use crate::three::{TOPIC, ThreeNodes};
 
 const ID: &str = "id";
 /// Time for the coordinator to load, or to write its markers.
@@ -69,7 +69,7 @@ fn a_late_commit_does_not_end_the_next_transaction() {
         ("transaction.state.log.replication.factor", "1"),
         ("transaction.state.log.min.isr", "1"),
     ];
-    let bench = Bench::new(1, &alone);
+    let bench = SingleNode::new(1, &alone);
     bench.sim.clone().run_until(async move {
         bench.start().await;
         bench.topic(TOPIC).await;
@@ -91,7 +91,7 @@ fn a_late_commit_does_not_end_the_next_transaction() {
 
 #[test]
 fn a_marker_after_a_long_silence_has_to_be_sent_again() {
-    let three = Three::new(1, &[]);
+    let three = ThreeNodes::new(1, &[]);
     three.create_topic();
     let image = three.image().unwrap();
     let leader = image.topics.by_name(TOPIC).unwrap().partitions().next().unwrap().1.leader;

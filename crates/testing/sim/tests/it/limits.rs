@@ -10,14 +10,19 @@ use headwater_protocol::messages::produce_request::{PartitionProduceData, Produc
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_sim::workload::Topic;
-use headwater_sim::workload::record::{Draft, Identity, encode};
+use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 
-use crate::support::Bench;
+use crate::support::SingleNode;
 
 /// A request of about 200 kB.
 fn large(topic: &Topic) -> ProduceRequest {
-    let draft =
-        Draft { key: None, value: Some(vec![7; 200_000]), identity: Vec::new(), header: false, timestamp: 1 };
+    let draft = UnsentRecord {
+        key: None,
+        value: Some(vec![7; 200_000]),
+        identity: Vec::new(),
+        header: false,
+        timestamp: 1,
+    };
     let bytes = encode(&[draft], Identity::NONE, -1, Codec::None);
     let data = PartitionProduceData { index: 0, records: Records::Bytes(bytes) };
     let topic_data =
@@ -30,7 +35,7 @@ fn large(topic: &Topic) -> ProduceRequest {
 #[test]
 fn e3_more_requests_than_memory() {
     let limits = [("queued.max.request.bytes", "1000000"), ("socket.request.max.bytes", "300000")];
-    let bench = Bench::new(3, &limits);
+    let bench = SingleNode::new(3, &limits);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -60,7 +65,7 @@ fn e3_more_requests_than_memory() {
 #[test]
 fn p8_unread_responses_apply_backpressure() {
     const REQUESTS: usize = 50_000;
-    let bench = Bench::new(8, &[]);
+    let bench = SingleNode::new(8, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -92,7 +97,7 @@ fn p8_unread_responses_apply_backpressure() {
 #[test]
 fn p2_a_first_request_that_does_not_come_ends_the_connection() {
     const IDLE: Duration = Duration::from_secs(10);
-    let bench = Bench::new(2, &[("connections.max.idle.ms", "10000")]);
+    let bench = SingleNode::new(2, &[("connections.max.idle.ms", "10000")]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;

@@ -13,7 +13,7 @@ use headwater_log::disk::{Disk, OpenMode, read_whole, replace_whole};
 use headwater_metadata::Partition;
 use headwater_sim::server::{Phase, Roles, Server, Shape};
 
-use crate::three::{TOPIC, Three, start};
+use crate::three::{TOPIC, ThreeNodes, start};
 
 pub const RECORDS: i64 = 20;
 const LEVELS: [i16; 2] = [0, 1];
@@ -22,7 +22,7 @@ const LONG: Duration = Duration::from_secs(12);
 const MODE: &str = "headwater.acks.all";
 
 pub struct Cluster {
-    pub three: Three,
+    pub three: ThreeNodes,
     roles: Roles,
 }
 
@@ -50,7 +50,8 @@ impl Cluster {
             ("min.insync.replicas".to_owned(), setup.min_isr.to_string()),
         ]);
         let shape = Shape { cores: 1, directories: setup.directories, overrides, transaction_version: 0 };
-        let cluster = Self { three: Three::with_roles(1, setup.planted, &roles, |_| shape.clone()), roles };
+        let cluster =
+            Self { three: ThreeNodes::with_roles(1, setup.planted, &roles, |_| shape.clone()), roles };
         cluster.create(TOPIC, &[3, 2, 1], &[]);
         cluster
     }

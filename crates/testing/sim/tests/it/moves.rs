@@ -10,26 +10,26 @@ use headwater_protocol::messages::alter_replica_log_dirs_request::{
 use headwater_protocol::messages::alter_replica_log_dirs_response::AlterReplicaLogDirsResponse;
 use headwater_protocol::messages::describe_log_dirs_request::DescribeLogDirsRequest;
 use headwater_protocol::messages::describe_log_dirs_response::DescribeLogDirsResponse;
-use headwater_sim::history::Place;
+use headwater_sim::history::PartitionId;
 use headwater_sim::workload::consumer::{LATEST, list_offsets};
 use headwater_sim::workload::{Topic, moves};
 
-use crate::support::Bench;
+use crate::support::SingleNode;
 
 const RECORDS: i64 = 120;
 
-async fn end(bench: &Bench, topic: &Topic) -> i64 {
-    let place = Place { topic: topic.id, partition: 0 };
+async fn end(bench: &SingleNode, topic: &Topic) -> i64 {
+    let place = PartitionId { topic: topic.id, partition: 0 };
     let mut connection = bench.client.connect().await.unwrap();
     list_offsets(&bench.client, &mut connection, topic, place, LATEST).await.unwrap().unwrap()
 }
 
 /// Moves the first partition of `t`.
-async fn move_to(bench: &Bench, directory: &str) {
+async fn move_to(bench: &SingleNode, directory: &str) {
     assert_eq!(request_move(bench, directory).await, ErrorCode::None);
 }
 
-async fn request_move(bench: &Bench, directory: &str) -> ErrorCode {
+async fn request_move(bench: &SingleNode, directory: &str) -> ErrorCode {
     let topics = vec![AlterReplicaLogDirTopic { name: "t".to_owned(), partitions: vec![0] }];
     let dirs = vec![AlterReplicaLogDir { path: directory.to_owned(), topics }];
     let request = AlterReplicaLogDirsRequest { dirs };
@@ -41,7 +41,7 @@ async fn request_move(bench: &Bench, directory: &str) -> ErrorCode {
 /// records that gaps are expected.
 #[test]
 fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
-    let bench = Bench::with_directories(5, 2, &[("log.cleaner.backoff.ms", "10")]);
+    let bench = SingleNode::with_directories(5, 2, &[("log.cleaner.backoff.ms", "10")]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -75,7 +75,7 @@ fn a_compacted_partition_that_was_moved_survives_a_power_loss() {
 fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
     let mut moved = 0;
     for seed in 0..100 {
-        let bench = Bench::with_directories(seed, 2, &[]);
+        let bench = SingleNode::with_directories(seed, 2, &[]);
         let sim = bench.sim.clone();
         moved += sim.run_until(async move {
             bench.start().await;
@@ -101,7 +101,7 @@ fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
 /// Tools poll until a partition is in the target directory, and give up if no move to it is in progress either.
 #[test]
 fn a_move_is_always_reported_as_in_progress_or_done() {
-    let bench = Bench::with_directories(6, 3, &[]);
+    let bench = SingleNode::with_directories(6, 3, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -132,7 +132,7 @@ fn a_move_is_always_reported_as_in_progress_or_done() {
 /// Followers use the start offsets of epochs to detect divergence.
 #[test]
 fn a_move_keeps_the_start_of_an_epoch_whose_first_records_are_compacted() {
-    let bench = Bench::with_directories(7, 2, &[("log.cleaner.backoff.ms", "10")]);
+    let bench = SingleNode::with_directories(7, 2, &[("log.cleaner.backoff.ms", "10")]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -157,7 +157,7 @@ fn a_move_keeps_the_start_of_an_epoch_whose_first_records_are_compacted() {
 
 #[test]
 fn a_directory_that_is_unreadable_at_the_start_is_offline_and_not_unknown() {
-    let bench = Bench::with_directories(8, 2, &[]);
+    let bench = SingleNode::with_directories(8, 2, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         let (path, error) = (String::new(), std::io::ErrorKind::Other);

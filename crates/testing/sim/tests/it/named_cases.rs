@@ -36,8 +36,8 @@ fn d2_power_loss() {
 /// Power fails between the disk operations of segment rolls, checkpoints, renames and creations.
 #[test]
 fn d3_power_loss_between_changes() {
-    let longest_life = Duration::from_millis(40);
-    let swarm = Swarm { power_losses: true, stops: true, longest_life, ..Swarm::none(8) };
+    let max_uptime = Duration::from_millis(40);
+    let swarm = Swarm { power_losses: true, stops: true, max_uptime, ..Swarm::none(8) };
     let counts = play(1_000..1_020, &swarm);
     assert!(counts.power_losses >= 50, "{counts:?}");
 }

@@ -29,7 +29,7 @@ fn at(index: i32) -> TopicPartition {
 
 /// The observed state of one partition.
 #[derive(Default)]
-struct Known {
+struct ObservedPartition {
     /// Number of a record by the offset that its acknowledgement names.
     acked: BTreeMap<i64, u64>,
     delivered: BTreeSet<i64>,
@@ -40,8 +40,8 @@ struct Known {
 
 /// The results that clients received, and the violations found in them.
 #[derive(Default)]
-struct Story {
-    partitions: Vec<Known>,
+struct ClientHistory {
+    partitions: Vec<ObservedPartition>,
     wrong: Vec<String>,
     failed: Vec<String>,
     rebalances: u64,
@@ -49,7 +49,7 @@ struct Story {
     over: bool,
 }
 
-type Shared = Rc<RefCell<Story>>;
+type Shared = Rc<RefCell<ClientHistory>>;
 
 struct World {
     sim: Sim,
@@ -78,8 +78,8 @@ impl World {
                 ("partition.assignment.strategy", assignors[random.below(4) as usize]),
             ],
         };
-        let partitions = (0..PARTITIONS).map(|_| Known::default()).collect();
-        let story = Rc::new(RefCell::new(Story { partitions, ..Story::default() }));
+        let partitions = (0..PARTITIONS).map(|_| ObservedPartition::default()).collect();
+        let story = Rc::new(RefCell::new(ClientHistory { partitions, ..ClientHistory::default() }));
         World { sim, server, clients, runtime, story, random, member }
     }
 
@@ -289,7 +289,7 @@ async fn read_all(world: &World) -> Vec<Vec<(i64, u64)>> {
     }
 }
 
-fn check(story: &mut Story, found: &[Vec<(i64, u64)>]) {
+fn check(story: &mut ClientHistory, found: &[Vec<(i64, u64)>]) {
     let mut wrong = Vec::new();
     for (index, (known, found)) in story.partitions.iter().zip(found).enumerate() {
         let there: BTreeMap<i64, u64> = found.iter().copied().collect();
@@ -322,7 +322,7 @@ enum Planted {
 }
 
 /// The result of running a seed.
-struct Played {
+struct SeedResult {
     wrong: Vec<String>,
     rebalances: u64,
     commits: u64,
@@ -330,7 +330,7 @@ struct Played {
 }
 
 /// Runs a seed.
-fn play(seed: u64, planted: Planted) -> Played {
+fn play(seed: u64, planted: Planted) -> SeedResult {
     let mut world = World::new(seed);
     if planted == Planted::SyncsLie {
         world.server.disks().iter().for_each(|disk| disk.ignore_syncs("t-"));
@@ -392,7 +392,7 @@ fn play(seed: u64, planted: Planted) -> Played {
         world.sim.kill(world.clients);
         world.sim.kill(world.server.node());
         let wrong = std::mem::take(&mut story.wrong);
-        Played { wrong, rebalances: story.rebalances, commits: story.commits, trace }
+        SeedResult { wrong, rebalances: story.rebalances, commits: story.commits, trace }
     })
 }
 

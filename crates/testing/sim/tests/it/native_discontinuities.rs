@@ -9,7 +9,7 @@ use headwater_client::config::properties;
 use headwater_client::consumer::{DiscontinuityKind, PositionCheck};
 use headwater_client::{Admin, Consumer, Producer, Record};
 
-use crate::three::{TOPIC, Three, start};
+use crate::three::{TOPIC, ThreeNodes, start};
 
 /// Longer than the request timeout, after which a consumer gives up a dead leader.
 const WAIT: Duration = Duration::from_secs(60);
@@ -19,11 +19,11 @@ fn partition() -> TopicPartition {
 }
 
 /// Node 1 is the controller. Node 2 leads the partition, and node 3 follows.
-struct World(Three);
+struct World(ThreeNodes);
 
 impl World {
     fn with_records(count: usize) -> World {
-        let world = World(Three::with_voters(1, &[], PlantedBug::Nothing, vec![1]));
+        let world = World(ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![1]));
         world.create_topic();
         world.produce(count);
         world

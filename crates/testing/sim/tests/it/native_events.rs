@@ -11,7 +11,7 @@ use headwater_client::shared::{BaseConfig, ConsumerBuilder, SharedConsumer};
 use headwater_client::{Record, TopicPartition};
 use headwater_runtime::Runtime;
 
-use crate::native_support::{Scene, play};
+use crate::native_support::{ClientFixture, play};
 
 const NODE: &[(&str, &str)] = &[
     ("group.initial.rebalance.delay.ms", "0"),
@@ -75,7 +75,7 @@ async fn assigned(consumer: &mut SharedConsumer) -> Vec<TopicPartition> {
 #[test]
 fn nothing_is_fetched_for_new_partitions_before_the_next_call() {
     for protocol in PROTOCOLS {
-        play(1, NODE, async move |Scene { base, runtime, .. }| {
+        play(1, NODE, async move |ClientFixture { base, runtime, .. }| {
             fill(&base, 10).await;
             // Without a reset policy, looking for a position before the seek would be an error.
             let mut consumer = subscribed(builder(&base, protocol).start_at(ResetPolicy::None)).await;
@@ -95,7 +95,7 @@ fn nothing_is_fetched_for_new_partitions_before_the_next_call() {
 #[test]
 fn a_partition_is_given_up_only_after_the_program_has_committed() {
     for protocol in PROTOCOLS {
-        play(2, NODE, async move |Scene { base, runtime, .. }| {
+        play(2, NODE, async move |ClientFixture { base, runtime, .. }| {
             fill(&base, 10).await;
             let mut old = subscribed(builder(&base, protocol)).await;
             assert_eq!(assigned(&mut old).await.len(), 4);
@@ -125,7 +125,7 @@ fn a_partition_is_given_up_only_after_the_program_has_committed() {
 #[test]
 fn a_program_that_takes_too_long_loses_its_partitions() {
     for protocol in PROTOCOLS {
-        play(3, NODE, async move |Scene { base, runtime, .. }| {
+        play(3, NODE, async move |ClientFixture { base, runtime, .. }| {
             fill(&base, 1).await;
             let mut slow = subscribed(
                 builder(&base, protocol)

@@ -8,7 +8,7 @@ use headwater_client::ErrorCode;
 use headwater_client::shared::{BaseConfig, GroupEvent, GroupMember, GroupMemberBuilder};
 use headwater_runtime::Runtime;
 
-use crate::native_support::{Scene, add_machine, play};
+use crate::native_support::{ClientFixture, add_machine, play};
 
 const NODE: &[(&str, &str)] =
     &[("group.initial.rebalance.delay.ms", "0"), ("group.min.session.timeout.ms", "100")];
@@ -75,7 +75,7 @@ impl Events {
 
 #[test]
 fn a_rebalance_waits_for_the_program_and_uses_its_new_metadata() {
-    play(1, NODE, async |Scene { base, runtime, .. }| {
+    play(1, NODE, async |ClientFixture { base, runtime, .. }| {
         let mut a = builder(&base, "a").build().unwrap();
         assert_eq!(step(&mut a).await, "elected");
         assert_eq!(step(&mut a).await, "a");
@@ -105,7 +105,7 @@ fn a_rebalance_waits_for_the_program_and_uses_its_new_metadata() {
 
 #[test]
 fn a_slow_leader_stays_a_member_and_a_stale_assignment_is_ignored() {
-    play(2, NODE, async |Scene { base, runtime, .. }| {
+    play(2, NODE, async |ClientFixture { base, runtime, .. }| {
         let mut a = builder(&base, "a").build().unwrap();
         let GroupEvent::Elected { generation: first, .. } = a.next().await.unwrap() else { panic!() };
         runtime.sleep(SESSION * 3).await;
@@ -129,7 +129,7 @@ fn a_slow_leader_stays_a_member_and_a_stale_assignment_is_ignored() {
 
 #[test]
 fn a_member_that_is_cut_off_steps_down_before_another_takes_over() {
-    play(3, NODE, async |Scene { bench, base, runtime, .. }| {
+    play(3, NODE, async |ClientFixture { bench, base, runtime, .. }| {
         let (machine, remote, remote_base) = add_machine(&bench, "remote");
         let a = Events::of(&remote, builder(&remote_base, "a"));
         let b = Events::of(&runtime, builder(&base, "b"));
@@ -150,7 +150,7 @@ fn a_member_that_is_cut_off_steps_down_before_another_takes_over() {
 
 #[test]
 fn a_member_that_is_dropped_while_it_joins_leaves() {
-    play(4, NODE, async |Scene { base, runtime, .. }| {
+    play(4, NODE, async |ClientFixture { base, runtime, .. }| {
         let mut a = builder(&base, "a").build().unwrap();
         while step(&mut a).await != "a" {}
         let mut b = builder(&base, "b").build().unwrap();
@@ -165,7 +165,7 @@ fn a_member_that_is_dropped_while_it_joins_leaves() {
 
 #[test]
 fn refusals_name_their_cause() {
-    play(5, NODE, async |Scene { base, runtime, .. }| {
+    play(5, NODE, async |ClientFixture { base, runtime, .. }| {
         Events::of(&runtime, builder(&base, "a")).wait_for(&runtime, "a").await;
         let mut other = base.group_member("registry", "connect").protocol("v0", "x").build().unwrap();
         for _ in 0..2 {

@@ -15,7 +15,7 @@ use headwater_client::typed::{
 use headwater_client::{Error, ErrorCode, ErrorKind, PartitionIndex, Record, TopicPartition};
 use headwater_runtime::sync::yield_now;
 
-use crate::native_support::{Scene, play};
+use crate::native_support::{ClientFixture, play};
 
 const WAIT: Duration = Duration::from_secs(30);
 
@@ -45,7 +45,7 @@ async fn member(base: &BaseConfig) -> SharedConsumer {
 
 #[test]
 fn a_borrowed_record_arrives_in_a_batch_with_its_producer_and_codec() {
-    play(1, &[("log.message.timestamp.type", "LogAppendTime")], async |Scene { base, .. }| {
+    play(1, &[("log.message.timestamp.type", "LogAppendTime")], async |ClientFixture { base, .. }| {
         let producer = base.producer().compression(Codec::Lz4).build().unwrap();
         let headers = [Header { key: b"null", value: None }, Header { key: b"empty", value: Some(b"") }];
         let record = RecordRef { key: Some(b"k"), headers: &headers, ..RecordRef::new("t", &[7; 500]) };
@@ -74,7 +74,7 @@ fn a_borrowed_record_arrives_in_a_batch_with_its_producer_and_codec() {
 
 #[test]
 fn a_consumer_reports_what_the_program_has_taken() {
-    play(2, &[], async |Scene { base, .. }| {
+    play(2, &[], async |ClientFixture { base, .. }| {
         fill(&base, 10).await;
         let mut consumer = member(&base).await;
         for _ in 0..3 {
@@ -152,7 +152,7 @@ impl AsyncDeserializer<u8> for Versioned<'_> {
 
 #[test]
 fn an_async_format_distinguishes_an_outage_from_a_bad_record() {
-    play(4, &[], async |Scene { base, .. }| {
+    play(4, &[], async |ClientFixture { base, .. }| {
         let is_up = AtomicBool::new(true);
         let topic = AsyncTopic::new("t", Immediate(Text), Versioned(&is_up));
         let producer = base.producer().build().unwrap();
@@ -180,7 +180,7 @@ async fn reset(admin: &SharedAdmin, to: OffsetReset) -> Result<i64, Error> {
 
 #[test]
 fn an_offset_reset_stays_inside_the_log_and_refuses_an_active_group() {
-    play(5, &[], async |Scene { base, .. }| {
+    play(5, &[], async |ClientFixture { base, .. }| {
         fill(&base, 10).await;
         let admin = base.admin().build().unwrap();
         admin.run(async |admin| admin.delete_records(vec![(first(), 2)]).await).await.unwrap();

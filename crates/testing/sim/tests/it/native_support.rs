@@ -10,7 +10,7 @@ use headwater_runtime::Runtime;
 use headwater_runtime::sim::Node;
 use headwater_runtime::sync::oneshot;
 
-use crate::support::Bench;
+use crate::support::SingleNode;
 
 /// Virtual time after which a test counts as stalled.
 const TIME_LIMIT: Duration = Duration::from_secs(120);
@@ -23,22 +23,22 @@ const SINGLE_NODE: &[(&str, &str)] = &[
     ("transaction.state.log.num.partitions", "1"),
 ];
 
-pub struct Scene {
-    pub bench: Rc<Bench>,
+pub struct ClientFixture {
+    pub bench: Rc<SingleNode>,
     /// The runtime of the clients' machine.
     pub runtime: Runtime,
     pub base: BaseConfig,
 }
 
 /// Starts a node with these settings and runs a test on the clients' machine.
-pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(Scene) + 'static) {
-    let bench = Rc::new(Bench::new(seed, &[SINGLE_NODE, overrides].concat()));
+pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(ClientFixture) + 'static) {
+    let bench = Rc::new(SingleNode::new(seed, &[SINGLE_NODE, overrides].concat()));
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
         let (machine, runtime, base) = add_machine(&bench, "application");
         let (done, is_done) = oneshot::channel();
-        let scene = Scene { bench: Rc::clone(&bench), runtime: runtime.clone(), base };
+        let scene = ClientFixture { bench: Rc::clone(&bench), runtime: runtime.clone(), base };
         runtime.spawn_detached("test", async move {
             test(scene).await;
             done.send(()).unwrap();
@@ -51,7 +51,7 @@ pub fn play(seed: u64, overrides: &[(&str, &str)], test: impl AsyncFnOnce(Scene)
 }
 
 /// Another machine with a client thread.
-pub fn add_machine(bench: &Bench, name: &str) -> (Node, Runtime, BaseConfig) {
+pub fn add_machine(bench: &SingleNode, name: &str) -> (Node, Runtime, BaseConfig) {
     let machine = bench.sim.add_node(name, 1);
     let runtime = bench.sim.start(machine, |_| async {});
     let address = bench.server.address().to_string();
@@ -69,7 +69,7 @@ impl Crashes {
     }
 }
 
-impl Scene {
+impl ClientFixture {
     /// Kills the node or cuts its power at random moments, and starts it again each time.
     pub fn crash_repeatedly(&self, times: u32) -> Crashes {
         let (bench, running) = (Rc::clone(&self.bench), Rc::new(Cell::new(true)));

@@ -8,13 +8,13 @@ use headwater_client::admin::NewTopic;
 use headwater_client::shared::{BaseConfig, ConsumerRecord, LogEntry, TopicLog, TopicLogBuilder};
 use headwater_client::{ErrorKind, Record};
 
-use crate::native_support::{Scene, play};
+use crate::native_support::{ClientFixture, play};
 
 /// The records that a callback has seen.
 #[derive(Clone, Default)]
-struct Seen(Arc<Mutex<Vec<ConsumerRecord>>>);
+struct ReceivedRecords(Arc<Mutex<Vec<ConsumerRecord>>>);
 
-impl Seen {
+impl ReceivedRecords {
     fn callback(&self) -> impl FnMut(ConsumerRecord) + Send + use<> {
         let seen = self.clone();
         move |record| seen.0.lock().unwrap().push(record)
@@ -27,8 +27,8 @@ impl Seen {
     }
 }
 
-async fn open(builder: TopicLogBuilder) -> (TopicLog, Seen) {
-    let seen = Seen::default();
+async fn open(builder: TopicLogBuilder) -> (TopicLog, ReceivedRecords) {
+    let seen = ReceivedRecords::default();
     (may_move(builder.open(seen.callback())).await.unwrap(), seen)
 }
 
@@ -42,7 +42,7 @@ async fn topics(base: &BaseConfig) -> Vec<String> {
 
 #[test]
 fn a_write_is_applied_before_it_returns_and_other_instances_follow() {
-    play(1, &[], async |Scene { base, runtime, .. }| {
+    play(1, &[], async |ClientFixture { base, runtime, .. }| {
         let (log, seen) = open(base.topic_log("table")).await;
         let (other, seen_by_other) = open(base.topic_log("table")).await;
         assert_eq!(may_move(log.write(LogEntry::put("a", "1"))).await.unwrap().offset, 0);
@@ -62,8 +62,8 @@ fn a_write_is_applied_before_it_returns_and_other_instances_follow() {
 
 #[test]
 fn a_lazy_log_creates_its_topic_with_the_first_write() {
-    play(2, &[], async |Scene { base, runtime, .. }| {
-        let seen = Seen::default();
+    play(2, &[], async |ClientFixture { base, runtime, .. }| {
+        let seen = ReceivedRecords::default();
         let reader = base.topic_log("table").open_lazily(seen.callback()).await.unwrap();
         let writer = base.topic_log("table").open_lazily(drop).await.unwrap();
         runtime.sleep(Duration::from_secs(5)).await;
@@ -80,7 +80,7 @@ fn a_lazy_log_creates_its_topic_with_the_first_write() {
 
 #[test]
 fn an_existing_topic_is_verified() {
-    play(3, &[], async |Scene { base, .. }| {
+    play(3, &[], async |ClientFixture { base, .. }| {
         let admin = base.admin().build().unwrap();
         for (name, partitions, policy) in [("both", 1, "compact,delete"), ("wide", 3, "compact")] {
             let configs = vec![("cleanup.policy".to_owned(), Some(policy.to_owned()))];
@@ -105,7 +105,7 @@ fn an_existing_topic_is_verified() {
 
 #[test]
 fn markers_and_aborted_records_at_the_end_do_not_stall_it() {
-    play(4, &[], async |Scene { base, runtime, .. }| {
+    play(4, &[], async |ClientFixture { base, runtime, .. }| {
         let (log, seen) = open(base.topic_log("table").timeout(Duration::from_secs(5))).await;
         let mut producer = base.producer().build_transactional("other").await.unwrap();
         let transaction = producer.begin().await.unwrap();
@@ -123,7 +123,7 @@ fn markers_and_aborted_records_at_the_end_do_not_stall_it() {
 
 #[test]
 fn a_compacted_topic_is_read_to_its_end() {
-    play(5, &[("log.cleaner.backoff.ms", "50")], async |Scene { base, runtime, .. }| {
+    play(5, &[("log.cleaner.backoff.ms", "50")], async |ClientFixture { base, runtime, .. }| {
         let builder = base
             .topic_log("table")
             .topic_config("segment.ms", 10)
@@ -144,7 +144,7 @@ fn a_compacted_topic_is_read_to_its_end() {
 
 #[test]
 fn a_new_writer_fences_the_old_one_and_starts_with_the_whole_state() {
-    play(6, &[], async |Scene { base, .. }| {
+    play(6, &[], async |ClientFixture { base, .. }| {
         let (old_log, _) = open(base.topic_log("table")).await;
         let (new_log, seen) = open(base.topic_log("table")).await;
         let mut old = may_move(old_log.transactional_writer("leader")).await.unwrap();
@@ -164,7 +164,7 @@ fn a_new_writer_fences_the_old_one_and_starts_with_the_whole_state() {
 
 #[test]
 fn a_recreated_topic_or_a_panic_of_the_callback_stops_the_log() {
-    play(7, &[], async |Scene { base, runtime, .. }| {
+    play(7, &[], async |ClientFixture { base, runtime, .. }| {
         let (log, seen) = open(base.topic_log("table")).await;
         log.write(LogEntry::put("a", "1")).await.unwrap();
         base.admin().build().unwrap().delete_topic("table").await.unwrap();

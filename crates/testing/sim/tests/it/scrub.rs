@@ -10,7 +10,7 @@ use headwater_sim::server::Server;
 use headwater_storage::partition::Partition;
 
 use crate::compacted_replicas::{administer, write};
-use crate::three::{TOPIC, Three};
+use crate::three::{TOPIC, ThreeNodes};
 
 const SEGMENT: &str = "t-0/00000000000000000000.log";
 /// Byte positions in a batch: within the base offset, the length, the leader epoch, the magic and the records.
@@ -32,11 +32,11 @@ fn segment(node: &Server, len: usize) -> Vec<u8> {
 }
 
 /// A partition on nodes 1 and 2 with `count` batches, of which a segment holds 12.
-fn two_replicas(count: usize) -> Three {
-    with_two_replicas(Three::new(1, &[]), count)
+fn two_replicas(count: usize) -> ThreeNodes {
+    with_two_replicas(ThreeNodes::new(1, &[]), count)
 }
 
-fn with_two_replicas(three: Three, count: usize) -> Three {
+fn with_two_replicas(three: ThreeNodes, count: usize) -> ThreeNodes {
     let configs = vec![("internal.segment.bytes".to_owned(), Some("1000".to_owned()))];
     three.create(NewTopic { assignments: vec![(0, vec![1, 2])], configs, ..NewTopic::new(TOPIC) });
     write(&three, "all", "key", count);
@@ -51,7 +51,7 @@ fn flip(node: &Server, batch: u64, byte: u64) -> Vec<u8> {
     before
 }
 
-fn add_third_replica(three: &Three) {
+fn add_third_replica(three: &ThreeNodes) {
     administer(three, async |admin| {
         let moves = vec![(name(), Some(vec![1, 2, 3]))];
         assert!(admin.alter_partition_reassignments(moves, true).await.unwrap()[0].1.is_ok());
@@ -65,8 +65,9 @@ fn d7_a_damaged_leader_hands_over_and_does_not_block_a_new_replica() {
         let three = two_replicas(count);
         let whole = flip(&three.nodes[0], 1, byte);
         add_third_replica(&three);
-        let is_repaired =
-            |it: &Three| it.all_in_sync() && it.nodes.iter().all(|node| segment(node, whole.len()) == whole);
+        let is_repaired = |it: &ThreeNodes| {
+            it.all_in_sync() && it.nodes.iter().all(|node| segment(node, whole.len()) == whole)
+        };
         let took_ms = three.until(is_repaired);
         assert!(took_ms < 10_000, "byte {byte}: {took_ms} ms, so it took the scrub");
         assert!(three.all_partitions(|partition| partition.leader == NodeId(2)), "byte {byte}");
@@ -75,7 +76,7 @@ fn d7_a_damaged_leader_hands_over_and_does_not_block_a_new_replica() {
 
 #[test]
 fn d7_a_leader_that_is_elected_again_before_its_repair_soon_hands_over_again() {
-    let three = with_two_replicas(Three::with_voters(1, &[], PlantedBug::Nothing, vec![3]), 30);
+    let three = with_two_replicas(ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![3]), 30);
     let [damaged, healthy, _] = &three.nodes[..] else { panic!("three nodes") };
     let whole = flip(damaged, 1, 70);
     // The fetch that rejoins the ISR comes a whole round trip before the one for the repair.

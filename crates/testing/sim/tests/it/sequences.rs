@@ -10,11 +10,11 @@ use headwater_protocol::messages::produce_request::{PartitionProduceData, Produc
 use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_sim::workload::Topic;
-use headwater_sim::workload::record::{Draft, Identity, encode};
+use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 
-use crate::support::Bench;
+use crate::support::SingleNode;
 
-async fn identity(bench: &Bench) -> Identity {
+async fn identity(bench: &SingleNode) -> Identity {
     let request = InitProducerIdRequest { transactional_id: None, ..InitProducerIdRequest::default() };
     let answer: InitProducerIdResponse = bench.client.ask(4, &request).await.unwrap();
     assert_eq!(answer.error_code, 0);
@@ -23,13 +23,13 @@ async fn identity(bench: &Bench) -> Identity {
 
 /// Sends `count` records starting at `base_sequence`. Returns the error code and the base offset.
 async fn send(
-    bench: &Bench,
+    bench: &SingleNode,
     topic: &Topic,
     identity: Identity,
     base_sequence: i32,
     count: usize,
 ) -> (ErrorCode, i64) {
-    let draft = Draft {
+    let draft = UnsentRecord {
         key: None,
         value: Some(b"value".to_vec()),
         identity: Vec::new(),
@@ -51,7 +51,7 @@ async fn send(
 #[test]
 fn r6_sequences_are_remembered() {
     for seed in 0..5 {
-        let bench = Bench::new(seed, &[]);
+        let bench = SingleNode::new(seed, &[]);
         let sim = bench.sim.clone();
         sim.run_until(async move {
             bench.start().await;
@@ -61,18 +61,22 @@ fn r6_sequences_are_remembered() {
                 let sent = send(&bench, &topic, one, batch * 2, 2).await;
                 assert_eq!(sent, (ErrorCode::None, i64::from(batch) * 2));
             }
-            for life in 0..3 {
+            for incarnation in 0..3 {
                 // Retries of the last five batches get their original responses.
                 for batch in 2..7 {
                     let again = send(&bench, &topic, one, batch * 2, 2).await;
-                    assert_eq!(again, (ErrorCode::None, i64::from(batch) * 2), "life {life}, batch {batch}");
+                    assert_eq!(
+                        again,
+                        (ErrorCode::None, i64::from(batch) * 2),
+                        "life {incarnation}, batch {batch}"
+                    );
                 }
                 for batch in 0..2 {
                     let old = send(&bench, &topic, one, batch * 2, 2).await.0;
-                    assert_eq!(old, ErrorCode::OutOfOrderSequenceNumber, "life {life}, batch {batch}");
+                    assert_eq!(old, ErrorCode::OutOfOrderSequenceNumber, "life {incarnation}, batch {batch}");
                 }
                 let gap = send(&bench, &topic, one, 15, 1).await.0;
-                assert_eq!(gap, ErrorCode::OutOfOrderSequenceNumber, "life {life}");
+                assert_eq!(gap, ErrorCode::OutOfOrderSequenceNumber, "life {incarnation}");
                 bench.power_cycle().await;
             }
             assert_eq!(send(&bench, &topic, one, 14, 1).await, (ErrorCode::None, 14));
@@ -86,7 +90,7 @@ fn r6_sequences_are_remembered() {
 #[test]
 fn d1_a_kill_does_not_take_the_high_watermark_back() {
     for seed in 0..20 {
-        let bench = Bench::with_slow_disk(seed);
+        let bench = SingleNode::with_slow_disk(seed);
         let sim = bench.sim.clone();
         sim.run_until(async move {
             bench.start().await;
@@ -110,7 +114,7 @@ fn d1_a_kill_does_not_take_the_high_watermark_back() {
 
 #[test]
 fn r6_sequences_wrap_to_zero() {
-    let bench = Bench::new(7, &[]);
+    let bench = SingleNode::new(7, &[]);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;
@@ -129,7 +133,7 @@ fn r6_sequences_wrap_to_zero() {
 fn t8_a_repeated_batch_is_recognized_until_its_producer_expires() {
     let settings =
         [("producer.id.expiration.ms", "60000"), ("producer.id.expiration.check.interval.ms", "1000")];
-    let bench = Bench::new(8, &settings);
+    let bench = SingleNode::new(8, &settings);
     let sim = bench.sim.clone();
     sim.run_until(async move {
         bench.start().await;

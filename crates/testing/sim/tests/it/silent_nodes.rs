@@ -8,21 +8,21 @@ use headwater_client::config::properties;
 use headwater_client::{Producer, Record};
 use headwater_sim::server::{Roles, Server, Shape};
 
-use crate::three::{TOPIC, Three};
+use crate::three::{TOPIC, ThreeNodes};
 
 type Settings = &'static [(&'static str, &'static str)];
 
 /// The failover timeout that `headwater start` and the Helm chart set.
 const TIMEOUT: (&str, &str) = ("headwater.failover.timeout.ms", "2000");
 
-fn cluster(seed: u64, voters: &[i32], settings: [Settings; 3]) -> Three {
+fn cluster(seed: u64, voters: &[i32], settings: [Settings; 3]) -> ThreeNodes {
     let roles = Roles {
         voters: voters.to_vec(),
         brokers: vec![1, 2, 3],
         static_voters: false,
         features: BTreeMap::new(),
     };
-    let three = Three::with_roles(seed, PlantedBug::Nothing, &roles, |id| {
+    let three = ThreeNodes::with_roles(seed, PlantedBug::Nothing, &roles, |id| {
         let overrides =
             settings[id as usize - 1].iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         Shape { cores: 1, directories: 1, overrides: overrides.collect(), transaction_version: 0 }
@@ -32,7 +32,7 @@ fn cluster(seed: u64, voters: &[i32], settings: [Settings; 3]) -> Three {
     three
 }
 
-fn set_links(three: &Three, node: &Server, is_up: bool) {
+fn set_links(three: &ThreeNodes, node: &Server, is_up: bool) {
     three.nodes.iter().for_each(|peer| three.sim.set_link(node.node(), peer.node(), is_up));
 }
 
@@ -41,7 +41,7 @@ fn sees_fenced(node: &Server, broker: NodeId) -> bool {
 }
 
 /// The time until all partitions have accepted a record with acks=all, from a producer that never used the failed node.
-fn unavailable_for(three: &Three, failed: NodeId) -> Duration {
+fn unavailable_for(three: &ThreeNodes, failed: NodeId) -> Duration {
     let began = three.sim.elapsed();
     let others: Vec<_> = three.nodes.iter().filter(|node| node.id() != failed).collect();
     three.until(|_| others.iter().all(|node| sees_fenced(node, failed)));
@@ -88,7 +88,7 @@ fn other_brokers_and_configured_sessions_keep_their_timeouts() {
 
 /// Fails if the leader of a partition changes during `disturb`, or soon after it.
 #[track_caller]
-fn assert_no_failover(three: &Three, disturb: impl FnOnce()) {
+fn assert_no_failover(three: &ThreeNodes, disturb: impl FnOnce()) {
     let leader_epochs = || {
         three.until(|it| it.image().is_some());
         let image = three.image().unwrap();

@@ -12,21 +12,21 @@ use headwater_protocol::messages::produce_response::ProduceResponse;
 use headwater_records::Codec;
 use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_sim::client::Client;
-use headwater_sim::history::{History, Place};
+use headwater_sim::history::{History, PartitionId};
 use headwater_sim::server::{Phase, Server, Shape};
 use headwater_sim::workload::last_read::read_all;
-use headwater_sim::workload::record::{Draft, Identity, encode};
+use headwater_sim::workload::record::{Identity, UnsentRecord, encode};
 use headwater_sim::workload::topics::{NewTopic, create};
 use headwater_sim::workload::{Switch, Topic, moves};
 
 /// A node that is off, and a client.
-pub struct Bench {
+pub struct SingleNode {
     pub sim: Sim,
     pub server: Server,
     pub client: Client,
 }
 
-impl Bench {
+impl SingleNode {
     pub fn new(seed: u64, overrides: &[(&str, &str)]) -> Self {
         Self::on(Sim::new(seed), 1, overrides)
     }
@@ -95,7 +95,7 @@ impl Bench {
     pub async fn write(&self, topic: &Topic, key: &str) {
         let timestamp = self.client.runtime.wall_clock_ms();
         let value = Some(b"value".to_vec());
-        let draft = Draft {
+        let draft = UnsentRecord {
             key: Some(key.as_bytes().to_vec()),
             value,
             identity: Vec::new(),
@@ -119,14 +119,14 @@ impl Bench {
     /// The log directory of the topic's first partition, once no move is in progress.
     pub async fn directory(&self, topic: &Topic) -> String {
         moves::look(&self.client, std::slice::from_ref(topic)).await.unwrap();
-        let place = Place { topic: topic.id, partition: 0 };
+        let place = PartitionId { topic: topic.id, partition: 0 };
         self.client.history.borrow_mut().partition(place).lies[0].clone()
     }
 
     /// The offsets of all records in the topic's first partition.
     pub async fn offsets(&self, topic: &Topic) -> Vec<i64> {
         read_all(&self.client, std::slice::from_ref(topic)).await.unwrap();
-        let place = Place { topic: topic.id, partition: 0 };
+        let place = PartitionId { topic: topic.id, partition: 0 };
         let mut history = self.client.history.borrow_mut();
         let read = history.partition(place).last_reads.last().unwrap();
         read.records.iter().map(|record| record.offset).collect()

@@ -17,13 +17,13 @@ use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_sim::server::{Phase, Roles, Server, Shape};
 
 pub const TOPIC: &str = "t";
-pub const LOOK: Duration = Duration::from_millis(5);
+pub const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Pause between two records of a partition.
 const BETWEEN: Duration = Duration::from_millis(20);
 /// The timeout for every wait, in milliseconds.
 const NEVER_MS: u64 = 60_000;
 
-pub struct Three {
+pub struct ThreeNodes {
     pub sim: Sim,
     pub nodes: Vec<Server>,
     pub clients: Runtime,
@@ -39,7 +39,7 @@ pub fn start(node: &Server) {
     node.start(|_, _| async {});
 }
 
-impl Three {
+impl ThreeNodes {
     /// Starts three nodes. `of_third` has extra settings for the third.
     pub fn new(seed: u64, of_third: &[(&str, &str)]) -> Self {
         Self::with_bug(seed, of_third, PlantedBug::Nothing)
@@ -67,7 +67,10 @@ impl Three {
         roles: &Roles,
         shape_of: impl Fn(i32) -> Shape,
     ) -> Self {
-        let sim = Sim::with_config(seed, SimConfig { slow_job_delay: LOOK, planted, ..SimConfig::default() });
+        let sim = Sim::with_config(
+            seed,
+            SimConfig { slow_job_delay: POLL_INTERVAL, planted, ..SimConfig::default() },
+        );
         let nodes: Vec<Server> = (1..=3).map(|id| Server::member(&sim, &shape_of(id), roles, id)).collect();
         nodes.iter().for_each(start);
         let clients = sim.start(sim.add_node("clients", 1), |_| async {});
@@ -129,7 +132,7 @@ impl Three {
         let passed_ms = || (self.sim.elapsed() - began).as_millis() as u64;
         while !holds(self) {
             assert!(passed_ms() < NEVER_MS, "{:?}", self.nodes.iter().map(Server::phase).collect::<Vec<_>>());
-            self.sim.run_for(LOOK);
+            self.sim.run_for(POLL_INTERVAL);
         }
         passed_ms()
     }

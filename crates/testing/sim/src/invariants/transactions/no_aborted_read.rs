@@ -15,12 +15,14 @@ pub(crate) fn no_aborted_read(history: &History) -> Vec<String> {
             .flat_map(|((_, id), offsets)| offsets.iter().map(|offset| (*offset, *id)))
             .filter(|(offset, _)| (read.from..read.to).contains(offset))
             .collect();
-        let (life, place) = (read.life, read.place);
+        let (incarnation, place) = (read.incarnation, read.place);
         if let Some(aborted) = given.difference(&there).next() {
-            violations.push(format!("{place}: {aborted:?} was read in life {life}, and is not committed"));
+            violations
+                .push(format!("{place}: {aborted:?} was read in life {incarnation}, and is not committed"));
         }
         if let Some(missed) = there.difference(&given).next() {
-            violations.push(format!("{place}: {missed:?} is committed, and was passed over in life {life}"));
+            violations
+                .push(format!("{place}: {missed:?} is committed, and was passed over in life {incarnation}"));
         }
     }
     violations.truncate(FEW);

@@ -26,16 +26,16 @@ pub(crate) fn offsets_with_records(history: &History) -> Vec<String> {
 }
 
 fn wrong(transactions: &TransactionHistory, fetched: &FetchedOffsets) -> Option<String> {
-    let FetchedOffsets { life, id, floor, transaction } = *fetched;
+    let FetchedOffsets { incarnation, id, floor, transaction } = *fetched;
     if transaction < floor {
         return Some(format!(
-            "id {id}: offsets of {transaction:?} in life {life}, and {floor:?} was committed before"
+            "id {id}: offsets of {transaction:?} in life {incarnation}, and {floor:?} was committed before"
         ));
     }
     let number = transaction?;
     let Some(known) = transactions.transactions.get(&number).filter(|known| known.id == id) else {
         return Some(format!(
-            "id {id}: the offsets of life {life} are of {number}, which is none of its own"
+            "id {id}: the offsets of life {incarnation} are of {number}, which is none of its own"
         ));
     };
     let is_committed = match known.outcome {
@@ -44,6 +44,9 @@ fn wrong(transactions: &TransactionHistory, fetched: &FetchedOffsets) -> Option<
         Outcome::Open | Outcome::Aborted => false,
     };
     (!is_committed).then(|| {
-        format!("id {id}: the offsets of {number} counted in life {life}, and it is {:?}", known.outcome)
+        format!(
+            "id {id}: the offsets of {number} counted in life {incarnation}, and it is {:?}",
+            known.outcome
+        )
     })
 }

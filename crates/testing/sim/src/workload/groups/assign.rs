@@ -8,7 +8,7 @@ use headwater_protocol::messages::sync_group_request::SyncGroupRequestAssignment
 use headwater_protocol::{Message, Reader, Writer};
 
 use super::super::Topic;
-use crate::history::Place;
+use crate::history::PartitionId;
 
 const VERSION: i16 = 1;
 
@@ -58,7 +58,7 @@ pub(super) fn assign_round_robin(
 }
 
 /// Decodes a member's assignment; `None` if it is malformed. No bytes means an empty assignment.
-pub(super) fn given(bytes: &[u8], topics: &[Topic]) -> Option<Vec<Place>> {
+pub(super) fn given(bytes: &[u8], topics: &[Topic]) -> Option<Vec<PartitionId>> {
     if bytes.is_empty() {
         return Some(Vec::new());
     }
@@ -72,7 +72,7 @@ pub(super) fn given(bytes: &[u8], topics: &[Topic]) -> Option<Vec<Place>> {
         // Ignore deleted topics.
         let Some(topic) = topics.iter().find(|topic| topic.name == given.topic) else { continue };
         places.extend(
-            given.partitions.iter().map(|partition| Place { topic: topic.id, partition: *partition }),
+            given.partitions.iter().map(|partition| PartitionId { topic: topic.id, partition: *partition }),
         );
     }
     places.sort_unstable();

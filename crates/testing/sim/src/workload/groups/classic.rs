@@ -20,7 +20,7 @@ use super::super::{Stage, Switch};
 use super::offsets::{self, Committer, Kind};
 use super::{Group, MemberAssignment, Plan, assign};
 use crate::client::{Client, Connection, Lost};
-use crate::history::Place;
+use crate::history::PartitionId;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 const PROTOCOL: &str = "dealt";
@@ -47,7 +47,7 @@ pub(super) struct Member {
     generation: i32,
     /// The group's generation sequence (`GroupHistory::count`) when this member sent JoinGroup.
     count: Option<u64>,
-    positions: BTreeMap<Place, i64>,
+    positions: BTreeMap<PartitionId, i64>,
     /// The size of the topics that this member assigned as leader, to detect added partitions.
     dealt: Option<usize>,
     /// Whether the member has done its final rejoin after the faults ended. A returning static member may lead without knowing it and
@@ -179,11 +179,11 @@ impl Member {
             protocols: vec![protocol],
             reason: None,
         };
-        let (life, newest, count) = {
+        let (incarnation, newest, count) = {
             let mut history = self.client.history.borrow_mut();
-            let life = history.life();
+            let incarnation = history.incarnation();
             let group = history.group(&self.group.id);
-            (life, group.newest(life), group.count())
+            (incarnation, group.newest(incarnation), group.count())
         };
         let answer: JoinGroupResponse = connection.ask(self.versions.join, &request).await?;
         match ErrorCode::from_code(answer.error_code) {
@@ -196,7 +196,7 @@ impl Member {
                     true if self.count.is_some() && self.count == group.count() => self.generation,
                     true => -1,
                 };
-                group.told(life, floor, answer.generation_id);
+                group.told(incarnation, floor, answer.generation_id);
                 self.count = count;
                 self.id.clone_from(&answer.member_id);
                 self.generation = answer.generation_id;
@@ -224,7 +224,7 @@ impl Member {
         &mut self,
         connection: &mut Connection,
         joined: &JoinGroupResponse,
-    ) -> Result<Option<Vec<Place>>, Lost> {
+    ) -> Result<Option<Vec<PartitionId>>, Lost> {
         let leads = joined.leader == self.id && !joined.members.is_empty();
         let topics = self.group.topics.borrow().clone();
         let mut assignments = Vec::new();
@@ -284,7 +284,7 @@ impl Member {
     }
 
     /// Resumes from the committed offsets.
-    async fn begin(&mut self, connection: &mut Connection, places: &[Place]) -> Result<bool, Lost> {
+    async fn begin(&mut self, connection: &mut Connection, places: &[PartitionId]) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
         let fetched =
             offsets::fetch(&self.client, connection, self.versions.fetch, &self.group.id, &topics, places);
@@ -358,7 +358,7 @@ impl Member {
         };
         let asked = self.client.runtime.now();
         let mut answer: HeartbeatResponse = connection.ask(self.versions.heartbeat, &request).await?;
-        let places: Vec<Place> = self.positions.keys().copied().collect();
+        let places: Vec<PartitionId> = self.positions.keys().copied().collect();
         if answer.error_code == 0
             && !self.group.given_away(self.number, asked, places.iter().copied()).is_empty()
         {

@@ -19,11 +19,11 @@ use headwater_runtime::{Random, TaskHandle, Tick};
 use super::topics::{NewTopic, create, delete, grow};
 use super::{Stage, Switch, Topic};
 use crate::client::Client;
-use crate::history::Place;
+use crate::history::PartitionId;
 
 /// The virtual-time limit for an undisturbed group to stabilize.
 const REST: Duration = Duration::from_secs(30);
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// How long members keep working before the group is checked for stability.
 const WORK: Duration = Duration::from_millis(60);
 
@@ -79,7 +79,7 @@ impl Plan {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct MemberAssignment {
     pub(crate) generation: i32,
-    pub(crate) places: Vec<Place>,
+    pub(crate) places: Vec<PartitionId>,
 }
 
 /// The state shared by a group's members.
@@ -91,7 +91,7 @@ pub(crate) struct Group {
     /// Each member's generation and assignment; `None` while it is not in the group.
     pub(crate) standings: RefCell<BTreeMap<u64, Option<MemberAssignment>>>,
     /// For each partition, the members that consider themselves its owner, and since when.
-    holders: RefCell<BTreeMap<Place, BTreeMap<u64, Tick>>>,
+    holders: RefCell<BTreeMap<PartitionId, BTreeMap<u64, Tick>>>,
     /// Set when the members should stop.
     pub(crate) released: Cell<bool>,
 }
@@ -101,7 +101,7 @@ impl Group {
         let now = self.client.runtime.now();
         let mut holders = self.holders.borrow_mut();
         let places = standing.iter().flat_map(|standing| standing.places.iter().copied());
-        let held: BTreeSet<Place> = places.collect();
+        let held: BTreeSet<PartitionId> = places.collect();
         for place in &held {
             holders.entry(*place).or_default().entry(number).or_insert(now);
         }
@@ -115,7 +115,7 @@ impl Group {
 
     /// The coordinator accepted a heartbeat that a member sent at `asked` while owning `places`. Records a violation if another member
     /// was assigned one of them before that time.
-    pub(crate) fn confirmed(&self, number: u64, asked: Tick, places: impl Iterator<Item = Place>) {
+    pub(crate) fn confirmed(&self, number: u64, asked: Tick, places: impl Iterator<Item = PartitionId>) {
         for (place, other) in self.given_away(number, asked, places) {
             let what = format!("{place} is member {number}'s, and was given to member {other} meanwhile");
             self.client.tell(format_args!("{}: {what}", self.id));
@@ -128,8 +128,8 @@ impl Group {
         &self,
         number: u64,
         asked: Tick,
-        places: impl Iterator<Item = Place>,
-    ) -> Vec<(Place, u64)> {
+        places: impl Iterator<Item = PartitionId>,
+    ) -> Vec<(PartitionId, u64)> {
         let (holders, mut given) = (self.holders.borrow(), Vec::new());
         for place in places {
             let Some(of_place) = holders.get(&place) else { continue };
@@ -146,12 +146,14 @@ impl Group {
     fn unrest(&self, members: u64) -> Option<String> {
         let standings = self.standings.borrow();
         let topics = self.topics.borrow();
-        let mut places: Vec<Place> = topics
+        let mut places: Vec<PartitionId> = topics
             .iter()
-            .flat_map(|topic| (0..topic.partitions).map(|partition| Place { topic: topic.id, partition }))
+            .flat_map(|topic| {
+                (0..topic.partitions).map(|partition| PartitionId { topic: topic.id, partition })
+            })
             .collect();
         places.sort_unstable();
-        let mut given: Vec<Place> =
+        let mut given: Vec<PartitionId> =
             standings.values().flatten().flat_map(|standing| standing.places.iter().copied()).collect();
         given.sort_unstable();
         let first = standings.values().flatten().next().map(|standing| standing.generation);
@@ -198,7 +200,7 @@ pub async fn group(
         if switch.stage() == Stage::Over {
             return;
         }
-        client.pause(LOOK).await;
+        client.pause(POLL_INTERVAL).await;
     }
     let modern = (plan.modern || plan.mixed) && !plan.assigns_twice && offers_modern(&client, &switch).await;
     let plan = Plan { mixed: plan.mixed && modern, ..plan };
@@ -221,7 +223,7 @@ pub async fn group(
     }
     kept.borrow_mut().push(steady);
     while switch.stage() == Stage::Running {
-        client.runtime.sleep(LOOK).await;
+        client.runtime.sleep(POLL_INTERVAL).await;
     }
     if !plan.assigns_twice {
         rest(&client, &group, plan.members).await;
@@ -274,7 +276,7 @@ async fn offers_modern(client: &Client, switch: &Switch) -> bool {
         if let Ok(offered) = modern::is_offered(client).await {
             return offered;
         }
-        client.pause(LOOK).await;
+        client.pause(POLL_INTERVAL).await;
     }
     false
 }
@@ -298,7 +300,7 @@ async fn rest(client: &Client, group: &Group, members: u64) {
             client.history.borrow_mut().restless.push(unrest);
             return;
         }
-        client.runtime.sleep(LOOK).await;
+        client.runtime.sleep(POLL_INTERVAL).await;
     }
     client.tell(format_args!("{} is at rest", group.id));
 }

@@ -21,7 +21,7 @@ use super::super::{Stage, Switch};
 use super::offsets::{self, Committer, Kind};
 use super::{Group, MemberAssignment, Plan};
 use crate::client::{Client, Connection, Lost};
-use crate::history::Place;
+use crate::history::PartitionId;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 /// The ConsumerGroupHeartbeat version in which members generate their own ids.
@@ -56,7 +56,7 @@ pub(super) struct Member {
     id: String,
     instance: Option<String>,
     epoch: i32,
-    owned: BTreeMap<Place, i64>,
+    owned: BTreeMap<PartitionId, i64>,
     /// The next heartbeat includes all fields, like the first one and each after an error. Only then does the coordinator resend an
     /// assignment whose response was lost.
     full: bool,
@@ -167,7 +167,7 @@ impl Member {
             topic_partitions: (epoch >= JOINS).then(|| owned(&self.owned)),
             ..ConsumerGroupHeartbeatRequest::default()
         };
-        let life = self.client.history.borrow().life();
+        let incarnation = self.client.history.borrow().incarnation();
         let (asked, said) = (self.client.runtime.now(), self.owned.clone());
         let newcomer = u64::from(joins);
         self.client.history.borrow_mut().group(&self.group.id).newcomers.0 += newcomer;
@@ -181,7 +181,7 @@ impl Member {
             }
             ErrorCode::None => {
                 let history = &self.client.history;
-                history.borrow_mut().group(&self.group.id).told(life, epoch, answer.member_epoch);
+                history.borrow_mut().group(&self.group.id).told(incarnation, epoch, answer.member_epoch);
                 self.epoch = answer.member_epoch;
                 // The member also owned the partitions that this response revokes, until now.
                 self.group.confirmed(self.number, asked, said.into_keys());
@@ -211,12 +211,12 @@ impl Member {
     /// Applies an assignment: releases revoked partitions, and resumes new ones from their committed offsets.
     async fn take(&mut self, connection: &mut Connection, assigned: Option<Assignment>) -> Result<(), Lost> {
         if let Some(assigned) = assigned {
-            let places: Vec<Place> = assigned
+            let places: Vec<PartitionId> = assigned
                 .topic_partitions
                 .iter()
                 .flat_map(|given| {
                     let topic = given.topic_id;
-                    given.partitions.iter().map(move |partition| Place { topic, partition: *partition })
+                    given.partitions.iter().map(move |partition| PartitionId { topic, partition: *partition })
                 })
                 .collect();
             let revoked = self.owned.keys().any(|place| !places.contains(place));
@@ -228,7 +228,7 @@ impl Member {
                 }
             }
             self.owned.retain(|place, _| places.contains(place));
-            let new: Vec<Place> =
+            let new: Vec<PartitionId> =
                 places.iter().copied().filter(|place| !self.owned.contains_key(place)).collect();
             {
                 let mut history = self.client.history.borrow_mut();
@@ -251,11 +251,11 @@ impl Member {
         Ok(())
     }
 
-    async fn begin(&mut self, connection: &mut Connection, new: &[Place]) -> Result<bool, Lost> {
+    async fn begin(&mut self, connection: &mut Connection, new: &[PartitionId]) -> Result<bool, Lost> {
         let topics = self.group.topics.borrow().clone();
         // A topic may be assigned before its creator has received the CreateTopics response.
-        let positions: BTreeMap<Place, i64> = new.iter().map(|place| (*place, 0)).collect();
-        let known: Vec<Place> =
+        let positions: BTreeMap<PartitionId, i64> = new.iter().map(|place| (*place, 0)).collect();
+        let known: Vec<PartitionId> =
             new.iter().copied().filter(|place| topics.iter().any(|topic| topic.id == place.topic)).collect();
         self.owned.extend(positions);
         loop {
@@ -325,7 +325,7 @@ impl Member {
     }
 }
 
-fn owned(positions: &BTreeMap<Place, i64>) -> Vec<TopicPartitions> {
+fn owned(positions: &BTreeMap<PartitionId, i64>) -> Vec<TopicPartitions> {
     let mut topics: Vec<TopicPartitions> = Vec::new();
     for place in positions.keys() {
         match topics.last_mut() {

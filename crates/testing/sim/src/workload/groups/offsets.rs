@@ -16,7 +16,7 @@ use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 
 use super::super::Topic;
 use crate::client::{Client, Connection, Lost};
-use crate::history::Place;
+use crate::history::PartitionId;
 use crate::history::groups::{FetchedOffset, LateCommit, SentCommit};
 
 /// What kind of group a commit is made in.
@@ -51,19 +51,19 @@ pub(super) async fn commit(
     topic: &Topic,
     (partition, offset): (i32, i64),
 ) -> Result<ErrorCode, Lost> {
-    let place = Place { topic: topic.id, partition };
+    let place = PartitionId { topic: topic.id, partition };
     let metadata = format!("{}-{}", by.name, by.number);
-    let (life, newest) = {
+    let (incarnation, newest) = {
         let mut history = client.history.borrow_mut();
-        let life = history.life();
+        let incarnation = history.incarnation();
         let group = history.group(by.group);
         let order = match by.kind {
             Kind::Classic | Kind::Modern => (by.generation, by.number),
             Kind::Mixed => (0, group.sent.len() as u64),
         };
-        let sent = SentCommit { place, offset, order, life, answered: false, refused: false };
+        let sent = SentCommit { place, offset, order, incarnation, answered: false, refused: false };
         group.sent.insert(metadata.clone(), sent);
-        (life, group.newest(life))
+        (incarnation, group.newest(incarnation))
     };
     let part = OffsetCommitRequestPartition {
         partition_index: partition,
@@ -104,7 +104,7 @@ pub(super) async fn commit(
         let group = history.group(by.group);
         group.acknowledge(&metadata);
         if by.generation >= 0 && by.kind == Kind::Classic && newest > by.generation {
-            group.late.push(LateCommit { life, generation: by.generation, newest });
+            group.late.push(LateCommit { incarnation, generation: by.generation, newest });
         }
     }
     Ok(code)
@@ -148,11 +148,11 @@ pub(super) async fn fetch(
     version: i16,
     id: &str,
     topics: &[Topic],
-    places: &[Place],
-) -> Result<Result<BTreeMap<Place, i64>, ErrorCode>, Lost> {
-    let (life, floors) = {
+    places: &[PartitionId],
+) -> Result<Result<BTreeMap<PartitionId, i64>, ErrorCode>, Lost> {
+    let (incarnation, floors) = {
         let mut history = client.history.borrow_mut();
-        (history.life(), history.group(id).acknowledged.clone())
+        (history.incarnation(), history.group(id).acknowledged.clone())
     };
     let asked = topics.iter().filter_map(|topic| {
         let of_topic = places.iter().filter(|place| place.topic == topic.id);
@@ -175,14 +175,14 @@ pub(super) async fn fetch(
     if group.error_code != 0 {
         return Ok(Err(ErrorCode::from_code(group.error_code)));
     }
-    let mut positions: BTreeMap<Place, i64> = places.iter().map(|place| (*place, 0)).collect();
+    let mut positions: BTreeMap<PartitionId, i64> = places.iter().map(|place| (*place, 0)).collect();
     for found in &group.topics {
         let Some(topic) = topics.iter().find(|topic| topic.name == found.name) else { continue };
         for part in &found.partitions {
             if part.error_code != 0 {
                 return Ok(Err(ErrorCode::from_code(part.error_code)));
             }
-            let place = Place { topic: topic.id, partition: part.partition_index };
+            let place = PartitionId { topic: topic.id, partition: part.partition_index };
             positions.insert(place, part.committed_offset.max(0));
             let mut history = client.history.borrow_mut();
             // Deleting a topic also deletes its committed offsets.
@@ -190,7 +190,7 @@ pub(super) async fn fetch(
                 continue;
             }
             history.group(id).fetched.push(FetchedOffset {
-                life,
+                incarnation,
                 place,
                 floor: floors.get(&place).copied(),
                 offset: part.committed_offset,

@@ -10,7 +10,7 @@ use headwater_protocol::messages::offset_fetch_request::{OffsetFetchRequest, Off
 use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 
 use crate::client::{Client, Connection, Lost};
-use crate::history::Place;
+use crate::history::PartitionId;
 use crate::history::groups::{FetchedOffset, GroupView};
 use crate::routes::Destination;
 
@@ -90,7 +90,7 @@ async fn offsets(
 /// Records an admin client's offsets for the same checks as a member's: no acknowledged commit may be missing.
 fn note_offsets(client: &Client, id: &str, offsets: &BTreeMap<(String, i32), (i64, String)>) {
     let mut history = client.history.borrow_mut();
-    let life = history.life();
+    let incarnation = history.incarnation();
     let kept: Vec<_> = history
         .topics
         .iter()
@@ -106,11 +106,11 @@ fn note_offsets(client: &Client, id: &str, offsets: &BTreeMap<(String, i32), (i6
             .map(|place| place.partition)
             .collect();
         for partition in known {
-            let place = Place { topic, partition };
+            let place = PartitionId { topic, partition };
             let (offset, metadata) =
                 offsets.get(&(name.clone(), partition)).cloned().unwrap_or((-1, String::new()));
             let floor = group.acknowledged.get(&place).copied();
-            group.fetched.push(FetchedOffset { life, place, floor, offset, metadata });
+            group.fetched.push(FetchedOffset { incarnation, place, floor, offset, metadata });
         }
     }
 }

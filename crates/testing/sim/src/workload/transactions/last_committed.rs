@@ -12,7 +12,7 @@ use super::super::consumer::LATEST;
 use super::reader::{FetchOptions, fetch};
 use super::requests::fetch_offsets;
 use crate::client::{Client, Connection, Lost};
-use crate::history::Place;
+use crate::history::PartitionId;
 use crate::history::transactions::LastCommitted;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
@@ -27,7 +27,7 @@ pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> 
     let mut connection = client.connect().await?;
     let mut last = LastCommitted::default();
     for partition in 0..topic.partitions {
-        let place = Place { topic: topic.id, partition };
+        let place = PartitionId { topic: topic.id, partition };
         let end = stable_end(client, &mut connection, topic, partition).await?;
         let (mut position, mut tries) = (0, 0);
         while position < end && tries < MAX_TRIES {

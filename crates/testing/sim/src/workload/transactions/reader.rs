@@ -15,7 +15,7 @@ use super::super::codes::is_passing;
 use super::super::record::decode_chosen;
 use super::super::{Stage, Switch, Topic};
 use crate::client::{Client, Connection, Lost};
-use crate::history::Place;
+use crate::history::PartitionId;
 use crate::history::transactions::CommittedRead;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
@@ -38,7 +38,7 @@ pub(super) async fn follow(client: Client, switch: Switch, topic: Topic, isolati
                 *position = random.below(*position as u64 + 1) as i64;
             }
             let max_bytes = 500 + random.below(20_000) as i32;
-            let place = Place { topic: topic.id, partition: partition as i32 };
+            let place = PartitionId { topic: topic.id, partition: partition as i32 };
             let asked = FetchOptions { isolation_level, max_wait_ms: MAX_WAIT_MS, max_bytes };
             match fetch(&client, &mut connection, &topic, place, *position, &asked).await {
                 Ok(Some(read)) => {
@@ -67,11 +67,11 @@ pub(super) async fn fetch(
     client: &Client,
     connection: &mut Connection,
     topic: &Topic,
-    place: Place,
+    place: PartitionId,
     from: i64,
     asked: &FetchOptions,
 ) -> Result<Option<CommittedRead>, Lost> {
-    let life = client.history.borrow().life();
+    let incarnation = client.history.borrow().incarnation();
     let partition = FetchPartition {
         partition: place.partition,
         fetch_offset: from,
@@ -102,7 +102,7 @@ pub(super) async fn fetch(
             return Ok(None);
         }
     }
-    match given(data, place, life, from, asked.isolation_level == 1) {
+    match given(data, place, incarnation, from, asked.isolation_level == 1) {
         Ok(read) => Ok(Some(read)),
         Err(why) => {
             client.history.borrow_mut().unexplained.push(format!("Fetch at {from} of {place}: {why}"));
@@ -114,8 +114,8 @@ pub(super) async fn fetch(
 /// Extracts the records that a consumer would deliver from a response.
 fn given(
     data: &PartitionData,
-    place: Place,
-    life: usize,
+    place: PartitionId,
+    incarnation: usize,
     from: i64,
     committed: bool,
 ) -> Result<CommittedRead, String> {
@@ -141,14 +141,14 @@ fn given(
         }
         !(committed && header.is_transactional() && aborting.contains(&header.producer_id.0))
     };
-    let (seen, next) = decode_chosen(bytes, place, life, choose)?;
+    let (seen, next) = decode_chosen(bytes, place, incarnation, choose)?;
     if let Some(beyond) = beyond {
         return Err(format!("{beyond} was served above the last stable offset {}", data.last_stable_offset));
     }
     let seen = seen.into_iter().filter(|seen| seen.offset >= from);
-    let known = |seen: crate::history::Seen| {
+    let known = |seen: crate::history::ConsumedRecord| {
         seen.id.map(|id| (seen.offset, id)).ok_or(format!("the record at {} is none of ours", seen.offset))
     };
     let records = seen.map(known).collect::<Result<_, String>>()?;
-    Ok(CommittedRead { life, place, from, to: next.max(from), records })
+    Ok(CommittedRead { incarnation, place, from, to: next.max(from), records })
 }

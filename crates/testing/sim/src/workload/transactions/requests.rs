@@ -39,11 +39,11 @@ pub(super) async fn find(connection: &mut Connection, key_type: i8, key: String)
 /// unavailable.
 pub(super) async fn fetch_offsets(client: &Client, topic: &Topic, ids: &[u32]) -> Result<Vec<u32>, Lost> {
     let mut connection = client.connect().await?;
-    let (life, floors) = {
+    let (incarnation, floors) = {
         let history = client.history.borrow();
         let floors: Vec<Option<u32>> =
             ids.iter().map(|id| history.transactions.last_with_offsets(*id)).collect();
-        (history.life(), floors)
+        (history.incarnation(), floors)
     };
     let partitions =
         OffsetFetchRequestTopics { name: topic.name.clone(), topic_id: topic.id, partition_indexes: vec![0] };
@@ -64,7 +64,7 @@ pub(super) async fn fetch_offsets(client: &Client, topic: &Topic, ids: &[u32]) -
         match found {
             Some(offset) => {
                 let transaction = u32::try_from(offset).ok();
-                let fetched = FetchedOffsets { life, id, floor, transaction };
+                let fetched = FetchedOffsets { incarnation, id, floor, transaction };
                 client.history.borrow_mut().transactions.fetched.push(fetched);
             }
             None => unstable.push(id),

@@ -18,10 +18,10 @@ use headwater_protocol::messages::txn_offset_commit_request::{
 use headwater_protocol::messages::txn_offset_commit_response::TxnOffsetCommitResponse;
 
 use super::super::super::Stage;
-use super::super::super::record::{Draft, Identity, encode_transactional, random_codec};
+use super::super::super::record::{Identity, UnsentRecord, encode_transactional, random_codec};
 use super::super::requests::{group, transactional_id};
 use super::{Ended, Producer, RETRY_PAUSE, Verdict};
-use crate::history::{Place, RecordId};
+use crate::history::{PartitionId, RecordId};
 
 /// First version of Produce that names topics by id.
 const TOPIC_IDS_FROM: i16 = 13;
@@ -75,14 +75,14 @@ impl Producer {
 
     fn make(&mut self, number: u32, partition: i32) -> Batch {
         let now_ms = self.client.runtime.wall_clock_ms();
-        let place = Place { topic: self.topic.id, partition };
+        let place = PartitionId { topic: self.topic.id, partition };
         let mut drafts = Vec::new();
         let mut history = self.client.history.borrow_mut();
         let transaction = history.transactions.transactions.entry(number).or_default();
         for _ in 0..1 + self.random.below(4) {
             let id = RecordId { producer: number, number: transaction.records.len() as u64 };
             transaction.records.insert((place, id));
-            drafts.push(Draft::random(place, id, now_ms, &mut self.random));
+            drafts.push(UnsentRecord::random(place, id, now_ms, &mut self.random));
         }
         let identity = Identity { producer_id: self.identity.0, producer_epoch: self.identity.1 };
         let codec = random_codec(&mut self.random, self.plan.versions.produce >= ZSTD_FROM);

@@ -3,32 +3,32 @@
 use std::collections::BTreeMap;
 
 use super::kept;
-use crate::history::{History, Place, Retention, Seen};
+use crate::history::{ConsumedRecord, History, PartitionId, Retention};
 
-/// Whether data that was visible in node incarnation `life` may differ in the later incarnation `then`.
-fn may_forget(history: &History, place: Place, life: usize, then: usize) -> bool {
+/// Whether data that was visible in node incarnation `incarnation` may differ in the later incarnation `then`.
+fn may_forget(history: &History, place: PartitionId, incarnation: usize, then: usize) -> bool {
     use crate::history::End;
-    let lives = history.lives.get(life..then).unwrap_or_default();
-    !history.is_on_disk(place) && lives.contains(&End::PowerLoss)
+    let incarnations = history.incarnations.get(incarnation..then).unwrap_or_default();
+    !history.is_on_disk(place) && incarnations.contains(&End::PowerLoss)
 }
 
 pub(super) fn seen_stays(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
-        let mut known: BTreeMap<i64, Seen> = BTreeMap::new();
+        let mut known: BTreeMap<i64, ConsumedRecord> = BTreeMap::new();
         for seen in &partition.seen {
             let Some(before) = known.insert(seen.offset, *seen) else { continue };
             let same = before.id == seen.id && before.checksum == seen.checksum;
-            if !same && !may_forget(history, *place, before.life, seen.life) {
+            if !same && !may_forget(history, *place, before.incarnation, seen.incarnation) {
                 violations.push(format!("{place}: {before:?} became {seen:?}"));
                 break;
             }
         }
         let Some(read) = partition.last_reads.last() else { continue };
-        let life = history.life();
-        let gone = known
-            .values()
-            .find(|seen| seen.offset >= read.end && !may_forget(history, *place, seen.life, life));
+        let incarnation = history.incarnation();
+        let gone = known.values().find(|seen| {
+            seen.offset >= read.end && !may_forget(history, *place, seen.incarnation, incarnation)
+        });
         if let Some(seen) = gone {
             violations.push(format!("{place}: {seen:?} was seen, and the log ends at {}", read.end));
         }
@@ -40,18 +40,19 @@ pub(super) fn high_watermark_monotonic(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
         let mut highest = (0, 0);
-        for &(life, high_watermark) in &partition.high_watermarks {
+        for &(incarnation, high_watermark) in &partition.high_watermarks {
             let (before, known) = highest;
             // Responses to two consumers may arrive out of order within one node incarnation.
-            if high_watermark < known && before == life {
+            if high_watermark < known && before == incarnation {
                 continue;
             }
-            if high_watermark < known && !may_forget(history, *place, before, life) {
-                violations
-                    .push(format!("{place}: {known} in life {before}, {high_watermark} in life {life}"));
+            if high_watermark < known && !may_forget(history, *place, before, incarnation) {
+                violations.push(format!(
+                    "{place}: {known} in life {before}, {high_watermark} in life {incarnation}"
+                ));
                 break;
             }
-            highest = (life, high_watermark);
+            highest = (incarnation, high_watermark);
         }
     }
     violations
@@ -61,7 +62,7 @@ pub(super) fn position_stays_valid(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
         for told in &partition.out_of_range {
-            if told.position >= told.start && !may_forget(history, *place, 0, told.life) {
+            if told.position >= told.start && !may_forget(history, *place, 0, told.incarnation) {
                 violations.push(format!("{place}: {told:?}"));
             }
         }
@@ -80,7 +81,7 @@ pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
         let is_in_doubt = |start| (partition.deletions.told..=partition.deletions.asked).contains(&start);
         let moves_on =
             moves_on || history.replicated && is_in_doubt(before.start) && is_in_doubt(after.start);
-        let contents = |records: &[Seen]| -> Vec<(i64, u32)> {
+        let contents = |records: &[ConsumedRecord]| -> Vec<(i64, u32)> {
             let left = records.iter().filter(|seen| seen.offset >= after.start.max(before.start));
             left.map(|seen| (seen.offset, seen.checksum)).collect()
         };

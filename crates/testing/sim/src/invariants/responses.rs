@@ -1,15 +1,16 @@
 //! Invariants of the responses that clients received.
 
 use super::{complete, kept};
-use crate::history::{History, PartitionHistory, Place, Retention};
+use crate::history::{History, PartitionHistory, PartitionId, Retention};
 
 pub(super) fn latest_covers_acknowledged(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {
-        for &(life, floor, end) in &partition.latest {
+        for &(incarnation, floor, end) in &partition.latest {
             let may_forget = !history.is_on_disk(*place) && history.forgot_since(0);
             if end < floor && !may_forget {
-                violations.push(format!("{place}: {end} in life {life}, with {floor} acknowledged before"));
+                violations
+                    .push(format!("{place}: {end} in life {incarnation}, with {floor} acknowledged before"));
             }
         }
     }
@@ -37,13 +38,13 @@ pub(super) fn producer_state_survives(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     // As in Apache Kafka, compaction is guaranteed to keep only a producer's last batch, so resending an older one after a restart may
     // fail as out of order. The same applies to batches below the log start offset.
-    let whole = |(place, partition): &(&Place, &PartitionHistory)| {
+    let whole = |(place, partition): &(&PartitionId, &PartitionHistory)| {
         history.retention(**place) == Retention::All && partition.deletions.asked == 0
     };
     for (place, partition) in complete(history).filter(whole) {
         let may_forget = !history.is_on_disk(*place) && history.forgot_since(0);
-        if let Some((life, id)) = partition.sequences_lost.first().filter(|_| !may_forget) {
-            violations.push(format!("{place}: {id:?} in life {life}"));
+        if let Some((incarnation, id)) = partition.sequences_lost.first().filter(|_| !may_forget) {
+            violations.push(format!("{place}: {id:?} in life {incarnation}"));
         }
     }
     violations
@@ -54,7 +55,7 @@ pub(super) fn metadata_survives(history: &History) -> Vec<String> {
         .metadata_faults
         .iter()
         .take(5)
-        .map(|fault| format!("life {}: {}", fault.life, fault.what))
+        .map(|fault| format!("life {}: {}", fault.incarnation, fault.what))
         .collect()
 }
 

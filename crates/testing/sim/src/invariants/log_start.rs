@@ -1,7 +1,7 @@
 //! Log start offsets advance exactly as DeleteRecords and retention allow.
 
 use super::kept;
-use crate::history::{History, LastRead, PartitionHistory, Place, Retention};
+use crate::history::{History, LastRead, PartitionHistory, PartitionId, Retention};
 
 pub(super) fn deleted_stays_deleted(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
@@ -29,7 +29,7 @@ pub(super) fn nothing_goes_too_early(history: &History) -> Vec<String> {
 /// Describes the violation if the log start offset has advanced too far.
 fn too_early(
     history: &History,
-    place: Place,
+    place: PartitionId,
     partition: &PartitionHistory,
     read: &LastRead,
 ) -> Option<String> {
@@ -80,7 +80,7 @@ pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
         }
         // A future replica's directory is not durable, and a failed log directory accepts no moves.
         let sure = |it: &&crate::history::Move| {
-            it.taken && !history.forgot_since(it.life) && history.counts.disk_faults == 0
+            it.taken && !history.forgot_since(it.incarnation) && history.counts.disk_faults == 0
         };
         if let Some(moved) = partition.moved.as_ref().filter(sure)
             && partition.lies[0] != moved.directory
@@ -95,7 +95,7 @@ pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
 /// The number of partitions from which retention deleted records.
 #[must_use]
 pub fn retained(history: &History) -> u64 {
-    let began_later = |(_, partition): &(&Place, &PartitionHistory)| {
+    let began_later = |(_, partition): &(&PartitionId, &PartitionHistory)| {
         partition.last_reads.last().is_some_and(|read| read.start > partition.deletions.asked)
     };
     kept(history).filter(began_later).count() as u64
