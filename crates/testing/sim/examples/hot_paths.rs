@@ -123,7 +123,7 @@ async fn measure(name: &str, few: u32, more: u32, mut path: impl AsyncFnMut()) {
     }
     mark();
     let told = writeln!(std::io::stdout(), "{few} {more} {name}");
-    told.expect("somebody who counts");
+    told.expect("standard output is open");
 }
 
 /// A connection that sends pre-encoded frames.
@@ -148,7 +148,7 @@ impl Peer {
         self.stream.read_exact(&mut length).await.expect("an answer");
         self.answer.resize(u32::from_be_bytes(length) as usize, 0);
         self.stream.read_exact(&mut self.answer).await.expect("an answer");
-        assert!(self.answer.len() >= at_least, "an answer of {} bytes", self.answer.len());
+        assert!(self.answer.len() >= at_least, "a response of {} bytes", self.answer.len());
     }
 
     async fn ask(&mut self, frame: &[u8], at_least: usize) {

@@ -61,7 +61,7 @@ pub struct Connection {
 /// Prints a line of the simulation log, if `HEADWATER_STORY=1` is set.
 pub fn tell(incarnation: usize, micros: u64, what: fmt::Arguments<'_>) {
     if tells() {
-        eprintln!("{micros:>12} us life {incarnation}: {what}");
+        eprintln!("{micros:>12} us incarnation {incarnation}: {what}");
     }
 }
 
@@ -232,19 +232,19 @@ impl Connection {
         let address = self.under_way.front().map_or(self.address, |(address, ..)| *address);
         let reading = read_frame(&self.streams[&address]);
         let frame = self.client.runtime.timeout(PATIENCE, reading).await;
-        let frame = frame.map_err(|_| Lost("no answer in time".to_owned()))??;
-        let (_, expected, key, version) = self.under_way.pop_front().expect("an answer that was asked for");
+        let frame = frame.map_err(|_| Lost("the request timed out".to_owned()))??;
+        let (_, expected, key, version) = self.under_way.pop_front().expect("a request is in flight");
         let mut reader = Reader::new(&frame);
         let correlation_id = read_response_header(&mut reader, key, version).map_err(lost)?;
         if correlation_id != expected {
             let what =
-                format!("{key:?}: the answer to {correlation_id} came where that to {expected} belongs");
+                format!("{key:?}: the response has correlation id {correlation_id}, expected {expected}");
             self.client.history.borrow_mut().disorder.push(what);
-            return Err(Lost("answers in disorder".to_owned()));
+            return Err(Lost("responses are out of order".to_owned()));
         }
         let answer = A::decode_message(&mut reader, version).map_err(lost);
         if let Err(error) = &answer {
-            let what = format!("{key:?} version {version}: the answer cannot be read: {error}");
+            let what = format!("{key:?} version {version}: the response cannot be decoded: {error}");
             self.client.history.borrow_mut().unexplained.push(what);
         }
         answer
@@ -269,7 +269,7 @@ async fn read_frame(stream: &Stream) -> Result<Vec<u8>, Lost> {
     stream.read_exact(&mut length).await.map_err(lost)?;
     let length = usize::try_from(i32::from_be_bytes(length)).map_err(lost)?;
     if length > MAX_ANSWER {
-        return Err(Lost(format!("an answer of {length} bytes")));
+        return Err(Lost(format!("a response of {length} bytes")));
     }
     let mut frame = vec![0; length];
     stream.read_exact(&mut frame).await.map_err(lost)?;

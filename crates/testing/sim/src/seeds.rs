@@ -55,7 +55,7 @@ impl Totals {
         };
         format!(
             "{} seeds ({} twice), {} failed; {} starts, {} power losses, {} kills, {} clean stops, {} disk faults{of_clusters}; {} \
-             records acknowledged, {} read, {} lost that nobody promised to keep; {} assignments, {} offsets committed, {} transactions; in I/O jobs: {} times another job, {} writes to a file being synced, {} deaths, {} taken locks; {:.1} s, {:.0} seeds a minute",
+             records acknowledged, {} read, {} lost without a durability guarantee; {} assignments, {} offsets committed, {} transactions; in I/O jobs: {} overlaps with another job, {} writes to a file being synced, {} crashes, {} contended locks; {:.1} s, {:.0} seeds a minute",
             self.seeds,
             self.twice,
             self.failed.len(),
@@ -88,7 +88,7 @@ pub fn run_caught(seed: u64, play: impl Fn(u64) -> Report) -> Report {
         Err(panic) => {
             let text = panic.downcast_ref::<String>().cloned();
             let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()));
-            let what = text.unwrap_or_else(|| "a panic without words".to_owned());
+            let what = text.unwrap_or_else(|| "a panic without a message".to_owned());
             Report {
                 seed,
                 trace_hash: 0,

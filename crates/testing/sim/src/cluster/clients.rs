@@ -82,12 +82,12 @@ impl Clients {
         }
         for topic in &plan.topics {
             all.spawn(
-                "the maker of a topic",
+                "topic creation",
                 all.clone().steady(topic.clone(), plan.deletions, servers[0].directories()),
             );
         }
         if plan.idle_topic {
-            all.spawn("the maker of a topic", all.clone().idle());
+            all.spawn("topic creation", all.clone().idle());
         }
         let mut offsets = random.chance(2).then(|| faults::offsets_topic(random));
         if let Some(topic) = &mut offsets {
@@ -117,7 +117,7 @@ impl Clients {
         }
         if plan.churn {
             all.spawn(
-                "a passing topic",
+                "a short-lived topic",
                 churn(client.clone(), all.switch.clone(), PASSING_PRODUCERS, all.kept.clone()),
             );
         }
@@ -230,7 +230,7 @@ impl Clients {
             .borrow()
             .iter()
             .find(|(_, task)| !task.is_finished())
-            .map(|(name, _)| format!("{name} does not come to an end"))
+            .map(|(name, _)| format!("{name} does not finish"))
     }
 
     /// Does the final read of records, groups and transactions. Starts over if a leader changes meanwhile.

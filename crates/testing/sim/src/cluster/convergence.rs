@@ -93,7 +93,7 @@ pub(super) fn differences(servers: &[Server]) -> Option<String> {
             let folders = server.disks().iter().filter(|disk| disk.exists(&name).unwrap_or(false)).count();
             if folders != usize::from(registered.replicas.contains(&server.id())) {
                 return Some(format!(
-                    "{name} is assigned to {:?}, and node {} has {folders} folders of it",
+                    "{name} is assigned to {:?}, and node {} has {folders} directories for it",
                     registered.replicas,
                     server.id()
                 ));

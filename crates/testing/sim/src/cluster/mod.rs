@@ -120,9 +120,7 @@ async fn play(world: &mut World) -> Result<(), Abort> {
 async fn read(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     world.wait_until_healthy().await?;
     let reading = world.client.runtime.spawn_local("final reader", clients.read_all());
-    world
-        .until(|_| (!reading.is_finished()).then(|| "the final reader does not come to an end".to_owned()))
-        .await?;
+    world.until(|_| (!reading.is_finished()).then(|| "the final reader does not finish".to_owned())).await?;
     world.until(|world| convergence::differences(&world.servers)).await?;
     Ok(same_records::compare(&world.servers)?)
 }

@@ -81,7 +81,7 @@ impl Outage {
         let (id, node) = (server.id(), server.node());
         world.client.tell(format_args!("{fault:?} of node {id} ends"));
         let index = world.outages.iter().position(|outage| *outage == (id, fault));
-        world.outages.remove(index.expect("entered when it began"));
+        world.outages.remove(index.expect("the outage was recorded at its start"));
         match fault {
             Fault::Kill
             | Fault::KillAll

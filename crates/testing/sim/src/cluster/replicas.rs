@@ -209,7 +209,10 @@ impl ObservedPartition {
             let before = from;
             for batch in batches(&bytes).map_while(Result::ok) {
                 if batch.base_offset > from && !compacted {
-                    return Err(differs(format!("nothing lies between {from} and {}", batch.base_offset)));
+                    return Err(differs(format!(
+                        "there is no batch between {from} and {}",
+                        batch.base_offset
+                    )));
                 }
                 self.ledger.enter(node, batch.header(), compacted).map_err(differs)?;
                 self.markers.follow(&batch)?;

@@ -65,7 +65,7 @@ fn views(logs: Vec<Vec<ServedRecord>>, is_compacted: bool) -> Vec<BTreeSet<Serve
 
 /// The committed records from `start` on.
 fn records(replica: &Arc<Partition>, start: Offset) -> Result<Vec<ServedRecord>, String> {
-    let end = replica.standing().ok_or("it is offline")?.high_watermark;
+    let end = replica.standing().ok_or("the replica is offline")?.high_watermark;
     let (mut served, mut from) = (Vec::new(), start);
     let (mut scratch, mut space) = (Scratch::new(), Vec::new());
     while from < end {

@@ -183,7 +183,7 @@ impl World {
         }
         self.wanted.clear();
         (self.has_lost_copies, self.forgetful) = (false, None);
-        self.client.tell(format_args!("the cluster is whole"));
+        self.client.tell(format_args!("the cluster has converged"));
         Ok(())
     }
 

@@ -47,5 +47,5 @@ fn must_take(world: &World, probe: &Probe) -> Option<String> {
     let healthy = |nodes: &[NodeId]| nodes.iter().filter(|node| is_healthy(world, **node)).count();
     let can_lead = healthy(&state.isr) > 0 || healthy(&state.eligible_leader_replicas) > 0;
     (has_quorum(world) && !damaged && can_lead && healthy(&state.replicas) >= probe.min_insync_replicas)
-        .then(|| format!("{}-{index} takes no record during {:?}: {state:?}", topic.name, world.outages))
+        .then(|| format!("{}-{index} accepts no record during {:?}: {state:?}", topic.name, world.outages))
 }

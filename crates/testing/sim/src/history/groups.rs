@@ -163,7 +163,7 @@ mod tests {
         let before = group.count();
         assert_eq!(before, Some(0));
         group.newcomers.0 += 1;
-        assert_eq!(group.count(), None, "on its way");
+        assert_eq!(group.count(), None, "the commit is in flight");
         group.newcomers.1 += 1;
         assert!(group.count().is_some_and(|count| Some(count) != before));
     }

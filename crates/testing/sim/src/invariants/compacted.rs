@@ -60,7 +60,7 @@ fn wrong(newest: &BTreeMap<u32, LatestRecord>, read: &LastRead) -> Option<String
                 newest.offset, read.start, read.end
             )),
             last => Some(format!(
-                "the last record of a key lay at {} and is gone; {last:?} is the last now: the log has {}..{}",
+                "the last record of a key was at {} and is lost; {last:?} is the last now: the log has {}..{}",
                 newest.offset, read.start, read.end
             )),
         }

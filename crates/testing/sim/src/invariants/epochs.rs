@@ -11,11 +11,12 @@ pub(super) fn new_leader_epoch_each_start(history: &History) -> Vec<String> {
             match latest {
                 Some((before, old)) if incarnation > before && epoch <= old => {
                     violations.push(format!(
-                        "{place}: epoch {old} in life {before}, {epoch} in life {incarnation}"
+                        "{place}: epoch {old} in incarnation {before}, {epoch} in incarnation {incarnation}"
                     ));
                 }
                 Some((before, old)) if incarnation == before && epoch < old => {
-                    violations.push(format!("{place}: epoch {old}, then {epoch}, in life {incarnation}"));
+                    violations
+                        .push(format!("{place}: epoch {old}, then {epoch}, in incarnation {incarnation}"));
                 }
                 _ => {}
             }

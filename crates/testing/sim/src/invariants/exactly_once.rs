@@ -13,7 +13,7 @@ pub(super) fn no_duplicate(history: &History) -> Vec<String> {
         for seen in &read.records {
             let Some(id) = seen.id.filter(|id| !partition.repeated.contains(id)) else { continue };
             if let Some(offset) = first.insert(id, seen.offset) {
-                violations.push(format!("{place}: {id:?} lies at {offset} and at {}", seen.offset));
+                violations.push(format!("{place}: {id:?} is at {offset} and at {}", seen.offset));
                 break;
             }
         }
@@ -30,7 +30,7 @@ pub(super) fn order_per_producer(history: &History) -> Vec<String> {
             let Some(id) = seen.id.filter(|id| !partition.repeated.contains(id)) else { continue };
             match newest.insert(id.producer, id.number) {
                 Some(before) if before > id.number => {
-                    violations.push(format!("{place}: at {} {id:?} lies behind {before}", seen.offset));
+                    violations.push(format!("{place}: at {} {id:?} is after {before}", seen.offset));
                     break;
                 }
                 _ => {}
@@ -51,15 +51,16 @@ pub(super) fn offsets_dense(history: &History) -> Vec<String> {
                     expected = seen.offset;
                 }
                 if seen.offset != expected {
-                    violations
-                        .push(format!("{place}: offset {} comes where {expected} belongs", seen.offset));
+                    violations.push(format!("{place}: found offset {}, expected {expected}", seen.offset));
                     break;
                 }
                 expected += 1;
             }
             if expected < read.end && !compacted {
-                violations
-                    .push(format!("{place}: nothing comes from {expected} on, the end is {}", read.end));
+                violations.push(format!(
+                    "{place}: no records from offset {expected} to the log end offset {}",
+                    read.end
+                ));
             }
         }
     }

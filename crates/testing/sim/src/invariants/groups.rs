@@ -49,7 +49,10 @@ pub(super) fn generations_never_go_back(history: &History) -> Vec<String> {
     let check = |group: &GroupHistory| -> Vec<String> {
         let back = group.generations.iter().filter(|told| told.generation < told.floor);
         back.map(|told| {
-            format!("{} was told in life {} when {} was known", told.generation, told.incarnation, told.floor)
+            format!(
+                "generation {} was returned in incarnation {} when {} was known",
+                told.generation, told.incarnation, told.floor
+            )
         })
         .collect()
     };
@@ -70,13 +73,14 @@ pub(super) fn commits_stay(history: &History) -> Vec<String> {
 fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String> {
     let (place, incarnation, floor) = (fetched.place, fetched.incarnation, fetched.floor);
     if fetched.offset == -1 {
-        return floor.map(|floor| format!("{place} has no offset in life {incarnation}, and {floor:?}"));
+        return floor
+            .map(|floor| format!("{place} has no offset in incarnation {incarnation}, and {floor:?}"));
     }
     let Some(sent) = group.sent.get(&fetched.metadata) else {
         return Some(format!("{place}: {:?} was never committed", fetched.metadata));
     };
     if sent.refused {
-        return Some(format!("{place}: {sent:?} was refused, and is there in life {incarnation}"));
+        return Some(format!("{place}: {sent:?} was rejected, but is fetched in incarnation {incarnation}"));
     }
     if sent.place != place || sent.offset != fetched.offset {
         return Some(format!(
@@ -87,8 +91,9 @@ fn wrong_offset(group: &GroupHistory, fetched: &FetchedOffset) -> Option<String>
     let floor = floor.filter(|floor| sent.order < floor.order)?;
     // A commit without a response may take effect at any time during that node incarnation.
     let may_be_late = !sent.answered && sent.incarnation >= floor.incarnation;
-    (!may_be_late)
-        .then(|| format!("{place}: {sent:?} in life {incarnation}, and {floor:?} was acknowledged before"))
+    (!may_be_late).then(|| {
+        format!("{place}: {sent:?} in incarnation {incarnation}, and {floor:?} was acknowledged before")
+    })
 }
 
 pub(super) fn groups_survive(history: &History) -> Vec<String> {
@@ -96,11 +101,11 @@ pub(super) fn groups_survive(history: &History) -> Vec<String> {
         let unlisted = group.views.iter().any(|view| view.state.is_none());
         let mut wrong = Vec::new();
         if unlisted && !group.acknowledged.is_empty() {
-            wrong.push("it has offsets and is not listed".to_owned());
+            wrong.push("the group has offsets but is not listed".to_owned());
         }
         let haunted =
             group.views.iter().filter_map(|view| view.state.as_deref().filter(|state| *state != "Empty"));
-        wrong.extend(haunted.map(|state| format!("it is {state} when all members are gone")));
+        wrong.extend(haunted.map(|state| format!("the group is {state} after all members have left")));
         if let [before, after] = group.views.as_slice()
             && before != after
         {

@@ -11,7 +11,7 @@ pub(super) fn deleted_stays_deleted(history: &History) -> Vec<String> {
         let told = partition.deletions.told;
         let back = partition.last_reads.iter().find(|read| read.start < told);
         violations.extend(back.map(|read| {
-            format!("{place}: the log begins at {}, and all before {told} was deleted", read.start)
+            format!("{place}: the log starts at {}, but the records before {told} were deleted", read.start)
         }));
     }
     violations
@@ -38,14 +38,16 @@ fn too_early(
         return None;
     }
     match history.retention(place) {
-        Retention::All => Some(format!("the log begins at {start}, and nobody asked for more than {asked}")),
+        Retention::All => {
+            Some(format!("the log starts at {start}, but DeleteRecords requested at most {asked}"))
+        }
         // Compaction also removes recent records, and can shrink the log at any time.
         _ if history.is_compacted(place) => None,
         Retention::Bytes(limit) => {
             // A power loss can drop the log's tail after retention has deleted its head.
             let whole = !history.forgot_since(0) && history.counts.disk_faults == 0;
             (whole && read.bytes < limit)
-                .then(|| format!("{} bytes are left where {limit} are to be kept", read.bytes))
+                .then(|| format!("{} bytes are left with retention.bytes={limit}", read.bytes))
         }
         // The clocks of a cluster drift.
         Retention::Time(_) if history.replicated => None,
@@ -57,7 +59,7 @@ fn too_early(
             let youngest = gone.map(|sent| sent.timestamp).max()?;
             (youngest + limit_ms >= read.at_ms).then(|| {
                 format!(
-                    "a record of {youngest} is gone at {}, and is to be kept for {limit_ms} ms",
+                    "a record with timestamp {youngest} is deleted at {} with retention.ms={limit_ms}",
                     read.at_ms
                 )
             })
@@ -75,7 +77,7 @@ pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
         kept(history).filter(|(_, partition)| !partition.last_reads.is_empty() && !history.replicated)
     {
         if partition.lies.len() != 1 {
-            violations.push(format!("{place} lies in {:?}", partition.lies));
+            violations.push(format!("{place} is in {:?}", partition.lies));
             continue;
         }
         // A future replica's directory is not durable, and a failed log directory accepts no moves.
@@ -86,7 +88,7 @@ pub(super) fn lies_where_it_was_moved(history: &History) -> Vec<String> {
             && partition.lies[0] != moved.directory
         {
             violations
-                .push(format!("{place} was moved to {}, and lies in {:?}", moved.directory, partition.lies));
+                .push(format!("{place} was moved to {}, but is in {:?}", moved.directory, partition.lies));
         }
     }
     violations

@@ -19,7 +19,7 @@ pub(super) fn no_acknowledged_record_lost(history: &History) -> Vec<String> {
             let lost: Vec<_> = lost.collect();
             if let Some((id, acknowledged)) = lost.first() {
                 violations.push(format!(
-                    "{place}: {} records are gone (the log has {}..{}); the first is {id:?}, {acknowledged:?}",
+                    "{place}: {} records are lost (the log has {}..{}); the first is {id:?}, {acknowledged:?}",
                     lost.len(),
                     read.start,
                     read.end
@@ -44,7 +44,9 @@ pub(super) fn acknowledged_where_told(history: &History) -> Vec<String> {
             match at.get(&offset) {
                 Some(Some(found)) if found == id => {}
                 Some(found) => {
-                    violations.push(format!("{place}: {id:?} was put at {offset}, where {found:?} lies"));
+                    violations.push(format!(
+                        "{place}: {id:?} was acknowledged at offset {offset}, which holds {found:?}"
+                    ));
                     break;
                 }
                 None if offset < read.start => {}

@@ -10,7 +10,7 @@ pub(super) fn latest_covers_acknowledged(history: &History) -> Vec<String> {
             let may_forget = !history.is_on_disk(*place) && history.forgot_since(0);
             if end < floor && !may_forget {
                 violations
-                    .push(format!("{place}: {end} in life {incarnation}, with {floor} acknowledged before"));
+                    .push(format!("{place}: the latest offset is {end} in incarnation {incarnation}, with {floor} acknowledged before"));
             }
         }
     }
@@ -26,7 +26,9 @@ pub(super) fn time_finds_first(history: &History) -> Vec<String> {
                 let first = read.records.iter().find(|record| record.timestamp >= timestamp);
                 let expected = first.map_or(-1, |record| record.offset);
                 if found != expected {
-                    violations.push(format!("{place}: {found} for {timestamp}, and {expected} is the first"));
+                    violations.push(format!(
+                        "{place}: ListOffsets returned {found} for timestamp {timestamp}, expected {expected}"
+                    ));
                 }
             }
         }
@@ -44,7 +46,7 @@ pub(super) fn producer_state_survives(history: &History) -> Vec<String> {
     for (place, partition) in complete(history).filter(whole) {
         let may_forget = !history.is_on_disk(*place) && history.forgot_since(0);
         if let Some((incarnation, id)) = partition.sequences_lost.first().filter(|_| !may_forget) {
-            violations.push(format!("{place}: {id:?} in life {incarnation}"));
+            violations.push(format!("{place}: {id:?} in incarnation {incarnation}"));
         }
     }
     violations
@@ -55,7 +57,7 @@ pub(super) fn metadata_survives(history: &History) -> Vec<String> {
         .metadata_faults
         .iter()
         .take(5)
-        .map(|fault| format!("life {}: {}", fault.incarnation, fault.what))
+        .map(|fault| format!("incarnation {}: {}", fault.incarnation, fault.what))
         .collect()
 }
 

@@ -30,7 +30,7 @@ pub(super) fn seen_stays(history: &History) -> Vec<String> {
             seen.offset >= read.end && !may_forget(history, *place, seen.incarnation, incarnation)
         });
         if let Some(seen) = gone {
-            violations.push(format!("{place}: {seen:?} was seen, and the log ends at {}", read.end));
+            violations.push(format!("{place}: {seen:?} was consumed, but the log ends at {}", read.end));
         }
     }
     violations
@@ -48,7 +48,7 @@ pub(super) fn high_watermark_monotonic(history: &History) -> Vec<String> {
             }
             if high_watermark < known && !may_forget(history, *place, before, incarnation) {
                 violations.push(format!(
-                    "{place}: {known} in life {before}, {high_watermark} in life {incarnation}"
+                    "{place}: {known} in incarnation {before}, {high_watermark} in incarnation {incarnation}"
                 ));
                 break;
             }

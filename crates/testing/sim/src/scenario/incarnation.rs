@@ -60,7 +60,7 @@ pub(super) async fn run(world: &mut World) {
     world.tell(format_args!("begins, lasts {lasts:?}, then {termination:?}"));
     let trouble = run_with_faults(world, lasts).await;
     if let (Phase::Failed(why), false) = (world.server.phase(), trouble) {
-        let what = format!("life {}: the node gave up: {why}", world.history.borrow().incarnation());
+        let what = format!("incarnation {}: the node failed: {why}", world.history.borrow().incarnation());
         world.history.borrow_mut().unexplained.push(what);
     }
     terminate(world, termination, trouble).await;
@@ -71,7 +71,7 @@ pub(super) async fn run(world: &mut World) {
     if world.swarm.damage && world.random.chance(2) {
         for disk in world.server.disks() {
             let harmed = crate::damage::damage(&disk, &mut world.random);
-            world.tell(format_args!("{harmed} helping files are damaged"));
+            world.tell(format_args!("{harmed} auxiliary files are damaged"));
             world.history.borrow_mut().damaged = true;
         }
     }
@@ -114,7 +114,7 @@ async fn run_with_faults(world: &mut World, lasts: Duration) -> bool {
                     if world.random.chance(2) { world.random.below(LITTLE_ROOM) } else { u64::MAX / 2 };
                 disk.set_capacity(disk.used() + room);
             }
-            world.tell(format_args!("the disk is full, or not any more"));
+            world.tell(format_args!("the disk's free space changes"));
             world.history.borrow_mut().counts.disk_faults += 1;
             trouble = true;
         }
@@ -169,7 +169,7 @@ async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
     match driver.timeout(STOP, waiting).await {
         Ok(in_order) => in_order,
         Err(_) => {
-            world.history.borrow_mut().stuck.push("a stop does not come to an end".to_owned());
+            world.history.borrow_mut().stuck.push("the shutdown does not finish".to_owned());
             false
         }
     }
@@ -186,7 +186,7 @@ pub(super) async fn stop(world: &mut World) -> Result<(), String> {
         stopped(world, then_power_loss);
         Ok(())
     } else {
-        Err(format!("the node does not stop in order: {:?}", world.server.phase()))
+        Err(format!("the node does not shut down cleanly: {:?}", world.server.phase()))
     }
 }
 

@@ -260,7 +260,7 @@ async fn rest(
         }
     };
     let ended = runtime.timeout(REST, ending).await;
-    ended.map_err(|_| format!("clients do not come to an end; the node: {:?}", world.server.phase()))?;
+    ended.map_err(|_| format!("clients do not finish; the node: {:?}", world.server.phase()))?;
     let topics = kept.borrow().clone();
     read(world, &topics).await?;
     incarnation::stop(world).await?;
@@ -278,8 +278,8 @@ async fn settle(world: &World, topics: &[Topic]) -> Result<(), String> {
     };
     let settled = world.sim.driver().timeout(REST, settling).await;
     settled
-        .map_err(|_| "moves between directories do not come to an end".to_owned())?
-        .map_err(|lost| format!("whoever looks where logs lie: {lost}"))
+        .map_err(|_| "moves between directories do not finish".to_owned())?
+        .map_err(|lost| format!("describing the log directories: {lost}"))
 }
 
 async fn serving(world: &World) -> Result<(), String> {
@@ -308,7 +308,7 @@ async fn read(world: &World, topics: &[Topic]) -> Result<(), String> {
         audit::audit(&world.client).await
     };
     let read = runtime.timeout(REST, reading).await;
-    read.map_err(|_| "the final reader does not come to an end".to_owned())?
+    read.map_err(|_| "the final reader does not finish".to_owned())?
         .map_err(|lost| format!("the final reader: {lost}"))
 }
 

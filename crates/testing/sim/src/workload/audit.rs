@@ -44,11 +44,11 @@ pub async fn audit(client: &Client) -> Result<(), Lost> {
 
 fn compare(expected: &TopicHistory, found: Option<&MetadataResponseTopic>) -> Option<String> {
     match found {
-        Some(_) if expected.deleted => Some("deleted and there again".to_owned()),
+        Some(_) if expected.deleted => Some("exists after its deletion".to_owned()),
         None if expected.deleting => None,
-        None => Some("created and gone".to_owned()),
+        None => Some("is missing after its creation".to_owned()),
         Some(found) if found.error_code != 0 => {
-            Some(format!("answered with {}", ErrorCode::from_code(found.error_code).name()))
+            Some(format!("Metadata returned {}", ErrorCode::from_code(found.error_code).name()))
         }
         Some(found) if found.name.as_deref() != Some(&expected.name) => {
             Some(format!("is called {:?} now", found.name))

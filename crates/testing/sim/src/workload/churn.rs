@@ -72,7 +72,7 @@ async fn fill(client: &Client, number: u32, topic: &Topic) {
     };
     let switch = Switch::default();
     let producer = Producer::new(client.clone(), plan, switch.clone(), std::slice::from_ref(topic));
-    let producing = client.runtime.spawn_local("passing producer", producer.run());
+    let producing = client.runtime.spawn_local("producer of a short-lived topic", producer.run());
     client.pause(Duration::from_millis(30)).await;
     switch.set(Stage::Finishing);
     let _ = producing.await;

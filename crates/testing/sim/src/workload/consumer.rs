@@ -157,7 +157,7 @@ impl Consumer {
             Ok(good) => good,
             Err(code) if is_passing(code) => false,
             Err(code) => {
-                note(&self.client, format!("Fetch as a whole was answered with {}", code.name()));
+                note(&self.client, format!("Fetch returned the top-level error {}", code.name()));
                 false
             }
         };
@@ -177,7 +177,9 @@ impl Consumer {
                         good &= taken == FetchOutcome::Consumed;
                         lost.extend((taken == FetchOutcome::OutOfRange).then_some(index));
                     }
-                    None => note(&self.client, "Fetch was answered with what nobody asked for".to_owned()),
+                    None => {
+                        note(&self.client, "Fetch returned a partition that was not requested".to_owned())
+                    }
                 }
             }
         }
@@ -264,7 +266,7 @@ pub fn take(
         ErrorCode::OffsetOutOfRange => return FetchOutcome::OutOfRange,
         code if is_passing(code) => return FetchOutcome::Retry,
         code => {
-            note(client, format!("Fetch was answered with {}", code.name()));
+            note(client, format!("Fetch returned {}", code.name()));
             return FetchOutcome::Retry;
         }
     }
@@ -294,9 +296,7 @@ pub fn take(
         }
         Err(_) if has_damaged_replica => FetchOutcome::Retry,
         Err(why) => {
-            history
-                .unexplained
-                .push(format!("Fetch from offset {position} gave bytes that are wrong: {why}"));
+            history.unexplained.push(format!("Fetch from offset {position} returned invalid batches: {why}"));
             FetchOutcome::Retry
         }
     }
@@ -323,14 +323,14 @@ pub async fn list_offsets(
     };
     let answer: ListOffsetsResponse = connection.ask(10, &request).await?;
     let Some(found) = answer.topics.first().and_then(|topic| topic.partitions.first()) else {
-        note(client, "ListOffsets was answered with nothing".to_owned());
+        note(client, "ListOffsets returned no partition".to_owned());
         return Ok(None);
     };
     match ErrorCode::from_code(found.error_code) {
         ErrorCode::None => Ok(Some(found.offset)),
         code if is_passing(code) => Ok(None),
         code => {
-            note(client, format!("ListOffsets was answered with {}", code.name()));
+            note(client, format!("ListOffsets returned {}", code.name()));
             Ok(None)
         }
     }

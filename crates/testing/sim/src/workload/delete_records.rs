@@ -48,7 +48,7 @@ async fn once(client: &Client, topic: &Topic, place: PartitionId, random: &mut R
     let answer: DeleteRecordsResponse =
         connection.ask(2, &DeleteRecordsRequest { topics, timeout_ms: 1_000 }).await?;
     let Some(found) = answer.topics.first().and_then(|topic| topic.partitions.first()) else {
-        return Err(Lost("an empty answer".to_owned()));
+        return Err(Lost("an empty response".to_owned()));
     };
     client.tell(format_args!("{place} deletes up to {offset}: {found:?}"));
     let mut history = client.history.borrow_mut();
@@ -71,7 +71,7 @@ async fn once(client: &Client, topic: &Topic, place: PartitionId, random: &mut R
     };
     if fault {
         let what = format!(
-            "DeleteRecords up to {offset} of {end} was answered with {} and {}",
+            "DeleteRecords up to {offset} of {end} returned {} and {}",
             code.name(),
             found.low_watermark
         );

@@ -56,7 +56,7 @@ async fn once(
     let dirs = vec![AlterReplicaLogDir { path, topics }];
     let answer: AlterReplicaLogDirsResponse = connection.ask(2, &AlterReplicaLogDirsRequest { dirs }).await?;
     let Some(found) = answer.results.first().and_then(|topic| topic.partitions.first()) else {
-        return Err(Lost("an empty answer".to_owned()));
+        return Err(Lost("an empty response".to_owned()));
     };
     let code = ErrorCode::from_code(found.error_code);
     client.tell(format_args!("{place} moves to {}: {}", moved.directory, code.name()));
@@ -70,7 +70,7 @@ async fn once(
         ErrorCode::ReplicaNotAvailable => {}
         code if is_passing(code) => {}
         code => {
-            let what = format!("AlterReplicaLogDirs was answered with {}", code.name());
+            let what = format!("AlterReplicaLogDirs returned {}", code.name());
             history.unexplained.push(what);
         }
     }

@@ -137,7 +137,7 @@ impl Producer {
             }
             code if is_passing(code) => Err(Lost(code.name().to_owned())),
             code => {
-                let what = format!("InitProducerId was answered with {}", code.name());
+                let what = format!("InitProducerId returned {}", code.name());
                 self.client.history.borrow_mut().unexplained.push(what);
                 Err(Lost(code.name().to_owned()))
             }
@@ -227,9 +227,9 @@ impl Producer {
         for &(index, first) in parts {
             let queue = &self.queues[index];
             let Some(found) = find(answer, queue, self.plan.version) else {
-                let what = format!("no answer for {} {}", queue.topic.name, queue.place.partition);
+                let what = format!("no response for {} {}", queue.topic.name, queue.place.partition);
                 self.client.history.borrow_mut().unexplained.push(what);
-                return Err(Lost("an answer with a hole".to_owned()));
+                return Err(Lost("the response lacks a partition".to_owned()));
             };
             match ErrorCode::from_code(found.error_code) {
                 ErrorCode::None => self.acknowledge(incarnation, index, first, Some(found.base_offset)),
@@ -291,13 +291,13 @@ impl Producer {
                     .sequences_lost
                     .push((incarnation, id));
                 self.forget_identity();
-                Some(Lost("a new identity is needed".to_owned()))
+                Some(Lost("a new producer id or epoch is needed".to_owned()))
             }
             // An earlier batch failed.
             ErrorCode::OutOfOrderSequenceNumber => None,
             code if is_passing(code) => None,
             code => {
-                let what = format!("Produce to {} was answered with {}", queue.topic.name, code.name());
+                let what = format!("Produce to {} returned {}", queue.topic.name, code.name());
                 self.client.history.borrow_mut().unexplained.push(what);
                 None
             }

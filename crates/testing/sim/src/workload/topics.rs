@@ -106,7 +106,7 @@ async fn try_create(client: &Client, new: &NewTopic) -> Result<Option<Uuid>, Los
         validate_only: false,
     };
     let answer: CreateTopicsResponse = client.ask(7, &request).await?;
-    let Some(result) = answer.topics.first() else { return Err(Lost("an empty answer".to_owned())) };
+    let Some(result) = answer.topics.first() else { return Err(Lost("an empty response".to_owned())) };
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(Some(result.topic_id)),
         // An earlier attempt succeeded, but its response was lost.
@@ -115,7 +115,7 @@ async fn try_create(client: &Client, new: &NewTopic) -> Result<Option<Uuid>, Los
         ErrorCode::InvalidReplicationFactor => Ok(None),
         code if is_passing(code) => Ok(None),
         code => {
-            let what = format!("CreateTopics was answered with {} {:?}", code.name(), result.error_message);
+            let what = format!("CreateTopics returned {} {:?}", code.name(), result.error_message);
             client.history.borrow_mut().unexplained.push(what);
             Ok(None)
         }
@@ -161,7 +161,7 @@ async fn try_grow(client: &Client, topic: &Topic, count: i32) -> Result<bool, Lo
     let more = CreatePartitionsTopic { name: topic.name.clone(), count, assignments: None };
     let request = CreatePartitionsRequest { topics: vec![more], timeout_ms: 2_000, validate_only: false };
     let answer: CreatePartitionsResponse = client.ask(3, &request).await?;
-    let Some(result) = answer.results.first() else { return Err(Lost("an empty answer".to_owned())) };
+    let Some(result) = answer.results.first() else { return Err(Lost("an empty response".to_owned())) };
     let there = format!("Topic already has {count} partition(s).");
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None => Ok(true),
@@ -171,8 +171,7 @@ async fn try_grow(client: &Client, topic: &Topic, count: i32) -> Result<bool, Lo
         ErrorCode::InvalidReplicationFactor => Ok(false),
         code if is_passing(code) && code != ErrorCode::UnknownTopicOrPartition => Ok(false),
         code => {
-            let what =
-                format!("CreatePartitions was answered with {} {:?}", code.name(), result.error_message);
+            let what = format!("CreatePartitions returned {} {:?}", code.name(), result.error_message);
             client.history.borrow_mut().unexplained.push(what);
             Ok(false)
         }
@@ -203,16 +202,12 @@ async fn try_delete(client: &Client, topic: &Topic) -> Result<bool, Lost> {
     let state = DeleteTopicState { name: None, topic_id: topic.id };
     let request = DeleteTopicsRequest { topics: vec![state], timeout_ms: 2_000, ..Default::default() };
     let answer: DeleteTopicsResponse = client.ask(6, &request).await?;
-    let Some(result) = answer.responses.first() else { return Err(Lost("an empty answer".to_owned())) };
+    let Some(result) = answer.responses.first() else { return Err(Lost("an empty response".to_owned())) };
     match ErrorCode::from_code(result.error_code) {
         ErrorCode::None | ErrorCode::UnknownTopicId => Ok(true),
         code if is_passing(code) => Ok(false),
         code => {
-            client
-                .history
-                .borrow_mut()
-                .unexplained
-                .push(format!("DeleteTopics was answered with {}", code.name()));
+            client.history.borrow_mut().unexplained.push(format!("DeleteTopics returned {}", code.name()));
             Ok(false)
         }
     }

@@ -71,7 +71,11 @@ fn c2_offsets_by_time_are_right_after_the_clock_went_back() {
                 // The result that a full scan of the log would give.
                 let expected = times.iter().position(|time| *time >= around);
                 let expected = expected.map_or((-1, -1), |at| (at as i64, times[at]));
-                assert_eq!(look_up(&bench, &topic, around).await, expected, "{around}, life {incarnation}");
+                assert_eq!(
+                    look_up(&bench, &topic, around).await,
+                    expected,
+                    "{around}, incarnation {incarnation}"
+                );
             }
             bench.power_cycle().await;
         }

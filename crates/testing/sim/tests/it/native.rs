@@ -171,7 +171,7 @@ fn take(spans: &Spans, partition: i32, offset: i64) {
                     Some(format!("comes again: {} was committed", span.not_before))
                 }
                 None if offset > wanted => {
-                    Some(format!("is where it begins, and nobody committed more than {wanted}"))
+                    Some(format!("is the start position, but no commit exceeded {wanted}"))
                 }
                 None => None,
             };
@@ -381,7 +381,7 @@ fn play(seed: u64, planted: Planted) -> SeedResult {
             }
         };
         if driver.timeout(REST, ending).await.is_err() {
-            story.borrow_mut().wrong.push("clients do not come to an end".to_owned());
+            story.borrow_mut().wrong.push("clients do not finish".to_owned());
         }
         let found = read_all(&world).await;
         let mut story = story.borrow_mut();

@@ -82,7 +82,7 @@ type Outcome = Result<(), Error>;
 type Call = (&'static str, fn(Rc<Clients>) -> Pin<Box<dyn Future<Output = Outcome>>>);
 
 fn all<K, T>(answers: Each<K, T>) -> Outcome {
-    assert!(!answers.is_empty(), "an answer for each question");
+    assert!(!answers.is_empty(), "a response for each request");
     answers.into_iter().try_for_each(|(_, answer)| answer.map(drop))
 }
 
@@ -268,7 +268,7 @@ fn a_call_may_be_dropped_at_each_of_its_waits() {
             for anew in [true, false] {
                 let mut clients = world.clients();
                 for polls in 1.. {
-                    assert!(polls < 400, "{} does not come to an end", call.0);
+                    assert!(polls < 400, "{} does not finish", call.0);
                     if anew {
                         clients = world.clients();
                     }

@@ -68,15 +68,19 @@ fn r6_sequences_are_remembered() {
                     assert_eq!(
                         again,
                         (ErrorCode::None, i64::from(batch) * 2),
-                        "life {incarnation}, batch {batch}"
+                        "incarnation {incarnation}, batch {batch}"
                     );
                 }
                 for batch in 0..2 {
                     let old = send(&bench, &topic, one, batch * 2, 2).await.0;
-                    assert_eq!(old, ErrorCode::OutOfOrderSequenceNumber, "life {incarnation}, batch {batch}");
+                    assert_eq!(
+                        old,
+                        ErrorCode::OutOfOrderSequenceNumber,
+                        "incarnation {incarnation}, batch {batch}"
+                    );
                 }
                 let gap = send(&bench, &topic, one, 15, 1).await.0;
-                assert_eq!(gap, ErrorCode::OutOfOrderSequenceNumber, "life {incarnation}");
+                assert_eq!(gap, ErrorCode::OutOfOrderSequenceNumber, "incarnation {incarnation}");
                 bench.power_cycle().await;
             }
             assert_eq!(send(&bench, &topic, one, 14, 1).await, (ErrorCode::None, 14));

@@ -20,7 +20,7 @@ pub(crate) fn all_or_nothing(history: &History) -> Vec<String> {
 fn wrong(transaction: &Transaction, last: &LastCommitted) -> Option<String> {
     let offsets = |record| last.records.get(record).map_or(0, Vec::len);
     if let Some(twice) = transaction.records.iter().find(|record| offsets(record) > 1) {
-        return Some(format!("{twice:?} is there at {:?}", last.records.get(twice)));
+        return Some(format!("{twice:?} is duplicated at {:?}", last.records.get(twice)));
     }
     let (there, all) =
         (transaction.records.iter().filter(|it| offsets(it) > 0).count(), transaction.records.len());
@@ -29,5 +29,5 @@ fn wrong(transaction: &Transaction, last: &LastCommitted) -> Option<String> {
         Outcome::Unknown => there == all || there == 0,
         Outcome::Open | Outcome::Aborted => there == 0,
     };
-    (!holds).then(|| format!("{:?}, and {there} of {all} records are there", transaction.outcome))
+    (!holds).then(|| format!("{:?}, and {there} of {all} records are committed", transaction.outcome))
 }

@@ -17,12 +17,14 @@ pub(crate) fn no_aborted_read(history: &History) -> Vec<String> {
             .collect();
         let (incarnation, place) = (read.incarnation, read.place);
         if let Some(aborted) = given.difference(&there).next() {
-            violations
-                .push(format!("{place}: {aborted:?} was read in life {incarnation}, and is not committed"));
+            violations.push(format!(
+                "{place}: {aborted:?} was read in incarnation {incarnation}, and is not committed"
+            ));
         }
         if let Some(missed) = there.difference(&given).next() {
-            violations
-                .push(format!("{place}: {missed:?} is committed, and was passed over in life {incarnation}"));
+            violations.push(format!(
+                "{place}: {missed:?} is committed, and was skipped in incarnation {incarnation}"
+            ));
         }
     }
     violations.truncate(FEW);

@@ -29,13 +29,13 @@ fn wrong(transactions: &TransactionHistory, fetched: &FetchedOffsets) -> Option<
     let FetchedOffsets { incarnation, id, floor, transaction } = *fetched;
     if transaction < floor {
         return Some(format!(
-            "id {id}: offsets of {transaction:?} in life {incarnation}, and {floor:?} was committed before"
+            "id {id}: offsets of {transaction:?} in incarnation {incarnation}, and {floor:?} was committed before"
         ));
     }
     let number = transaction?;
     let Some(known) = transactions.transactions.get(&number).filter(|known| known.id == id) else {
         return Some(format!(
-            "id {id}: the offsets of life {incarnation} are of {number}, which is none of its own"
+            "id {id}: the offsets of incarnation {incarnation} are of {number}, which belongs to another transactional id"
         ));
     };
     let is_committed = match known.outcome {
@@ -45,7 +45,7 @@ fn wrong(transactions: &TransactionHistory, fetched: &FetchedOffsets) -> Option<
     };
     (!is_committed).then(|| {
         format!(
-            "id {id}: the offsets of {number} counted in life {incarnation}, and it is {:?}",
+            "id {id}: the offsets of {number} were visible in incarnation {incarnation}, and it is {:?}",
             known.outcome
         )
     })

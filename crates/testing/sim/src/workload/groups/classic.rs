@@ -117,7 +117,7 @@ impl Member {
     }
 
     fn note(&self, api: &str, code: ErrorCode) {
-        let what = format!("{api} was answered with {}", code.name());
+        let what = format!("{api} returned {}", code.name());
         self.client.history.borrow_mut().unexplained.push(what);
     }
 
@@ -338,7 +338,7 @@ impl Member {
             if self.random.chance(2) {
                 self.leave(connection).await?;
                 if self.plan.mixed {
-                    return Err(Lost("it comes back in another protocol".to_owned()));
+                    return Err(Lost("the member rejoins with another protocol".to_owned()));
                 }
             } else {
                 self.forget();

@@ -107,7 +107,7 @@ impl Group {
         }
         for (place, of_place) in holders.iter_mut().filter(|(place, _)| !held.contains(place)) {
             if of_place.remove(&number).is_some() {
-                self.client.tell(format_args!("{} member {number} lets {place} go", self.id));
+                self.client.tell(format_args!("{} member {number} releases {place}", self.id));
             }
         }
         self.standings.borrow_mut().insert(number, standing);
@@ -117,7 +117,7 @@ impl Group {
     /// was assigned one of them before that time.
     pub(crate) fn confirmed(&self, number: u64, asked: Tick, places: impl Iterator<Item = PartitionId>) {
         for (place, other) in self.given_away(number, asked, places) {
-            let what = format!("{place} is member {number}'s, and was given to member {other} meanwhile");
+            let what = format!("{place} is owned by member {number}, but was assigned to member {other}");
             self.client.tell(format_args!("{}: {what}", self.id));
             self.client.history.borrow_mut().group(&self.id).doubled.push(what);
         }
@@ -302,5 +302,5 @@ async fn rest(client: &Client, group: &Group, members: u64) {
         }
         client.runtime.sleep(POLL_INTERVAL).await;
     }
-    client.tell(format_args!("{} is at rest", group.id));
+    client.tell(format_args!("{} is stable", group.id));
 }

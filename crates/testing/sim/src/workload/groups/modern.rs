@@ -115,7 +115,7 @@ impl Member {
     }
 
     fn note(&self, api: &str, code: ErrorCode) {
-        let what = format!("{api} was answered with {}", code.name());
+        let what = format!("{api} returned {}", code.name());
         self.client.history.borrow_mut().unexplained.push(what);
     }
 
@@ -314,7 +314,7 @@ impl Member {
             if self.random.chance(2) {
                 let way = if self.instance.is_some() && self.random.chance(2) { PAUSES } else { LEAVES };
                 self.heartbeat(connection, way).await?;
-                let comes_back = Lost("it comes back in another protocol".to_owned());
+                let comes_back = Lost("the member rejoins with another protocol".to_owned());
                 return if self.plan.mixed { Err(comes_back) } else { Ok(()) };
             }
             self.abandon();

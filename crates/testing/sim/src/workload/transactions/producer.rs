@@ -284,7 +284,7 @@ impl Producer {
             let mut history = self.client.history.borrow_mut();
             let newest = history.transactions.newest.get(&self.plan.id).copied();
             let what = format!(
-                "{what} of {:?} was taken in {}, and {newest:?} had begun",
+                "{what} of {:?} was accepted in {} after {newest:?} had started",
                 self.identity, self.plan.id
             );
             history.transactions.after_fence.push(what);
@@ -309,7 +309,7 @@ impl Producer {
                 | ErrorCode::TransactionAbortable
         );
         if !is_known || !self.may_be_gone() {
-            let what = format!("{api} of a transactional producer was answered with {}", code.name());
+            let what = format!("{api} of a transactional producer returned {}", code.name());
             self.client.history.borrow_mut().unexplained.push(what);
         }
         Verdict::Gone

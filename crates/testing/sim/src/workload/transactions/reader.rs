@@ -97,7 +97,7 @@ pub(super) async fn fetch(
         ErrorCode::None => {}
         code if is_passing(code) => return Ok(None),
         code => {
-            let what = format!("Fetch at {from} of {place} was answered with {}", code.name());
+            let what = format!("Fetch at {from} of {place} returned {}", code.name());
             client.history.borrow_mut().unexplained.push(what);
             return Ok(None);
         }
@@ -147,7 +147,9 @@ fn given(
     }
     let seen = seen.into_iter().filter(|seen| seen.offset >= from);
     let known = |seen: crate::history::ConsumedRecord| {
-        seen.id.map(|id| (seen.offset, id)).ok_or(format!("the record at {} is none of ours", seen.offset))
+        seen.id
+            .map(|id| (seen.offset, id))
+            .ok_or(format!("the record at {} was not produced by the workload", seen.offset))
     };
     let records = seen.map(known).collect::<Result<_, String>>()?;
     Ok(CommittedRead { incarnation, place, from, to: next.max(from), records })
