@@ -13,14 +13,15 @@ pub struct LeaderEpochs {
     entries: Arc<Vec<EpochEntry>>,
 }
 
+fn is_increasing(entries: &[EpochEntry]) -> bool {
+    entries.is_sorted_by(|a, b| a.epoch < b.epoch && a.start_offset < b.start_offset)
+}
+
 impl LeaderEpochs {
     /// Builds the cache from checkpoint entries. `None` unless epochs and offsets strictly increase.
     #[must_use]
     pub fn from_entries(entries: Vec<EpochEntry>) -> Option<LeaderEpochs> {
-        let grows = |pair: &[EpochEntry]| {
-            pair[0].epoch < pair[1].epoch && pair[0].start_offset < pair[1].start_offset
-        };
-        entries.windows(2).all(grows).then(|| LeaderEpochs { entries: Arc::new(entries) })
+        is_increasing(&entries).then(|| LeaderEpochs { entries: Arc::new(entries) })
     }
 
     /// All leader epochs with their start offsets, oldest first.
@@ -51,6 +52,7 @@ impl LeaderEpochs {
             Arc::make_mut(&mut self.entries).pop();
         }
         Arc::make_mut(&mut self.entries).push(EpochEntry { epoch, start_offset });
+        self.debug_assert_ordered_at(self.entries.len() - 1);
         true
     }
 
@@ -67,6 +69,16 @@ impl LeaderEpochs {
         }
         let replaced = usize::from(next.is_some_and(|it| it.epoch == epoch));
         Arc::make_mut(&mut self.entries).splice(slot..slot + replaced, [EpochEntry { epoch, start_offset }]);
+        self.debug_assert_ordered_at(slot);
+    }
+
+    /// Checks an entry against its neighbours. The binary searches need both epochs and start offsets to increase.
+    fn debug_assert_ordered_at(&self, index: usize) {
+        debug_assert!(
+            is_increasing(&self.entries[index.saturating_sub(1)..self.entries.len().min(index + 2)]),
+            "leader epochs are out of order: {:?}",
+            self.entries
+        );
     }
 
     /// Removes the epochs that start at or after `end_offset`. Returns whether the cache changed.
@@ -86,6 +98,7 @@ impl LeaderEpochs {
         }
         Arc::make_mut(&mut self.entries).drain(..covered - 1);
         Arc::make_mut(&mut self.entries)[0].start_offset = start_offset;
+        self.debug_assert_ordered_at(0);
         true
     }
 

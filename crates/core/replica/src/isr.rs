@@ -121,6 +121,7 @@ impl Leader {
         let mut isr = self.registration.isr.clone();
         match joining {
             Some(node) => {
+                debug_assert!(self.registration.replicas.contains(&node), "only a replica joins the ISR");
                 isr.insert(node);
             }
             None => isr.retain(|node| !self.lags(*node, now_ms)),

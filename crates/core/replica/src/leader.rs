@@ -174,6 +174,11 @@ impl Leader {
 
     /// Applies a partition state that the controller has confirmed.
     pub(crate) fn set_registration(&mut self, registration: Registration) {
+        debug_assert_eq!(registration.leader_epoch, self.registration.leader_epoch, "a leader has one epoch");
+        debug_assert!(
+            registration.partition_epoch >= self.registration.partition_epoch,
+            "the partition epoch never decreases"
+        );
         let removed: Vec<NodeId> = self.registration.isr.difference(&registration.isr).copied().collect();
         removed.into_iter().for_each(|node| self.forget_progress(node));
         self.registration = registration;

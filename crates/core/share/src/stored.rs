@@ -101,6 +101,10 @@ impl MergedBatches {
                 Some((old_end, old_rank)) => (old_end, old_rank.max(rank)),
                 None => (self.ranges.range(offset..end).next().map_or(end, |(next, _)| *next), rank),
             };
+            debug_assert!(
+                offset < piece_end && piece_end <= end,
+                "{offset}..{piece_end} is not in the batch"
+            );
             self.ranges.insert(offset, (piece_end, piece_rank));
             self.join_at(offset);
             offset = piece_end;

@@ -33,6 +33,7 @@ impl Timers {
         if let Some(at_ms) = at_ms {
             self.by_time.insert((at_ms, key));
         }
+        debug_assert_eq!(self.by_key.len(), self.by_time.len(), "each timer has one deadline");
     }
 
     pub(crate) fn first(&self) -> Option<&(i64, TimerKey)> {

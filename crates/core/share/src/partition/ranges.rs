@@ -196,6 +196,7 @@ impl Ranges {
             range.in_flight_batch = span.clone();
             match &mut previous {
                 Some(previous) if is_plain(previous) && is_plain(range) => {
+                    debug_assert_eq!(previous.end, *first, "offset ranges are contiguous");
                     previous.end = range.end;
                     joined.push(*first);
                 }
@@ -284,6 +285,11 @@ impl Ranges {
             _ => false,
         };
         self.count(&range.phase, range.end - first);
+        debug_assert!(
+            self.counts.locked + self.counts.dead_letters_due <= self.unfinished(),
+            "an offset is counted twice: {:?}",
+            self.counts
+        );
         self.ranges.insert(first, range);
     }
 

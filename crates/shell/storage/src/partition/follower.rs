@@ -253,6 +253,7 @@ impl Partition {
             if offset > state.log.log_end_offset() {
                 state.verifications.end_all();
             }
+            debug_assert!(!state.is_being_cut(), "truncations do not overlap");
             state.cuts += 1;
             state.reconciliation.forget_proof();
             state.log.lend(offset)
@@ -305,6 +306,7 @@ impl State {
 
     /// Reinstalls the log after a truncation, and fails all waiters.
     fn take_back(&mut self, log: Log) -> Wakes {
+        debug_assert!(self.is_being_cut(), "the log was moved out for a truncation");
         (self.log, self.cuts) = (log, self.cuts + 1);
         let (start, end) = (self.log.log_start_offset(), self.log.log_end_offset());
         self.truncated_to = Some(self.truncated_to.map_or(end, |earlier| earlier.min(end)));

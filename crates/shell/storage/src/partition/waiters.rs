@@ -164,6 +164,10 @@ impl Waiters {
     /// Removes and returns the waiters that this high watermark completes.
     pub fn advanced(&mut self, high_watermark: Offset) -> Wakes {
         let reached = self.producers.partition_point(|commit| commit.end <= high_watermark);
+        debug_assert!(
+            self.producers.front().map(|it| it.end) <= self.producers.back().map(|it| it.end),
+            "producers wait in offset order"
+        );
         let producers = self.producers.drain(..reached).map(|commit| (commit.sender, Ok(()))).collect();
         Wakes { producers, fetches: std::mem::take(&mut self.fetches) }
     }
