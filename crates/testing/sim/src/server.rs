@@ -68,8 +68,10 @@ pub enum Phase {
     Stopping,
     /// The node has shut down cleanly.
     Stopped,
-    /// The node exited with this error.
+    /// The node exited with this error while it was starting or serving.
     Failed(String),
+    /// The shutdown failed with this error.
+    StopFailed(String),
 }
 
 /// The node parameters that vary between runs.
@@ -223,9 +225,6 @@ impl Server {
     }
 }
 
-/// The prefix of the [`Phase::Failed`] message if the node failed during shutdown.
-pub(crate) const STOP_FAILED: &str = "the stop failed";
-
 /// Runs the node from start to exit, as the command-line binary does.
 async fn live<F>(
     runtime: &Runtime,
@@ -251,7 +250,7 @@ where
     *phase.borrow_mut() = Phase::Stopping;
     match node.stop().await {
         Ok(()) => Phase::Stopped,
-        Err(error) => Phase::Failed(format!("{STOP_FAILED}: {error}")),
+        Err(error) => Phase::StopFailed(error.to_string()),
     }
 }
 

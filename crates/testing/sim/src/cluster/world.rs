@@ -24,7 +24,7 @@ use crate::client::Client;
 use crate::history::{Counts, History};
 use crate::invariants::{Violation, require};
 use crate::routes::Routes;
-use crate::server::{Phase, STOP_FAILED, Server};
+use crate::server::{Phase, Server};
 
 /// The interval between checks of all replicas.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -259,11 +259,11 @@ impl World {
                     self.count(|counts| counts.clean_stops += 1);
                     server.kill();
                 }
-                Phase::Failed(why) => {
-                    // A stop that is the first to write to the failed directory has to report the error.
-                    let failed_stop = has_failed_directory && why.starts_with(STOP_FAILED);
-                    require("no_node_gives_up", failed_stop || self.ailing.contains(&id), || {
-                        format!("node {id}: {why}")
+                // A stop that is the first to write to the failed directory has to report the error.
+                Phase::StopFailed(_) if has_failed_directory => server.kill(),
+                phase @ (Phase::Failed(_) | Phase::StopFailed(_)) => {
+                    require("no_node_gives_up", self.ailing.contains(&id), || {
+                        format!("node {id}: {phase:?}")
                     })?;
                     server.kill();
                 }

@@ -161,7 +161,7 @@ async fn wait_for_stop(driver: &Runtime, world: &World) -> bool {
         loop {
             match world.server.phase() {
                 Phase::Stopped => return true,
-                Phase::Failed(_) => return false,
+                Phase::Failed(_) | Phase::StopFailed(_) => return false,
                 _ => driver.sleep(POLL_INTERVAL).await,
             }
         }
