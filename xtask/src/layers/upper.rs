@@ -81,7 +81,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/operations",
         ours: &["base", "protocol", "records", "tls", "client", "health", "redrive"],
-        others: &["base64", "futures-util", "ring", "serde", "serde_json", "thiserror"],
+        others: &["base64", "data-encoding", "futures-util", "ring", "serde", "serde_json", "thiserror"],
     },
     Row {
         folder: "crates/services/demo",

@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
-use std::fmt::Write as _;
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
@@ -251,10 +250,7 @@ pub(super) fn hash_of(bytes: impl AsRef<[u8]>) -> Context {
 }
 
 pub(super) fn hex(hash: Context) -> String {
-    hash.finish().as_ref().iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("a string takes all");
-        text
-    })
+    data_encoding::HEXLOWER.encode(hash.finish().as_ref())
 }
 
 #[cfg(test)]
