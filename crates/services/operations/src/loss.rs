@@ -42,13 +42,15 @@ impl TopicDamage {
         self.view.partitions.iter().filter(is_named).flat_map(|it| it.replicas.iter().copied())
     }
 
-    /// The unreadable ranges. Fails if a replica outside the ISR may have one of them.
-    fn lost(&self) -> Result<Vec<PartitionRange>> {
+    /// The unreadable ranges. Fails if a replica outside the ISR may have one of them, unless its broker is down and `destroyed`.
+    fn lost(&self, destroyed: &[i32]) -> Result<Vec<PartitionRange>> {
         let ranges = self.report.unreadable(&self.view);
+        let exists = |id: &i32| self.view.is_up(*id) || !destroyed.contains(id);
         for range in &ranges {
-            if let Some(id) = self.replicas(&range.partition).find(|id| !self.lacks(*id, range)) {
+            if let Some(id) = self.replicas(&range.partition).find(|id| exists(id) && !self.lacks(*id, range))
+            {
                 return Err(Error::Refused(format!(
-                    "Broker {id} may still have {range}. Wait until its replica is in sync, or reassign the partition without it."
+                    "Broker {id} may still have {range}. Wait until its replica is in sync, or add `--without {id}` if the broker will never return."
                 )));
             }
         }
@@ -69,9 +71,9 @@ impl TopicDamage {
     }
 }
 
-/// The ranges of a topic that no replica has.
-pub async fn plan(admin: &Admin, topic: &str) -> Result<Vec<PartitionRange>> {
-    TopicDamage::of(admin, topic).await?.lost()
+/// The ranges of a topic that no replica has. `destroyed` are brokers that will never return.
+pub async fn plan(admin: &Admin, topic: &str, destroyed: &[i32]) -> Result<Vec<PartitionRange>> {
+    TopicDamage::of(admin, topic).await?.lost(destroyed)
 }
 
 /// Replaces the ranges of a topic that no replica has with empty batches, and returns them when no replica is damaged any more.
@@ -79,6 +81,7 @@ pub async fn accept(
     runtime: &Runtime,
     admin: &Admin,
     topic: &str,
+    destroyed: &[i32],
     observer: &mut dyn Observer,
 ) -> Result<Vec<PartitionRange>> {
     let mut accepted = Vec::new();
@@ -86,7 +89,12 @@ pub async fn accept(
     loop {
         let damage = TopicDamage::of(admin, topic).await?;
         let Some(partition) = damage.report.damaged.keys().next() else { return Ok(accepted) };
-        for range in damage.lost()?.into_iter().filter(|range| damage.is_ready(range)) {
+        let lost = match damage.lost(destroyed) {
+            // A leader that has replaced a range may leave the ISR for a moment.
+            Err(_) if !accepted.is_empty() && runtime.now() < deadline => Vec::new(),
+            lost => lost?,
+        };
+        for range in lost.into_iter().filter(|range| damage.is_ready(range)) {
             replace(admin, &range).await?;
             observer.say(&format!("Accepted the loss of {range}."));
             accepted.push(range);
@@ -112,13 +120,14 @@ async fn replace(admin: &Admin, range: &PartitionRange) -> Result<()> {
     }
 }
 
-/// Fails if one of the partitions that `gets_replica` selects has a range that a new replica cannot copy.
+/// Fails if one of the partitions that `gets_replica` selects is known to have a range that a new replica cannot copy. Callers repeat
+/// the check while they wait, so a failed request does not end their operation.
 pub async fn check_copyable(admin: &Admin, gets_replica: &dyn Fn(&TopicPartition) -> bool) -> Result<()> {
-    let (mut view, silent) = probed_view(admin).await?;
+    let Ok((mut view, silent)) = probed_view(admin).await else { return Ok(()) };
     view.partitions.retain(|it| gets_replica(&it.name));
     let mut brokers = view.brokers();
     brokers.retain(|id| !silent.contains(id));
-    match IntegrityReport::of(admin, &brokers, &[]).await?.unreadable(&view).first() {
+    match IntegrityReport::of(admin, &brokers, &[]).await.unwrap_or_default().unreadable(&view).first() {
         None => Ok(()),
         Some(range) => Err(Error::Refused(format!(
             "No in-sync replica has {range}, so a new replica cannot copy the partition.\n\

@@ -8,13 +8,19 @@ use super::session::Session;
 use crate::failure::Failure;
 use crate::terminal::{OutputFormat, Reporter};
 
-pub async fn run(session: &Session, topic: &str, execute: bool, format: OutputFormat) -> Result<(), Failure> {
+pub async fn run(
+    session: &Session,
+    topic: &str,
+    destroyed: &[i32],
+    execute: bool,
+    format: OutputFormat,
+) -> Result<(), Failure> {
     let mut reporter = Reporter::new(format);
-    let mut ranges = loss::plan(&session.admin, topic).await?;
+    let mut ranges = loss::plan(&session.admin, topic, destroyed).await?;
     if ranges.is_empty() {
         reporter.say(&format!("No range of {topic} is known to be damaged on all of its replicas."));
     } else if execute {
-        ranges = loss::accept(&session.runtime, &session.admin, topic, &mut reporter).await?;
+        ranges = loss::accept(&session.runtime, &session.admin, topic, destroyed, &mut reporter).await?;
     } else {
         ranges.iter().for_each(|range| reporter.say(&format!("No replica has {range}.")));
         reporter.say("Consumers would skip these offsets, and transactions whose markers may be among them would be aborted.");

@@ -74,9 +74,11 @@ async fn reassign(
             partition.replicas.retain(|id| !ongoing.removing_replicas.contains(id));
         }
         let planned = plan(&view, leaving, &wanted);
-        if !planned.is_empty() {
-            let names: BTreeSet<_> = planned.iter().map(|(name, _)| name).collect();
-            check_copyable(admin, &|name| names.contains(name)).await?;
+        let current: BTreeMap<_, _> = view.partitions.iter().map(|it| (&it.name, &it.replicas)).collect();
+        let copied = planned.iter().filter(|(name, to)| to.iter().any(|id| !current[name].contains(id)));
+        let copied: BTreeSet<_> = copied.map(|(name, _)| name).collect();
+        if !copied.is_empty() {
+            check_copyable(admin, &|name| copied.contains(name)).await?;
         }
         for moves in planned.chunks(AT_ONCE) {
             let moves = moves.iter().map(|(name, replicas)| (name.clone(), Some(replicas.clone())));

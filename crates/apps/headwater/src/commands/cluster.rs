@@ -82,6 +82,9 @@ pub enum ClusterCommand {
     AcceptLoss {
         /// The topic.
         topic: String,
+        /// Do not wait for this node, which is down and will never return.
+        #[arg(long, value_name = "NODE")]
+        without: Vec<i32>,
         /// Give the records up, so that their partitions can be read, compacted and moved again.
         #[arg(long)]
         execute: bool,
@@ -126,8 +129,10 @@ pub fn run(arguments: &ClusterArguments) -> Result<ExitCode, Failure> {
                 can_stop::run(&runtime, &given, node, wait, allow_unreplicated, &services, format).await
             })
         }
-        ClusterCommand::AcceptLoss { ref topic, execute, format } => {
-            change(&arguments.server, async |session| accept_loss::run(session, topic, execute, format).await)
+        ClusterCommand::AcceptLoss { ref topic, ref without, execute, format } => {
+            change(&arguments.server, async |session| {
+                accept_loss::run(session, topic, without, execute, format).await
+            })
         }
         ClusterCommand::Recover(ref arguments) => recover::run(arguments),
         ClusterCommand::Status { format } => status::run(&StatusArguments::of(&arguments.server, format)),

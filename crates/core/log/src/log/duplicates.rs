@@ -5,7 +5,7 @@
 //! depends on damaged batches fails with [`LogError::Damaged`], and the producer retries until another replica leads.
 
 use headwater_base::Offset;
-use headwater_records::BatchHeader;
+use headwater_records::{BatchHeader, BatchView};
 
 use super::Log;
 use crate::disk::ReadMode;
@@ -71,7 +71,11 @@ impl Log {
         if !is_earlier {
             return Ok(None);
         }
-        let found = self.find_earlier_batches(header, oldest.first_offset())?;
+        let found = self.find_earlier_batches(header, oldest.first_offset(), false)?;
+        if !found.iter().any(|it| it.has_sequences_of(header)) {
+            // The original may have a corrupt producer id or sequence number.
+            self.find_earlier_batches(header, oldest.first_offset(), true)?;
+        }
         let searched_from =
             found.iter().nth_back(BATCHES_TO_RETAIN - 1).map_or(Offset::ZERO, |it| it.last_offset);
         if let Err(damaged) = self.check_undamaged(searched_from, oldest.first_offset()) {
@@ -86,6 +90,7 @@ impl Log {
         &self,
         wanted: &BatchHeader,
         oldest: Offset,
+        verifies_crcs: bool,
     ) -> Result<Vec<BatchMetadata>, LogError> {
         let mut found = Vec::new();
         let mut bytes_left = LOOK_BACK_BYTES;
@@ -100,7 +105,17 @@ impl Log {
             let start = end.saturating_sub(bytes_left);
             bytes_left -= end - start;
             let start = if start == 0 { 0 } else { segment.aligned_end(0, start, ReadMode::MayWait)? };
-            segment.walk_bytes(start, end, &mut |header, _| {
+            segment.walk_bytes(start, end, &mut |header, batch| {
+                if verifies_crcs
+                    && let Err(error) = BatchView::parse(&batch()?).and_then(|it| it.verify_crc())
+                {
+                    return Err(segment.damaged(
+                        start,
+                        header.base_offset,
+                        "a valid batch",
+                        error.to_string(),
+                    ));
+                }
                 let same = header.producer_id == wanted.producer_id
                     && header.producer_epoch == wanted.producer_epoch
                     && !header.is_control();

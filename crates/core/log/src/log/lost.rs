@@ -13,11 +13,13 @@ use crate::producer::entry::ProducerEntry;
 use crate::segment::expected::{Entry, Size};
 
 impl Log {
-    /// Records the offsets from the log end up to `end` as missing, so that they are not assigned again.
+    /// Records the offsets from the log end up to `end` as missing, so that they are not assigned again. The range is extended until
+    /// it has an offset for each open transaction's abort marker, and one more that stays missing.
     ///
     /// # Errors
     /// I/O errors.
     pub fn skip_lost_end(mut self, end: Offset, now_ms: i64) -> Result<Log, LogError> {
+        let end = end.max(self.log_end_offset + self.producers.open_transactions().len() as i64 + 1);
         self.close()?;
         let last = self.active().map_or(self.log_end_offset, |active| active.base());
         // This single manifest write records the lost offsets atomically. Reopening the log then creates the segment files.
@@ -80,7 +82,7 @@ impl Log {
     }
 
     /// The batches that take the place of the damaged offsets before `end` when an operator accepts their loss: an abort marker for
-    /// each transaction whose marker may be lost, then an empty batch. The leader writes them as a [repair](super::Repair::run), and
+    /// each transaction whose marker may be lost, then empty batches. The leader writes them as a [repair](super::Repair::run), and
     /// the followers repair their logs with them.
     ///
     /// Returns `None` if those transactions cannot be aborted: the range has too few offsets, or it is corrupt instead of missing,
@@ -107,10 +109,14 @@ impl Log {
             batches.extend(self.abort_marker(offset, id, producer, producer.last_timestamp));
             offset = offset + 1;
         }
-        if offset < end {
+        while offset < end {
+            // A follower would take a batch that crosses the end of its leader epoch for a divergence.
+            let next_epoch = self.epochs.entries().iter().map(|it| it.start_offset).find(|it| *it > offset);
+            let next = next_epoch.map_or(end, |start| start.min(end));
             let epoch = self.epoch_for_offset(offset).unwrap_or(LeaderEpoch::NONE);
             // Without a timestamp, retention would count the age of the segment from now.
-            batches.extend(empty_batch_for(offset..end, epoch, 0));
+            batches.extend(empty_batch_for(offset..next, epoch, 0));
+            offset = next;
         }
         Ok(Some(batches))
     }

@@ -241,7 +241,16 @@ impl Repair {
             installed = log.install_copy(&self.segment, &path, self.remaining(patch, patch_end + end - rest));
         });
         installed?;
-        self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))
+        self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
+        // The new batches may have other markers. An index entry without its marker would hide later committed records.
+        let mut rebuilt = Ok(());
+        with_log(&mut |log| {
+            let index = log.segment_for(self.segment.base());
+            if log.segments[index].damage().is_empty() {
+                rebuilt = log.rebuild_aborted(index).map(drop);
+            }
+        });
+        rebuilt
     }
 }
 

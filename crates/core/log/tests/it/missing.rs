@@ -253,6 +253,15 @@ fn the_only_replica_does_not_reuse_lost_offsets() {
     assert_eq!((read_committed(&log).1, log.log_end_offset()), (offsets.end + 1, offsets.end + 1));
 }
 
+/// Flips bits in the first segment, and lets the log find them.
+fn corrupt(disk: &MemDisk, log: &mut Log, positions: &[u64]) {
+    let path = format!("{DIR}/{:020}.log", 0);
+    positions.iter().for_each(|position| flip(disk, &path, *position));
+    let mut inspection = log.plan_inspection(&path).unwrap().unwrap();
+    inspection.step(u64::MAX).unwrap();
+    log.record_damage(&mut inspection);
+}
+
 fn accept_loss(log: &mut Log, end: Offset) {
     let repair = log.plan_repair(end + -1).unwrap();
     let batches = log.batches_for_loss(repair.damage(), end).unwrap().unwrap();
@@ -285,6 +294,7 @@ fn an_accepted_loss_reaches_the_followers_and_commits_no_aborted_transaction() {
             for batch in batches(&read_all(&leader)) {
                 added.append_as_follower(batch.unwrap().bytes(), NOW).unwrap();
             }
+            assert_eq!(added.epochs(), leader.epochs());
             assert_eq!(read_committed(&added), (delivered.clone(), end));
             disk.power_loss(keep);
             let (reopened, _) = open(&disk, config(), OpenContext::unclean(Offset(0), true, NOW));
@@ -353,13 +363,50 @@ fn a_truncation_forgets_no_producer_of_a_corrupt_batch() {
     };
     let disk = MemDisk::new();
     let mut log = filled(&disk);
-    let path = format!("{DIR}/{:020}.log", 0);
-    flip(&disk, &path, 65);
-    let mut inspection = log.plan_inspection(&path).unwrap().unwrap();
-    inspection.step(u64::MAX).unwrap();
-    log.record_damage(&mut inspection);
+    corrupt(&disk, &mut log, &[65]);
     log.truncate_to(Offset(2), NOW).unwrap();
     assert_eq!(resend(&mut log, 1, 0), None);
     repair(&mut log, &filled(&MemDisk::new())).unwrap();
     assert_eq!(resend(&mut log, 1, 0), Some(0));
+}
+
+#[test]
+fn a_resent_batch_is_not_out_of_order_if_the_original_has_a_corrupt_header() {
+    // The length, the producer id and the sequence number.
+    for position in [9, 50, 56] {
+        let disk = MemDisk::new();
+        with_idempotent_producers(&disk);
+        flip(&disk, &format!("{DIR}/{:020}.log", 1), position);
+        let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
+        let outcome = try_append(&mut log, records(1).of(1, 0, 1).bytes(), Origin::Client);
+        assert!(matches!(outcome, Err(AppendError::Log(LogError::Corrupt { .. }))), "{outcome:?}");
+    }
+}
+
+#[test]
+fn an_aborted_transaction_leaves_the_index_with_its_marker() {
+    let disk = MemDisk::new();
+    let mut log = create(&disk, config());
+    append(&mut log, records(1).of(1, 0, 0).transactional());
+    let marker_position = log.size_bytes().unwrap();
+    append_marker(&mut log, 1, 0, false);
+    append(&mut log, records(1).long(900));
+    append(&mut log, records(1).long(900));
+    sync(&mut log, &disk, SyncKind::Checkpoint);
+    corrupt(&disk, &mut log, &[65, marker_position + 65]);
+    while let Some(damage) = log.damage().first() {
+        accept_loss(&mut log, damage.offsets.end);
+    }
+    assert_eq!(log.aborted_transactions(Offset(0), Offset(4)).unwrap(), []);
+}
+
+#[test]
+fn a_lost_end_of_unknown_length_has_room_for_all_abort_markers() {
+    let mut log = create(&MemDisk::new(), config());
+    (1..=2).for_each(|producer| _ = append(&mut log, records(1).of(producer, 0, 0).transactional()));
+    let mut log = log.skip_lost_end(Offset(2), NOW).unwrap();
+    log.accept_losses(NOW).unwrap();
+    assert_eq!(log.damage()[0].offsets, Offset(4)..Offset(5));
+    let aborted = log.aborted_transactions(Offset(0), Offset(5)).unwrap();
+    assert_eq!(Vec::from_iter(aborted.iter().map(|it| it.last_offset.0)), [2, 3]);
 }

@@ -9,7 +9,7 @@
 //! on live brokers, up to the request timeout.
 //!
 //! Extension: an offset from `accept_loss_offset` deletes only a damaged range, also in a compacted or internal topic. The response does
-//! not wait for the followers.
+//! not wait for the followers. It also needs ALTER on the cluster, because only the client checks that no other replica has the range.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::extensions::accepted_loss_end;
-use headwater_base::{AclOperation, LeaderEpoch, Offset};
+use headwater_base::{AclOperation, LeaderEpoch, Offset, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::delete_records_request::DeleteRecordsRequest;
 use headwater_protocol::messages::delete_records_response::{
@@ -61,6 +61,9 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     let broker = Arc::clone(request.broker);
     let names = message.topics.iter().map(|topic| topic.name.as_str());
     let denied = request.peer.denied_topics(AclOperation::Delete, names);
+    let mut partitions = message.topics.iter().flat_map(|topic| &topic.partitions);
+    let may_accept_loss = partitions.any(|it| accepted_loss_end(it.offset).is_some())
+        && request.allows(AclOperation::Alter, Resource::Cluster);
     let patience = Duration::from_millis(u64::try_from(message.timeout_ms).unwrap_or(0));
     let deadline = broker.runtime.now() + patience;
     Ok(request.answerer.later(async move {
@@ -79,7 +82,10 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                 continue;
             }
             if let Some(end) = accepted_loss_end(offset.0) {
-                let outcome = accept_loss(&broker, &topic, index, end).await;
+                let outcome = match may_accept_loss {
+                    true => accept_loss(&broker, &topic, index, end).await,
+                    false => Err(ErrorCode::ClusterAuthorizationFailed),
+                };
                 outcomes.insert((topic, index), outcome.unwrap_or_else(Outcome::from));
                 continue;
             }

@@ -278,8 +278,8 @@ fn check_for_losses(
     } else if is_checked && report.lost_active_segment && !known.clean {
         storage.note_loss(&opening.name, id, is_replicated, Loss::ActiveSegment);
         if !is_replicated {
-            // The end of the loss is unknown. Recording its first offset keeps it reported until an operator accepts it.
-            log = log.skip_lost_end(found + 1, now_ms)?;
+            // The end of the loss is unknown. Recording its start keeps it reported until an operator accepts it.
+            log = log.skip_lost_end(found, now_ms)?;
         }
     }
     if !is_replicated {

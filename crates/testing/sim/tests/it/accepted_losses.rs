@@ -23,7 +23,7 @@ fn accept(cluster: &Cluster, offsets: i64) {
     cluster.administer(async move |admin| {
         let refusal = loss::check_copyable(admin, &|_| true).await.unwrap_err().to_string();
         assert!(refusal.contains("accept-loss many"), "{refusal}");
-        let accepted = loss::accept(&runtime, admin, TOPIC, &mut NoOutput).await.unwrap();
+        let accepted = loss::accept(&runtime, admin, TOPIC, &[], &mut NoOutput).await.unwrap();
         assert_eq!(accepted.iter().map(|it| it.offsets.end - it.offsets.start).sum::<i64>(), offsets);
         loss::check_copyable(admin, &|_| true).await.unwrap();
     });
@@ -58,8 +58,9 @@ fn no_loss_is_accepted_while_a_replica_is_down() {
     cluster.records_with(TOPIC, &[3]);
     let runtime = cluster.three.clients.clone();
     cluster.administer(async move |admin| {
-        let refusal = loss::accept(&runtime, admin, TOPIC, &mut NoOutput).await.unwrap_err().to_string();
+        let refusal = loss::accept(&runtime, admin, TOPIC, &[], &mut NoOutput).await.unwrap_err().to_string();
         assert!(refusal.starts_with("Broker 2 may still have offsets"), "{refusal}");
+        assert_eq!(loss::plan(admin, TOPIC, &[2]).await.unwrap().len(), 1);
     });
     cluster.start(&[2]);
     cluster.three.until(|_| cluster.stored_records(3, TOPIC) == RECORDS);
