@@ -27,6 +27,9 @@ struct Row {
 /// The directories of `crates`, from the lowest layer up.
 const LAYER_DIRECTORIES: &[&str] = &["types", "core", "shell", "services", "connectors", "apps", "testing"];
 
+/// Third-party crates that need no entry in a row.
+const ALLOWED_EVERYWHERE: &[&str] = &["thiserror"];
+
 /// Services reach a broker only through the client, so that they also work in front of Apache Kafka.
 const NOT_FOR_SERVICES: &[&str] = &["broker", "storage"];
 
@@ -87,7 +90,7 @@ fn check(manifests: &BTreeMap<String, String>) -> Vec<String> {
         for name in dependencies(text, "dependencies") {
             let allowed = match name.strip_prefix("headwater-") {
                 Some(ours) => row.ours.contains(&ours),
-                None => row.others.contains(&name.as_str()),
+                None => row.others.iter().chain(ALLOWED_EVERYWHERE).any(|other| *other == name),
             };
             if !allowed {
                 findings.push(format!("{folder}: may not use {name}"));

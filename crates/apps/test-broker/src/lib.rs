@@ -34,16 +34,9 @@ use headwater_runtime::{RealConfig, RealGround, Runtime};
 use folder::TempDirectory;
 
 /// The reason why the broker failed to start.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 pub struct Error(String);
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for Error {}
 
 impl Error {
     fn of(error: impl fmt::Display) -> Self {

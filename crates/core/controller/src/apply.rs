@@ -1,7 +1,5 @@
 //! Applies metadata records, which is the only way to change the controller's replicated state.
 
-use std::fmt;
-
 use headwater_base::{NodeId, Offset, PartitionIndex};
 use headwater_metadata::{Changes, ReplayError};
 use headwater_protocol::metadata::MetadataRecord;
@@ -9,24 +7,15 @@ use headwater_protocol::metadata::MetadataRecord;
 use crate::state::{Controller, State};
 
 /// A record that cannot be applied. The controller must stop: it would decide from a wrong state.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {
     /// The record contradicts the metadata image.
+    #[error(transparent)]
     Replay(ReplayError),
     /// A transaction began twice or ended without having begun.
+    #[error("{0} is out of order")]
     Transaction(&'static str),
 }
-
-impl fmt::Display for ApplyError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ApplyError::Replay(error) => error.fmt(f),
-            ApplyError::Transaction(record) => write!(f, "{record} is out of order"),
-        }
-    }
-}
-
-impl std::error::Error for ApplyError {}
 
 impl Controller {
     /// Applies one record of the log at its offset.

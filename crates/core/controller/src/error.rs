@@ -3,7 +3,8 @@
 use headwater_base::ErrorCode;
 
 /// Error code and message of a response (`org.apache.kafka.common.requests.ApiError`).
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}: {}", .code.name(), .message.as_deref().unwrap_or(.code.message()))]
 pub struct ApiError {
     pub code: ErrorCode,
     /// `None` is encoded as null, and clients then show the error code's default message.
@@ -29,11 +30,3 @@ impl ApiError {
         Self { code, message: None }
     }
 }
-
-impl std::fmt::Display for ApiError {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}: {}", self.code.name(), self.message.as_deref().unwrap_or(self.code.message()))
-    }
-}
-
-impl std::error::Error for ApiError {}

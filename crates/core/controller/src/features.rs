@@ -2,7 +2,6 @@
 //! finalized.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use headwater_metadata::{Image, MetadataVersion, VersionRange};
 use headwater_protocol::metadata::MetadataRecord;
@@ -59,7 +58,8 @@ pub fn check_dependency(name: &str, level: i16, version: MetadataVersion) -> Res
 }
 
 /// A finalized level that this version does not implement.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the cluster has {name} {level}, and this version supports {} to {}", .supported.min, .supported.max)]
 pub struct UnsupportedFeature {
     pub name: String,
     /// The feature's finalized level.
@@ -67,15 +67,6 @@ pub struct UnsupportedFeature {
     /// The supported range of levels.
     pub supported: VersionRange,
 }
-
-impl fmt::Display for UnsupportedFeature {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { name, level, supported: VersionRange { min, max } } = self;
-        write!(f, "the cluster has {name} {level}, and this version supports {min} to {max}")
-    }
-}
-
-impl std::error::Error for UnsupportedFeature {}
 
 /// The finalized features of an image that this version cannot serve. A node does not start when there is one.
 #[must_use]

@@ -45,16 +45,9 @@ impl Credentials {
 }
 
 /// The reason why the client rejects a server's message. It uses Kafka's wording and contains no secret.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct ServerAuthError(pub String);
-
-impl fmt::Display for ServerAuthError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for ServerAuthError {}
 
 /// The client side of one SASL authentication.
 pub struct Exchange(State);

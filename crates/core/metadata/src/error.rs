@@ -1,16 +1,16 @@
 //! Why a record cannot be replayed.
 
-use std::fmt;
-
 use headwater_base::{NodeId, Uuid};
 
 /// A record that contradicts the image or is unknown to this version. Replay must stop: the log is corrupt, or was written by a newer
 /// version.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReplayError {
     /// `metadata.version` was set to a level whose records are not known here.
+    #[error("metadata.version {0} is not one that can be read here")]
     MetadataVersion(i16),
     /// A record names a topic id that does not exist.
+    #[error("{record}: no topic has the id {topic_id}")]
     NoSuchTopic {
         /// Type of the record.
         record: &'static str,
@@ -18,8 +18,10 @@ pub enum ReplayError {
         topic_id: Uuid,
     },
     /// A record names a topic by a name that does not exist.
+    #[error("ClearElrRecord: no topic has the name `{0}`")]
     NoSuchTopicName(String),
     /// A topic is created whose name or id exists.
+    #[error("TopicRecord: the name `{name}` or the id {topic_id} is taken")]
     DuplicateTopic {
         /// The topic name.
         name: String,
@@ -27,6 +29,7 @@ pub enum ReplayError {
         topic_id: Uuid,
     },
     /// A record changes a partition that does not exist.
+    #[error("PartitionChangeRecord: topic {topic_id} has no partition {partition}")]
     NoSuchPartition {
         /// The topic's id.
         topic_id: Uuid,
@@ -34,6 +37,7 @@ pub enum ReplayError {
         partition: i32,
     },
     /// The number of directories is not the number of replicas.
+    #[error("partition {partition} of topic {topic_id} has not one directory for each replica")]
     Directories {
         /// The topic's id.
         topic_id: Uuid,
@@ -41,6 +45,7 @@ pub enum ReplayError {
         partition: i32,
     },
     /// A field has an invalid value.
+    #[error("{record}: {value} is no value of {field}")]
     Field {
         /// Type of the record.
         record: &'static str,
@@ -50,6 +55,7 @@ pub enum ReplayError {
         value: i64,
     },
     /// A record changes a broker that is not registered.
+    #[error("{record}: broker {broker} is not registered")]
     NoSuchBroker {
         /// Type of the record.
         record: &'static str,
@@ -57,6 +63,7 @@ pub enum ReplayError {
         broker: NodeId,
     },
     /// A record names another broker epoch than the registered one.
+    #[error("{record}: broker {broker} is registered with epoch {registered}, not {epoch}")]
     BrokerEpoch {
         /// Type of the record.
         record: &'static str,
@@ -68,8 +75,10 @@ pub enum ReplayError {
         epoch: i64,
     },
     /// An access control entry is removed that does not exist.
+    #[error("RemoveAccessControlEntryRecord: there is no entry {0}")]
     NoSuchAcl(Uuid),
     /// A metadata transaction record in a place where it is not allowed.
+    #[error("{record}: {why}")]
     Transaction {
         /// Type of the record.
         record: &'static str,
@@ -77,39 +86,3 @@ pub enum ReplayError {
         why: &'static str,
     },
 }
-
-impl fmt::Display for ReplayError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ReplayError::MetadataVersion(level) => {
-                write!(f, "metadata.version {level} is not one that can be read here")
-            }
-            ReplayError::NoSuchTopic { record, topic_id } => {
-                write!(f, "{record}: no topic has the id {topic_id}")
-            }
-            ReplayError::NoSuchTopicName(name) => write!(f, "ClearElrRecord: no topic has the name `{name}`"),
-            ReplayError::DuplicateTopic { name, topic_id } => {
-                write!(f, "TopicRecord: the name `{name}` or the id {topic_id} is taken")
-            }
-            ReplayError::NoSuchPartition { topic_id, partition } => {
-                write!(f, "PartitionChangeRecord: topic {topic_id} has no partition {partition}")
-            }
-            ReplayError::Directories { topic_id, partition } => {
-                write!(f, "partition {partition} of topic {topic_id} has not one directory for each replica")
-            }
-            ReplayError::Field { record, field, value } => {
-                write!(f, "{record}: {value} is no value of {field}")
-            }
-            ReplayError::NoSuchBroker { record, broker } => {
-                write!(f, "{record}: broker {broker} is not registered")
-            }
-            ReplayError::BrokerEpoch { record, broker, registered, epoch } => {
-                write!(f, "{record}: broker {broker} is registered with epoch {registered}, not {epoch}")
-            }
-            ReplayError::NoSuchAcl(id) => write!(f, "RemoveAccessControlEntryRecord: there is no entry {id}"),
-            ReplayError::Transaction { record, why } => write!(f, "{record}: {why}"),
-        }
-    }
-}
-
-impl std::error::Error for ReplayError {}

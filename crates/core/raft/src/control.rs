@@ -51,30 +51,21 @@ pub enum ControlRecord {
 }
 
 /// Why a control record cannot be read.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ControlError {
     /// The batch's records cannot be read.
+    #[error(transparent)]
     Records(RecordsError),
     /// A control record without key or value.
+    #[error("control record without key or value")]
     Missing,
     /// The control record's value is malformed.
+    #[error("control record: {0}")]
     Decode(String),
     /// The record finalizes a level of `kraft.version` that is not implemented.
+    #[error("kraft.version {0} is not known")]
     UnknownKRaftVersion(i16),
 }
-
-impl fmt::Display for ControlError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ControlError::Records(error) => error.fmt(f),
-            ControlError::Missing => f.write_str("control record without key or value"),
-            ControlError::Decode(error) => write!(f, "control record: {error}"),
-            ControlError::UnknownKRaftVersion(level) => write!(f, "kraft.version {level} is not known"),
-        }
-    }
-}
-
-impl std::error::Error for ControlError {}
 
 impl From<RecordsError> for ControlError {
     fn from(error: RecordsError) -> Self {

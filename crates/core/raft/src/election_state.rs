@@ -5,7 +5,6 @@
 //! belongs to kraft.version 1 and knows the directory that was voted for. A replica that loses this file may vote twice
 //! in one epoch, so it is replaced atomically and synced before anything that depends on it happens.
 
-use std::fmt;
 use std::fmt::Write as _;
 
 use headwater_base::{LeaderEpoch, NodeId, Uuid};
@@ -30,16 +29,9 @@ pub struct ElectionState {
 }
 
 /// Why `quorum-state` cannot be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{FILE_NAME} is damaged: {0}")]
 pub struct QuorumStateError(pub String);
-
-impl fmt::Display for QuorumStateError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{FILE_NAME} is damaged: {}", self.0)
-    }
-}
-
-impl std::error::Error for QuorumStateError {}
 
 impl ElectionState {
     /// The state of a replica that never took part in an election.

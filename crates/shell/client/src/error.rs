@@ -219,6 +219,7 @@ impl fmt::Display for Error {
     }
 }
 
+// Not derived: the source would be the `Arc`, which callers cannot downcast to `Error`.
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         self.cause.as_deref().map(|cause| cause as _)

@@ -1,7 +1,5 @@
 //! Errors of connections and requests.
 
-use std::fmt;
-
 use headwater_base::ErrorCode;
 
 /// The category of a link error.
@@ -26,7 +24,8 @@ pub enum LinkErrorKind {
 }
 
 /// A failure of a link.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct LinkError {
     /// The category of the error.
     pub kind: LinkErrorKind,
@@ -57,11 +56,3 @@ impl LinkError {
         Self::new(LinkErrorKind::Closed, "the connection's task has ended")
     }
 }
-
-impl fmt::Display for LinkError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for LinkError {}

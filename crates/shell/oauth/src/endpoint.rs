@@ -11,7 +11,8 @@ use serde_json::Value;
 use crate::http::{self, Form, MAX_BYTES};
 
 /// A failure to obtain a token or a key set.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{why}")]
 pub struct Failure {
     why: String,
     /// Whether the failure is permanent, so that a retry would not help.
@@ -23,14 +24,6 @@ impl Failure {
         Self { why: format!("{source}: {why}"), is_lasting: true }
     }
 }
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.why)
-    }
-}
-
-impl std::error::Error for Failure {}
 
 /// The text of a file.
 pub(crate) fn read(runtime: &Runtime, path: &str) -> Result<String, Failure> {

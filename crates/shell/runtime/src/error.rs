@@ -1,26 +1,15 @@
 //! I/O errors that name the operation and its path or address.
 
-use std::fmt::{Debug, Display, Formatter};
+use std::fmt::{Debug, Display};
 use std::io;
 
 /// The operation, object and cause of an I/O failure; the source of an [`io::Error`] of the same kind.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{operation} {object}: {source}")]
 struct Context {
     operation: &'static str,
     object: String,
     source: io::Error,
-}
-
-impl Display for Context {
-    fn fmt(&self, f: &mut Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} {}: {}", self.operation, self.object, self.source)
-    }
-}
-
-impl std::error::Error for Context {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        Some(&self.source)
-    }
 }
 
 /// Adds the operation and its object to an error; the kind stays.

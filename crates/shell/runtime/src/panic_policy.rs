@@ -10,19 +10,12 @@ thread_local! {
 }
 
 /// The message of a panic that [`exempt`] caught.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("panicked: {message}")]
 pub struct Panicked {
     /// The panic message.
     pub message: String,
 }
-
-impl std::fmt::Display for Panicked {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "panicked: {}", self.message)
-    }
-}
-
-impl std::error::Error for Panicked {}
 
 /// From now on any panic outside [`exempt`] is printed and aborts the process. Call once, first thing in `main`.
 pub fn install_panic_policy() {

@@ -52,16 +52,9 @@ impl Sub<Tick> for Tick {
 }
 
 /// The time that [`crate::Runtime::timeout`] allowed is over.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the time allowed is over")]
 pub struct Elapsed;
-
-impl std::fmt::Display for Elapsed {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("the time allowed is over")
-    }
-}
-
-impl std::error::Error for Elapsed {}
 
 /// A future that completes at a deadline. The real backend rounds up to the next millisecond.
 pub struct Sleep {

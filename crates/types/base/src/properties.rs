@@ -9,39 +9,23 @@ use std::fmt;
 use crate::text::{self, NotText};
 
 /// A malformed `\u` escape.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}: \\u must be followed by four hexadecimal digits")]
 pub struct MalformedEscape {
     /// Line of the text, from 1, on which the entry begins.
     pub line: usize,
 }
 
-impl fmt::Display for MalformedEscape {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: \\u must be followed by four hexadecimal digits", self.line)
-    }
-}
-
-impl std::error::Error for MalformedEscape {}
-
 /// Why a properties file cannot be parsed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Unreadable {
     /// The file is not text.
+    #[error(transparent)]
     NotText(NotText),
     /// An escape is malformed.
+    #[error(transparent)]
     Escape(MalformedEscape),
 }
-
-impl fmt::Display for Unreadable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Unreadable::NotText(error) => error.fmt(f),
-            Unreadable::Escape(error) => error.fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for Unreadable {}
 
 /// Decodes and parses a properties file.
 ///

@@ -6,32 +6,19 @@
 //! | is valid UTF-8 | UTF-8 |
 //! | is anything else | Latin-1, as Java reads `.properties` |
 
-use std::fmt;
-
 /// Why bytes cannot be decoded as text.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotText {
     /// A UTF-16 byte-order mark is followed by invalid UTF-16.
+    #[error("it begins as UTF-16 and is damaged; save it as UTF-8")]
     Utf16,
     /// The file has a UTF-32 byte-order mark.
+    #[error("it is UTF-32; save it as UTF-8")]
     Utf32,
     /// The file contains NUL characters.
+    #[error("it holds zero bytes, so it is no text, or UTF-16 without a byte-order mark; save it as UTF-8")]
     Zeros,
 }
-
-impl fmt::Display for NotText {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            NotText::Utf16 => "it begins as UTF-16 and is damaged; save it as UTF-8",
-            NotText::Utf32 => "it is UTF-32; save it as UTF-8",
-            NotText::Zeros => {
-                "it holds zero bytes, so it is no text, or UTF-16 without a byte-order mark; save it as UTF-8"
-            }
-        })
-    }
-}
-
-impl std::error::Error for NotText {}
 
 /// Decodes a file's bytes as text, detecting the encoding.
 ///

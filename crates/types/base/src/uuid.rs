@@ -67,16 +67,9 @@ impl fmt::Debug for Uuid {
 }
 
 /// A string that is not a valid UUID.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("`{0}` is not a UUID of 22 base64 characters")]
 pub struct ParseUuidError(pub String);
-
-impl fmt::Display for ParseUuidError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` is not a UUID of 22 base64 characters", self.0)
-    }
-}
-
-impl std::error::Error for ParseUuidError {}
 
 impl FromStr for Uuid {
     type Err = ParseUuidError;

@@ -1,20 +1,21 @@
 //! Frames around records of the metadata log and of the coordinators' topics, and the enumerations over them.
 
-use std::fmt;
-
 use crate::{DecodeError, Message, Reader, Writer};
 
 /// The only version of the frame around records (`AbstractApiMessageSerde`).
 const FRAME_VERSION: u32 = 1;
 
 /// Why the bytes of a record could not be understood.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
     /// A frame version that is not known.
+    #[error("record frame version {0} is not known")]
     FrameVersion(u32),
     /// A kind of record that is not known. Readers of coordinator topics skip such a record.
+    #[error("record kind {0} is not known")]
     UnknownKey(u32),
     /// The framed message cannot be decoded.
+    #[error("record kind {key} version {version}: {error}")]
     Message {
         /// The kind of record.
         key: i16,
@@ -24,26 +25,12 @@ pub enum FrameError {
         error: DecodeError,
     },
     /// The number of unexpected bytes after the message.
+    #[error("{0} bytes after the record's message")]
     Trailing(usize),
     /// The record ends within its type and version prefix.
+    #[error("record frame: {0}")]
     Frame(DecodeError),
 }
-
-impl fmt::Display for FrameError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::FrameVersion(version) => write!(f, "record frame version {version} is not known"),
-            Self::UnknownKey(key) => write!(f, "record kind {key} is not known"),
-            Self::Message { key, version, error } => {
-                write!(f, "record kind {key} version {version}: {error}")
-            }
-            Self::Trailing(bytes) => write!(f, "{bytes} bytes after the record's message"),
-            Self::Frame(error) => write!(f, "record frame: {error}"),
-        }
-    }
-}
-
-impl std::error::Error for FrameError {}
 
 /// Reads frame version, key and version.
 pub(crate) fn open_frame(r: &mut Reader<'_>) -> Result<(u32, i16), FrameError> {

@@ -1,6 +1,5 @@
 //! A view over one batch's bytes, and an iterator over consecutive batches.
 
-use std::fmt;
 use std::ops::Deref;
 
 use crate::checksum::{crc32, crc32c};
@@ -8,9 +7,10 @@ use crate::header::{BatchHeader, HEADER_SIZE, at};
 use crate::legacy;
 
 /// Why bytes are not a batch.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BatchError {
     /// The bytes end before the batch does: a torn tail, or a fetch that was cut at its size limit.
+    #[error("batch of {needed} bytes ends after {available}")]
     Truncated {
         /// The size of the batch, or of a header if the header is incomplete.
         needed: usize,
@@ -18,10 +18,13 @@ pub enum BatchError {
         available: usize,
     },
     /// `batch_length` is smaller than a header.
+    #[error("batch length {0} is smaller than a batch header")]
     Length(i32),
     /// The magic byte is not 0, 1 or 2.
+    #[error("unsupported magic {0}")]
     UnsupportedMagic(i8),
     /// The checksum does not match.
+    #[error("stored checksum is {stored:#010x}, computed {computed:#010x}")]
     Crc {
         /// The checksum in the header.
         stored: u32,
@@ -29,23 +32,6 @@ pub enum BatchError {
         computed: u32,
     },
 }
-
-impl fmt::Display for BatchError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            BatchError::Truncated { needed, available } => {
-                write!(f, "batch of {needed} bytes ends after {available}")
-            }
-            BatchError::Length(length) => write!(f, "batch length {length} is smaller than a batch header"),
-            BatchError::UnsupportedMagic(magic) => write!(f, "unsupported magic {magic}"),
-            BatchError::Crc { stored, computed } => {
-                write!(f, "stored checksum is {stored:#010x}, computed {computed:#010x}")
-            }
-        }
-    }
-}
-
-impl std::error::Error for BatchError {}
 
 /// A whole batch in memory. Its header's fields are reached directly: `view.base_offset`, `view.last_offset()`.
 #[derive(Clone, Copy, Debug)]

@@ -3,8 +3,6 @@
 //! The batches keep the leader's offsets and epochs. A response may end within a batch or be corrupted in transit, so each batch is
 //! validated first.
 
-use std::fmt;
-
 use headwater_base::{LeaderEpoch, Offset};
 
 use crate::batch::{BatchError, batches};
@@ -21,9 +19,10 @@ pub struct Fetched<'a> {
 }
 
 /// Why the fetched batches cannot be appended.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FetchedError {
     /// A batch is damaged.
+    #[error("batch after offset {at}: {error}")]
     Batch {
         /// The next expected offset before the corrupt batch.
         at: Offset,
@@ -31,6 +30,7 @@ pub enum FetchedError {
         error: BatchError,
     },
     /// A batch does not continue those before it.
+    #[error("a batch begins at offset {first} where {expected} was expected")]
     Offset {
         /// The base offset of the out-of-order batch.
         first: Offset,
@@ -38,19 +38,6 @@ pub enum FetchedError {
         expected: Offset,
     },
 }
-
-impl fmt::Display for FetchedError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            FetchedError::Batch { at, error } => write!(f, "batch after offset {at}: {error}"),
-            FetchedError::Offset { first, expected } => {
-                write!(f, "a batch begins at offset {first} where {expected} was expected")
-            }
-        }
-    }
-}
-
-impl std::error::Error for FetchedError {}
 
 /// Validates the batches that a replica in leader epoch `epoch` fetched from `next_offset`. `None` if there is no complete batch.
 ///

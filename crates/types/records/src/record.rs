@@ -1,7 +1,5 @@
 //! Records inside a batch.
 
-use std::fmt;
-
 use headwater_base::Offset;
 
 use crate::batch::BatchView;
@@ -20,13 +18,16 @@ pub struct Header<'a> {
 }
 
 /// Why the records of a batch cannot be read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecordsError {
     /// Decompression failed.
-    Decompress(DecompressError),
+    #[error(transparent)]
+    Decompress(#[from] DecompressError),
     /// The record count in the batch header is negative.
+    #[error("Found invalid record count {0} in magic v2 batch")]
     Count(i32),
     /// A record is malformed.
+    #[error("record {index}: {what}")]
     Malformed {
         /// The record's zero-based index in the batch.
         index: i32,
@@ -34,31 +35,11 @@ pub enum RecordsError {
         what: &'static str,
     },
     /// The bytes end before the last record does.
+    #[error("Incorrect declared batch size, premature EOF reached")]
     Premature,
     /// Bytes follow the last record.
+    #[error("Incorrect declared batch size, records still remaining in file")]
     Remaining,
-}
-
-impl fmt::Display for RecordsError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            RecordsError::Decompress(error) => error.fmt(f),
-            RecordsError::Count(count) => write!(f, "Found invalid record count {count} in magic v2 batch"),
-            RecordsError::Malformed { index, what } => write!(f, "record {index}: {what}"),
-            RecordsError::Premature => f.write_str("Incorrect declared batch size, premature EOF reached"),
-            RecordsError::Remaining => {
-                f.write_str("Incorrect declared batch size, records still remaining in file")
-            }
-        }
-    }
-}
-
-impl std::error::Error for RecordsError {}
-
-impl From<DecompressError> for RecordsError {
-    fn from(error: DecompressError) -> Self {
-        RecordsError::Decompress(error)
-    }
 }
 
 /// One record. Borrowed from the batch, or from the scratch it was decompressed into.

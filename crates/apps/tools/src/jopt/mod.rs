@@ -17,26 +17,30 @@ pub use parse::parse;
 pub use row::{Argument, Kind, Row, flag, takes, takes_maybe};
 pub use set::OptionSet;
 
-use std::fmt;
-
 /// A command line error, with joptsimple's message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OptionError {
     /// No option of this name.
+    #[error("{0} is not a recognized option")]
     Unrecognized(String),
     /// An option that needs an argument is the last word.
+    #[error("Option {0} requires an argument")]
     MissingArgument(String),
     /// Required options are missing.
+    #[error("Missing required option(s) [{}]", .0.join(", "))]
     MissingRequired(Vec<String>),
     /// These options depend on another option that is missing.
+    #[error("Option(s) [{}] are unavailable given other options on the command line", .0.join(", "))]
     Unavailable(Vec<String>),
     /// An argument does not have the option's type.
+    #[error("Cannot parse argument '{argument}' of option {option}")]
     Conversion {
         argument: String,
         /// The option's names, separated by slashes.
         option: String,
     },
     /// A single-valued option has several arguments.
+    #[error("Found multiple arguments for option {0}, but you asked for only one")]
     Multiple(String),
 }
 
@@ -53,27 +57,3 @@ impl OptionError {
         }
     }
 }
-
-impl fmt::Display for OptionError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Unrecognized(option) => write!(f, "{option} is not a recognized option"),
-            Self::MissingArgument(option) => write!(f, "Option {option} requires an argument"),
-            Self::MissingRequired(options) => {
-                write!(f, "Missing required option(s) [{}]", options.join(", "))
-            }
-            Self::Unavailable(options) => {
-                let options = options.join(", ");
-                write!(f, "Option(s) [{options}] are unavailable given other options on the command line")
-            }
-            Self::Conversion { argument, option } => {
-                write!(f, "Cannot parse argument '{argument}' of option {option}")
-            }
-            Self::Multiple(option) => {
-                write!(f, "Found multiple arguments for option {option}, but you asked for only one")
-            }
-        }
-    }
-}
-
-impl std::error::Error for OptionError {}

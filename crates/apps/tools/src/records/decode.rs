@@ -1,7 +1,5 @@
 //! Decodes a message into JSON according to its schema.
 
-use std::fmt;
-
 use headwater_base::Uuid;
 
 use super::notation::{Field, Message};
@@ -9,16 +7,9 @@ use crate::java::utf8_text;
 use crate::json::Json;
 
 /// The reason why a message could not be decoded.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct DecodeError(pub String);
-
-impl fmt::Display for DecodeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for DecodeError {}
 
 /// The remaining input bytes.
 #[derive(Clone, Copy, Debug)]

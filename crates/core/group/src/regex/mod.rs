@@ -9,8 +9,6 @@
 mod class;
 mod translate;
 
-use std::fmt;
-
 use regex::{Regex, RegexBuilder};
 
 /// The maximum nesting depth of parentheses in a regular expression.
@@ -21,41 +19,34 @@ pub const MAX_PROGRAM_BYTES: usize = 2 << 20;
 const MAX_CACHE_BYTES: usize = 1 << 20;
 
 /// An error in an expression, displayed with RE2/J's message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum SyntaxError {
+    #[error("missing closing ]")]
     MissingBracket,
+    #[error("missing closing )")]
     MissingParen,
+    #[error("regexp/syntax: internal error")]
     UnexpectedParen,
+    #[error("invalid character class range")]
     Range,
+    #[error("invalid escape sequence")]
     Escape,
+    #[error("trailing backslash at end of expression")]
     TrailingBackslash,
+    #[error("missing argument to repetition operator")]
     Repeat,
+    #[error("invalid nested repetition operator")]
     NestedRepeat,
+    #[error("invalid repeat count")]
     RepeatCount,
+    #[error("invalid or unsupported Perl syntax")]
     Perl,
+    #[error("invalid named capture")]
     NamedCapture,
+    #[error("duplicate capture group name")]
     DuplicateName,
+    #[error("expression too large")]
     TooLarge,
-}
-
-impl fmt::Display for SyntaxError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            SyntaxError::MissingBracket => "missing closing ]",
-            SyntaxError::MissingParen => "missing closing )",
-            SyntaxError::UnexpectedParen => "regexp/syntax: internal error",
-            SyntaxError::Range => "invalid character class range",
-            SyntaxError::Escape => "invalid escape sequence",
-            SyntaxError::TrailingBackslash => "trailing backslash at end of expression",
-            SyntaxError::Repeat => "missing argument to repetition operator",
-            SyntaxError::NestedRepeat => "invalid nested repetition operator",
-            SyntaxError::RepeatCount => "invalid repeat count",
-            SyntaxError::Perl => "invalid or unsupported Perl syntax",
-            SyntaxError::NamedCapture => "invalid named capture",
-            SyntaxError::DuplicateName => "duplicate capture group name",
-            SyntaxError::TooLarge => "expression too large",
-        })
-    }
 }
 
 /// A compiled expression.

@@ -1,7 +1,6 @@
 //! Startup from the stored state, and shutdown.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::fmt;
 
 use headwater_base::{Offset, planted};
 
@@ -13,11 +12,19 @@ use crate::log::RaftLog;
 use crate::voters::ReplicaKey;
 
 /// Why this replica cannot take part in the quorum.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StartError {
     /// No voters and no bootstrap servers are known.
+    #[error(
+        "nothing says who votes in the metadata quorum: format the directory with --standalone, or set \
+         controller.quorum.voters"
+    )]
     NoVoters,
     /// This replica is not a voter, and no other node is.
+    #[error(
+        "replica {local} is not among the voters of the metadata quorum ({})",
+        .voters.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+    )]
     NotAVoter {
         /// This replica.
         local: ReplicaKey,
@@ -25,6 +32,7 @@ pub enum StartError {
         voters: Vec<ReplicaKey>,
     },
     /// The node does not support the finalized kraft.version.
+    #[error("kraft.version {finalized} is finalized and this node supports {min} to {max}")]
     KRaftVersion {
         /// The finalized `kraft.version`.
         finalized: i16,
@@ -34,29 +42,9 @@ pub enum StartError {
         max: i16,
     },
     /// The leader epoch has reached its maximum value.
+    #[error("the quorum's epoch cannot grow any more")]
     EpochsExhausted,
 }
-
-impl fmt::Display for StartError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            StartError::NoVoters => f.write_str(
-                "nothing says who votes in the metadata quorum: format the directory with --standalone, or set \
-                 controller.quorum.voters",
-            ),
-            StartError::NotAVoter { local, voters } => {
-                let voters = voters.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-                write!(f, "replica {local} is not among the voters of the metadata quorum ({voters})")
-            }
-            StartError::KRaftVersion { finalized, min, max } => {
-                write!(f, "kraft.version {finalized} is finalized and this node supports {min} to {max}")
-            }
-            StartError::EpochsExhausted => f.write_str("the quorum's epoch cannot grow any more"),
-        }
-    }
-}
-
-impl std::error::Error for StartError {}
 
 impl<L: RaftLog> Raft<L> {
     /// Creates a machine from the stored log, voter history and `quorum-state`. It writes nothing before its first step.

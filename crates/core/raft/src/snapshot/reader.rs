@@ -1,7 +1,5 @@
 //! Reading a checkpoint (`RecordsSnapshotReader`), with every check that its format allows.
 
-use std::fmt;
-
 use headwater_base::Offset;
 use headwater_records::{BatchError, BatchView, Batches, RecordsError, Scratch, batches};
 
@@ -20,7 +18,8 @@ pub struct SnapshotHeader {
 }
 
 /// A corrupt or incomplete checkpoint.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("at byte {position}: {kind}")]
 pub struct SnapshotError {
     /// The byte position of the invalid batch in the file.
     pub position: usize,
@@ -28,21 +27,28 @@ pub struct SnapshotError {
 }
 
 /// The ways in which a batch of a checkpoint can be invalid.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotErrorKind {
     /// A malformed batch, or a checksum mismatch.
+    #[error(transparent)]
     Batch(BatchError),
     /// The batch's records cannot be read.
+    #[error(transparent)]
     Records(RecordsError),
     /// A control record cannot be read.
+    #[error(transparent)]
     Control(ControlError),
     /// The first batch does not begin with a header.
+    #[error("the first batch has no snapshot header")]
     NoHeader,
     /// The file ends before the footer.
+    #[error("the file ends without a snapshot footer")]
     NoFooter,
     /// There is data after the footer.
+    #[error("there is data after the snapshot footer")]
     BehindFooter,
     /// The offsets are not contiguous.
+    #[error("expected a batch at offset {expected}, found one at {found}")]
     Offset {
         /// The expected base offset.
         expected: Offset,
@@ -50,28 +56,9 @@ pub enum SnapshotErrorKind {
         found: Offset,
     },
     /// A record without value.
+    #[error("a record without value")]
     NullValue,
 }
-
-impl fmt::Display for SnapshotError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "at byte {}: ", self.position)?;
-        match &self.kind {
-            SnapshotErrorKind::Batch(error) => error.fmt(f),
-            SnapshotErrorKind::Records(error) => error.fmt(f),
-            SnapshotErrorKind::Control(error) => error.fmt(f),
-            SnapshotErrorKind::NoHeader => f.write_str("the first batch has no snapshot header"),
-            SnapshotErrorKind::NoFooter => f.write_str("the file ends without a snapshot footer"),
-            SnapshotErrorKind::BehindFooter => f.write_str("there is data after the snapshot footer"),
-            SnapshotErrorKind::Offset { expected, found } => {
-                write!(f, "expected a batch at offset {expected}, found one at {found}")
-            }
-            SnapshotErrorKind::NullValue => f.write_str("a record without value"),
-        }
-    }
-}
-
-impl std::error::Error for SnapshotError {}
 
 impl From<BatchError> for SnapshotErrorKind {
     fn from(error: BatchError) -> Self {

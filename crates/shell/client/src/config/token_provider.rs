@@ -21,23 +21,16 @@ pub trait TokenProvider: Send + Sync + 'static {
 pub type PendingToken = Pin<Box<dyn Future<Output = Result<String, TokenError>>>>;
 
 /// Why a [`TokenProvider`] has no token. The text must not contain a secret.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TokenError {
     /// An outage. The client retries, as after a lost connection.
+    #[error("cannot get a token: {0}")]
     Unavailable(String),
     /// The operation fails with an authentication error.
+    #[error("cannot get a token: {0}")]
     Refused(String),
 }
-
-impl fmt::Display for TokenError {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Self::Unavailable(reason) | Self::Refused(reason)) = self;
-        write!(formatter, "cannot get a token: {reason}")
-    }
-}
-
-impl std::error::Error for TokenError {}
 
 pub(super) struct ProvidedTokens(pub Box<dyn TokenProvider>);
 

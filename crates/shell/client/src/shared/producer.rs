@@ -93,12 +93,14 @@ impl ProducerBuilder {
 }
 
 /// The error of [`SharedProducer::try_enqueue`], with the rejected record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum TryEnqueueError {
     /// The queue of the record's topic is full.
+    #[error("many records for topic {} are waiting already", .0.topic)]
     Full(Record),
     /// The producer is closed.
+    #[error("{}", Error::closed())]
     Closed(Record),
 }
 
@@ -111,19 +113,6 @@ impl TryEnqueueError {
         }
     }
 }
-
-impl fmt::Display for TryEnqueueError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            TryEnqueueError::Full(record) => {
-                write!(f, "many records for topic {} are waiting already", record.topic)
-            }
-            TryEnqueueError::Closed(_) => Error::closed().fmt(f),
-        }
-    }
-}
-
-impl std::error::Error for TryEnqueueError {}
 
 /// The sender of a record's result. It is used once: when the send completes, or when the record cannot be enqueued.
 pub(super) struct DeliverySender(oneshot::Sender<Result<RecordMetadata>>);

@@ -77,7 +77,7 @@ pub enum Part {
 
 /// A record that does not match its topic's formats (`RecordDeserializationException`). It counts as consumed, so further reads skip
 /// it. To read it again, seek to [`Unreadable::place`] and its offset.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct Unreadable {
     /// The part that could not be decoded.
     pub part: Part,
@@ -107,8 +107,6 @@ impl fmt::Display for Unreadable {
         )
     }
 }
-
-impl std::error::Error for Unreadable {}
 
 impl From<Unreadable> for Error {
     fn from(unreadable: Unreadable) -> Error {

@@ -37,16 +37,9 @@ pub mod watch {
 }
 
 /// The other end of a channel is gone.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the other end of the channel is gone")]
 pub struct Closed;
-
-impl std::fmt::Display for Closed {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("the other end of the channel is gone")
-    }
-}
-
-impl std::error::Error for Closed {}
 
 /// Locks a mutex; a poisoned one means that another thread panicked, which is a bug that ends the process anyway.
 ///

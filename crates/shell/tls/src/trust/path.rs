@@ -25,16 +25,9 @@ const MAX_INTERMEDIATES: usize = 6;
 const MAX_CANDIDATES: usize = 64;
 
 /// Why a certificate is rejected, as a sentence.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
 struct Rejection(String);
-
-impl fmt::Display for Rejection {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for Rejection {}
 
 /// A certificate with what validation needs of it.
 pub(super) struct Parsed<'a> {

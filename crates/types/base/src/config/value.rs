@@ -24,16 +24,9 @@ pub enum Value {
 }
 
 /// Kafka's error message for an invalid configuration (`ConfigException.getMessage`).
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct ConfigError(pub String);
-
-impl fmt::Display for ConfigError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for ConfigError {}
 
 impl ConfigError {
     /// Kafka's standard "Invalid value … for configuration …" message.

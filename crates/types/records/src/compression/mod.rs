@@ -52,30 +52,21 @@ impl Compression {
 }
 
 /// A decompression failure.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecompressError {
     /// The codec id is unassigned (5–7).
+    #[error("unknown compression type id: {0}")]
     UnknownCodec(u8),
     /// The compressed data is corrupt.
+    #[error("damaged {codec} data: {1}", codec = .0.name())]
     Damaged(Codec, &'static str),
     /// The decompressed size exceeds the caller's limit.
+    #[error("decompressed size exceeds {limit} bytes")]
     TooLarge {
         /// The maximum decompressed size in bytes.
         limit: usize,
     },
 }
-
-impl fmt::Display for DecompressError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            DecompressError::UnknownCodec(id) => write!(f, "unknown compression type id: {id}"),
-            DecompressError::Damaged(codec, what) => write!(f, "damaged {} data: {what}", codec.name()),
-            DecompressError::TooLarge { limit } => write!(f, "decompressed size exceeds {limit} bytes"),
-        }
-    }
-}
-
-impl std::error::Error for DecompressError {}
 
 /// Buffers and codec states that are kept from one batch to the next; one per core is enough.
 #[derive(Default)]

@@ -26,7 +26,8 @@ impl fmt::Display for RecordError {
 }
 
 /// A refused batch.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct Refusal {
     /// The partition's error code in the response.
     pub error: ErrorCode,
@@ -59,14 +60,6 @@ impl Refusal {
         (frame || !self.record_errors.is_empty()).then_some(self.message.as_str())
     }
 }
-
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for Refusal {}
 
 impl From<RecordsError> for Refusal {
     fn from(error: RecordsError) -> Self {
