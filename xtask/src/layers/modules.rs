@@ -31,7 +31,6 @@ const WITH_CYCLES: &[(&str, usize)] = &[
     ("crates/shell/runtime", 27),
     ("crates/testing/lean", 2),
     ("crates/testing/sim", 8),
-    ("crates/types/records", 17),
 ];
 
 /// The binary's command modules must not form cycles either.

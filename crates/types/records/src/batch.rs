@@ -3,35 +3,8 @@
 use std::ops::Deref;
 
 use crate::checksum::{crc32, crc32c};
-use crate::header::{BatchHeader, HEADER_SIZE, at};
-use crate::legacy;
-
-/// Why bytes are not a batch.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BatchError {
-    /// The bytes end before the batch does: a torn tail, or a fetch that was cut at its size limit.
-    #[error("batch of {needed} bytes ends after {available}")]
-    Truncated {
-        /// The size of the batch, or of a header if the header is incomplete.
-        needed: usize,
-        /// The number of available bytes.
-        available: usize,
-    },
-    /// `batch_length` is smaller than a header.
-    #[error("batch length {0} is smaller than a batch header")]
-    Length(i32),
-    /// The magic byte is not 0, 1 or 2.
-    #[error("unsupported magic {0}")]
-    UnsupportedMagic(i8),
-    /// The checksum does not match.
-    #[error("stored checksum is {stored:#010x}, computed {computed:#010x}")]
-    Crc {
-        /// The checksum in the header.
-        stored: u32,
-        /// The checksum computed from the bytes.
-        computed: u32,
-    },
-}
+pub use crate::header::BatchError;
+use crate::header::{BatchHeader, HEADER_SIZE, at, legacy};
 
 /// A whole batch in memory. Its header's fields are reached directly: `view.base_offset`, `view.last_offset()`.
 #[derive(Clone, Copy, Debug)]

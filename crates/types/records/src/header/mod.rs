@@ -1,9 +1,10 @@
 //! The 61 bytes in front of the records of a batch (magic 2), decoded; those of older formats are brought into the same shape.
 
+pub(crate) mod legacy;
+
 use headwater_base::{LeaderEpoch, Offset, ProducerEpoch, ProducerId};
 
-use crate::batch::BatchError;
-use crate::legacy::parse_header;
+use legacy::parse_header;
 
 /// Bytes before the part that `batch_length` counts: base offset and the length itself.
 pub const LOG_OVERHEAD: usize = 12;
@@ -160,6 +161,33 @@ impl Attributes {
     pub fn with_delete_horizon(self, on: bool) -> Attributes {
         self.with(Self::DELETE_HORIZON, on)
     }
+}
+
+/// Why bytes are not a batch.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum BatchError {
+    /// The bytes end before the batch does: a torn tail, or a fetch that was cut at its size limit.
+    #[error("batch of {needed} bytes ends after {available}")]
+    Truncated {
+        /// The size of the batch, or of a header if the header is incomplete.
+        needed: usize,
+        /// The number of available bytes.
+        available: usize,
+    },
+    /// `batch_length` is smaller than a header.
+    #[error("batch length {0} is smaller than a batch header")]
+    Length(i32),
+    /// The magic byte is not 0, 1 or 2.
+    #[error("unsupported magic {0}")]
+    UnsupportedMagic(i8),
+    /// The checksum does not match.
+    #[error("stored checksum is {stored:#010x}, computed {computed:#010x}")]
+    Crc {
+        /// The checksum in the header.
+        stored: u32,
+        /// The checksum computed from the bytes.
+        computed: u32,
+    },
 }
 
 /// A decoded batch header. For formats 0 and 1 (`legacy.rs`) it has no epoch or producer, and reports one record at the batch's last

@@ -1,11 +1,12 @@
 //! Records inside a batch.
 
+pub(crate) mod legacy;
+
 use headwater_base::Offset;
 
 use crate::batch::BatchView;
 use crate::compression::{DecompressError, Scratch};
 use crate::header::{BatchHeader, Codec, TimestampType, increment_sequence};
-use crate::legacy;
 use crate::varint::{get_i32, get_i64};
 
 /// A record's header: a name, which is UTF-8 by convention, and a value that may be null.
