@@ -19,7 +19,7 @@ use headwater_protocol::metadata::config_record::ConfigRecord;
 use headwater_protocol::metadata::end_transaction_record::EndTransactionRecord;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::state::{Controller, State};
 
 /// The initial records of a cluster, which `storage format` writes to `bootstrap.checkpoint`.

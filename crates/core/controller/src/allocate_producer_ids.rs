@@ -6,7 +6,7 @@ use headwater_protocol::messages::allocate_producer_ids_request::AllocateProduce
 use headwater_protocol::messages::allocate_producer_ids_response::AllocateProducerIdsResponse;
 use headwater_protocol::metadata::producer_ids_record::ProducerIdsRecord;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::state::Controller;
 
 /// Producer ids of one block (`ProducerIdsBlock.PRODUCER_ID_BLOCK_SIZE`).

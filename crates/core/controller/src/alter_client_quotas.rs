@@ -14,7 +14,7 @@ use headwater_protocol::messages::alter_client_quotas_response::{
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::client_quota_record::{self, ClientQuotaRecord};
 
-use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::java_hash_map::{order_by_hash, text_hash};
 use crate::quota_entity;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::metadata::MetadataRecord;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::error::ApiError;
 use crate::incremental_alter_configs::{AlterMode, Results, altered, records};
 use crate::state::Controller;

@@ -23,7 +23,7 @@ use headwater_protocol::messages::alter_partition_response::{
 };
 use headwater_protocol::metadata::MetadataRecord;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::partition_change::PartitionChange;
 use crate::state::Controller;
 

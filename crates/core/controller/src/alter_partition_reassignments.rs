@@ -16,7 +16,7 @@ use headwater_protocol::messages::alter_partition_reassignments_response::{
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::partition_change_record::PartitionChangeRecord;
 
-use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;

@@ -13,7 +13,7 @@ use headwater_protocol::metadata::remove_user_scram_credential_record::RemoveUse
 use headwater_protocol::metadata::user_scram_credential_record::UserScramCredentialRecord;
 use headwater_security::scram;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::error::ApiError;
 use crate::java_hash_map;
 use crate::state::Controller;

@@ -15,7 +15,7 @@ use headwater_protocol::messages::assign_replicas_to_dirs_response::{
 };
 use headwater_protocol::metadata::MetadataRecord;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::partition_change::PartitionChange;
 use crate::state::Controller;
 

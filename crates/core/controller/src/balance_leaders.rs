@@ -3,7 +3,7 @@
 
 use headwater_metadata::Partition;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::election::MAX_PERIODIC_ELECTIONS;
 use crate::partition_change::{Election, PartitionChange};
 use crate::state::Controller;

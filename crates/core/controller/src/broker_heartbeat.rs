@@ -28,7 +28,7 @@ use headwater_protocol::messages::broker_heartbeat_response::BrokerHeartbeatResp
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::broker_registration_change_record::BrokerRegistrationChangeRecord;
 
-use crate::decide::{Context, Decision};
+use crate::decision::{Context, Decision};
 use crate::election::AvailabilityChange;
 use crate::error::ApiError;
 use crate::sessions::Soft;

@@ -8,7 +8,7 @@ use headwater_metadata::{MetadataVersion, acls};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_security::cidr::Cidr;
 
-use crate::decide::{Context, Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::random::Random;
 use crate::state::Controller;

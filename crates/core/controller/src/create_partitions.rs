@@ -17,7 +17,7 @@ use headwater_protocol::messages::create_partitions_response::{
 use headwater_protocol::metadata::MetadataRecord;
 
 use crate::create_topics::too_many_partitions;
-use crate::decide::{Context, Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::mutation_quota::{MutatingClient, PartitionQuota};
 use crate::placement;

@@ -20,7 +20,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::config_record::ConfigRecord;
 use headwater_protocol::metadata::topic_record::TopicRecord;
 
-use crate::decide::{Context, Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::mutation_quota::{MutatingClient, PartitionQuota};
 use crate::placement;

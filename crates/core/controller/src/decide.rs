@@ -1,6 +1,6 @@
-//! Controller operations, and the decisions (records and a response) that they produce.
+//! The table of controller operations, with their result types and handlers.
 
-use headwater_base::{ErrorCode, Offset};
+use headwater_base::ErrorCode;
 use headwater_protocol::messages::allocate_producer_ids_request::AllocateProducerIdsRequest;
 use headwater_protocol::messages::allocate_producer_ids_response::AllocateProducerIdsResponse;
 use headwater_protocol::messages::alter_client_quotas_response::AlterClientQuotasResponse;
@@ -31,13 +31,13 @@ use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerReq
 use headwater_protocol::messages::unregister_broker_response::UnregisterBrokerResponse;
 use headwater_protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use headwater_protocol::messages::update_features_response::UpdateFeaturesResponse;
-use headwater_protocol::metadata::MetadataRecord;
 
 use crate::activate::Activate;
 use crate::alter_client_quotas::AlterClientQuotas;
 use crate::alter_configs::AlterConfigs;
 use crate::balance_leaders::BalanceLeaders;
 use crate::create_acls::{CreateAcls, CreatedAcls};
+use crate::decision::{Context, Decision};
 use crate::delegation_tokens::{
     CreateDelegationToken, CreatedToken, ExpireDelegationToken, RemoveExpiredTokens, RenewDelegationToken,
 };
@@ -51,23 +51,8 @@ use crate::incremental_alter_configs::{IncrementalAlterConfigs, Results};
 use crate::lower_features::LowerFeatures;
 use crate::mutation_quota::OfClient;
 use crate::register_broker::RegisterRemoteBroker;
-use crate::sessions::Soft;
 use crate::state::Controller;
 use crate::update_features::UpdateFeatures;
-
-/// The most records that one user's request may lead to (`QuorumController.MAX_RECORDS_PER_USER_OP`).
-pub(crate) const MAX_RECORDS_PER_USER_OP: usize = 10_000;
-
-/// The inputs of a decision other than the state and the operation.
-#[derive(Clone, Copy, Debug)]
-pub struct Context {
-    /// Monotonic time in milliseconds.
-    pub now_ms: i64,
-    /// The offset that the first record of the decision will get.
-    pub next_offset: Offset,
-    /// Fresh random numbers.
-    pub random: [u64; 2],
-}
 
 /// A decoded and authorized request to the controller, with its result type.
 pub trait Operation: Send + 'static {
@@ -130,7 +115,7 @@ operations! {
         |controller, context, it| controller.broker_heartbeat(context, it);
     UnregisterBrokerRequest => UnregisterBrokerResponse:
         |controller, _context, it| controller.unregister_broker(it);
-    UnregisterControllerRequest => Result<(), crate::ApiError>:
+    UnregisterControllerRequest => Result<(), ApiError>:
         |controller, _context, it| controller.unregister_controller(it);
     ControllerRegistrationRequest => ControllerRegistrationResponse:
         |controller, _context, it| controller.register_controller(it);
@@ -146,49 +131,6 @@ operations! {
         |controller, _context, it| controller.alter_user_scram_credentials(it);
     ListPartitionReassignmentsRequest => ListPartitionReassignmentsResponse:
         |controller, _context, it| controller.list_partition_reassignments(it);
-}
-
-/// The outcome of an operation: records to append, and a result.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Decision<A> {
-    /// Records to append.
-    pub records: Vec<MetadataRecord>,
-    /// Whether the records must be one batch. Otherwise any prefix of them is a valid state.
-    pub atomic: bool,
-    /// The result to return once the records are committed.
-    pub answer: A,
-    /// Changes to unreplicated state, to apply with [`Controller::apply_soft`] after the records.
-    pub soft: Vec<Soft>,
-    /// The level of `kraft.version` that the quorum is to finalize before the records.
-    pub kraft_version: Option<i16>,
-}
-
-impl<A> Decision<A> {
-    /// A result without records.
-    pub(crate) fn answer(answer: A) -> Self {
-        Self { records: Vec::new(), atomic: false, answer, soft: Vec::new(), kraft_version: None }
-    }
-
-    /// Records of which any prefix is a valid state.
-    pub(crate) fn records(records: Vec<MetadataRecord>, answer: A) -> Self {
-        Self { records, atomic: false, answer, soft: Vec::new(), kraft_version: None }
-    }
-
-    /// Records that are appended together.
-    pub(crate) fn atomic(records: Vec<MetadataRecord>, answer: A) -> Self {
-        Self { records, atomic: true, answer, soft: Vec::new(), kraft_version: None }
-    }
-
-    /// Converts the result and keeps the rest of the decision.
-    pub fn map<B>(self, wrap: impl FnOnce(A) -> B) -> Decision<B> {
-        Decision {
-            records: self.records,
-            atomic: self.atomic,
-            answer: wrap(self.answer),
-            soft: self.soft,
-            kraft_version: self.kraft_version,
-        }
-    }
 }
 
 impl Controller {

@@ -9,7 +9,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::remove_delegation_token_record::RemoveDelegationTokenRecord;
 use headwater_security::delegation::{SecretKey, has_expired};
 
-use crate::decide::{Context, Decision};
+use crate::decision::{Context, Decision};
 use crate::random::Random;
 use crate::state::Controller;
 

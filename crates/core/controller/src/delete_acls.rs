@@ -8,7 +8,7 @@ use headwater_base::acl::{
 };
 use headwater_protocol::metadata::remove_access_control_entry_record::RemoveAccessControlEntryRecord;
 
-use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::state::Controller;
 

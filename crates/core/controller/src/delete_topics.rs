@@ -10,7 +10,7 @@ use headwater_protocol::messages::delete_topics_response::{DeletableTopicResult,
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::remove_topic_record::RemoveTopicRecord;
 
-use crate::decide::{Context, Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::mutation_quota::MutatingClient;
 use crate::state::Controller;

@@ -9,7 +9,7 @@ use headwater_protocol::messages::elect_leaders_response::{
 };
 use headwater_protocol::metadata::MetadataRecord;
 
-use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::election::empty_replicas;
 use crate::error::ApiError;
 use crate::partition_change::{Election, PartitionChange};

@@ -7,7 +7,7 @@
 use headwater_base::NodeId;
 use headwater_protocol::metadata::MetadataRecord;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::election::{MAX_PERIODIC_ELECTIONS, empty_replicas};
 use crate::partition_change::PartitionChange;
 use crate::state::Controller;

@@ -8,7 +8,7 @@ use headwater_base::NodeId;
 use headwater_metadata::BrokerRegistration;
 
 use crate::broker_heartbeat::fencing;
-use crate::decide::{Context, Decision};
+use crate::decision::{Context, Decision};
 use crate::election::AvailabilityChange;
 use crate::sessions::Soft;
 use crate::state::Controller;

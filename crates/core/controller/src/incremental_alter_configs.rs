@@ -9,7 +9,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::config_record::ConfigRecord;
 
 use crate::config_rules::invalid_config;
-use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::state::Controller;
 

@@ -33,6 +33,7 @@ mod create_acls;
 mod create_partitions;
 mod create_topics;
 mod decide;
+mod decision;
 mod delegation_tokens;
 mod delete_acls;
 mod delete_topics;
@@ -49,6 +50,7 @@ pub mod java_hash_map;
 mod list_partition_reassignments;
 mod lower_features;
 pub mod missing;
+mod mutation_buckets;
 mod mutation_quota;
 mod new_partition;
 mod partition_change;
@@ -74,7 +76,8 @@ pub use apply::ApplyError;
 pub use balance_leaders::BalanceLeaders;
 pub use config::ControllerConfig;
 pub use create_acls::{CreateAcls, CreatedAcls};
-pub use decide::{Context, Decision, Operation};
+pub use decide::Operation;
+pub use decision::{Context, Decision};
 pub use delegation_tokens::{
     CreateDelegationToken, CreatedToken, ExpireDelegationToken, RemoveExpiredTokens, RenewDelegationToken,
     TokenChange,

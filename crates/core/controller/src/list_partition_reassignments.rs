@@ -7,7 +7,7 @@ use headwater_protocol::messages::list_partition_reassignments_response::{
     ListPartitionReassignmentsResponse, OngoingPartitionReassignment, OngoingTopicReassignment,
 };
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::state::Controller;
 
 fn ids(nodes: &[NodeId]) -> Vec<i32> {

@@ -5,7 +5,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 
 use crate::activate::Bootstrap;
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::features::{self, UnsupportedFeature};
 use crate::missing::{Waivers, waives};
 use crate::state::Controller;

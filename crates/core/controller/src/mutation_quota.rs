@@ -4,19 +4,15 @@
 //! Requests of older versions still succeed, with a throttle time. The token buckets are not replicated: a new active controller starts
 //! with full ones.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use headwater_base::ErrorCode;
 use headwater_quota::{Limit, QuotaKind, TokenBucket, Windows, limit};
 
-use crate::decide::Context;
+use crate::decision::Context;
 use crate::error::ApiError;
 use crate::sessions::Soft;
 use crate::state::Controller;
-
-/// The number of token buckets at which idle ones start to be evicted.
-const SWEEP_FROM: usize = 1_000;
 
 /// The client that requests a mutation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -34,28 +30,6 @@ pub struct MutatingClient {
 pub struct OfClient<O> {
     pub operation: O,
     pub client: MutatingClient,
-}
-
-/// A client's token bucket, and the quota that it was last updated with.
-type BucketAndLimit = (TokenBucket, f64);
-
-/// Token buckets, by the user and client id that share a quota.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct MutationQuotas(BTreeMap<(String, String), BucketAndLimit>);
-
-impl MutationQuotas {
-    pub(crate) fn apply(
-        &mut self,
-        windows: Windows,
-        shared_by: &(String, String),
-        left: BucketAndLimit,
-        now_ms: i64,
-    ) {
-        if self.0.len() >= SWEEP_FROM {
-            self.0.retain(|_, (bucket, limit)| !bucket.is_idle(windows, *limit, now_ms));
-        }
-        self.0.insert(shared_by.clone(), left);
-    }
 }
 
 /// The mutation quota state while one request is processed.
@@ -82,8 +56,8 @@ impl Controller {
         let applied = client.and_then(|client| {
             let limit = limit(quotas, QuotaKind::ControllerMutation, &client.user, &client.client_id)?;
             let (windows, now_ms) = (self.config.mutation_windows(), context.now_ms);
-            let known = self.mutations.0.get(&(limit.user.clone(), limit.client_id.clone()));
-            let bucket = known.map_or_else(|| TokenBucket::full(windows, limit.value, now_ms), |(it, _)| *it);
+            let known = self.mutations.bucket(&(limit.user.clone(), limit.client_id.clone()));
+            let bucket = known.unwrap_or_else(|| TokenBucket::full(windows, limit.value, now_ms));
             let (knows_refusal, wait) = (client.knows_refusal, Duration::ZERO);
             Some(Applied { limit, windows, bucket, now_ms, knows_refusal, wait })
         });

@@ -19,7 +19,7 @@ use headwater_protocol::metadata::register_broker_record::{
     BrokerEndpoint, BrokerFeature, RegisterBrokerRecord,
 };
 
-use crate::decide::{Context, Decision};
+use crate::decision::{Context, Decision};
 use crate::election::AvailabilityChange;
 use crate::error::ApiError;
 use crate::features;

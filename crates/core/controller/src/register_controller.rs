@@ -9,7 +9,7 @@ use headwater_protocol::metadata::register_controller_record::{
     ControllerEndpoint, ControllerFeature, RegisterControllerRecord,
 };
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::state::Controller;
 
 impl Controller {

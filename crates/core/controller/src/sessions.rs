@@ -3,10 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use headwater_base::{NodeId, Offset, planted};
+use headwater_base::{NodeId, Offset, PlantedBug, planted};
+use headwater_metadata::Image;
 use headwater_quota::TokenBucket;
-
-use crate::mutation_quota::MutationQuotas;
 
 /// A change to unreplicated state. Applied by the driver after the decision's records.
 #[derive(Clone, Debug, PartialEq)]
@@ -79,6 +78,21 @@ pub(crate) struct Sessions {
 }
 
 impl Sessions {
+    /// The sessions of a controller that has just become active.
+    pub(crate) fn begin(image: &Image, planted: PlantedBug, now_ms: i64) -> Self {
+        let mut sessions = Self::default();
+        for broker in image.cluster.brokers() {
+            sessions.registered(broker.id);
+            planted!(planted, FailoverWithoutSessions, continue);
+            if broker.fenced {
+                sessions.presumed_dead.insert(broker.id, now_ms);
+            } else {
+                sessions.heard(broker.id, broker.epoch, now_ms);
+            }
+        }
+        sessions
+    }
+
     pub(crate) fn registered(&mut self, broker: NodeId) {
         self.brokers.insert(broker, UNHEARD);
     }
@@ -157,36 +171,5 @@ impl Sessions {
 
     pub(crate) fn controlled_shutdown_offset(&self, broker: NodeId) -> Option<Offset> {
         self.brokers.get(&broker).unwrap_or(&UNHEARD).controlled_shutdown_offset
-    }
-}
-
-impl crate::Controller {
-    /// This controller is the active one from now on: every unfenced broker gets a whole session.
-    pub fn begin_sessions(&mut self, now_ms: i64) {
-        self.sessions = Sessions::default();
-        self.mutations = MutationQuotas::default();
-        for broker in self.state.image.cluster.brokers() {
-            self.sessions.registered(broker.id);
-            planted!(self.planted, FailoverWithoutSessions, continue);
-            if broker.fenced {
-                self.sessions.presumed_dead.insert(broker.id, now_ms);
-            } else {
-                self.sessions.heard(broker.id, broker.epoch, now_ms);
-            }
-        }
-    }
-
-    /// Applies one of a decision's changes to unreplicated state, after the decision's records.
-    pub fn apply_soft(&mut self, soft: &Soft) {
-        if let Soft::PartitionsCounted { shared_by, left, now_ms } = soft {
-            self.mutations.apply(self.config.mutation_windows(), shared_by, *left, *now_ms);
-        }
-        self.sessions.apply(soft, self.state.image.provenance.offset);
-    }
-
-    /// When [`crate::FenceStaleBroker`] should run next; `None` while no broker has a session.
-    #[must_use]
-    pub fn next_expiry_ms(&self) -> Option<i64> {
-        self.sessions.next_expiry_ms(self.config.session_timeout_ms())
     }
 }

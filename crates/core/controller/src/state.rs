@@ -8,8 +8,8 @@ use headwater_metadata::{Image, MetadataVersion, Partition};
 use imbl::{OrdMap, OrdSet};
 
 use crate::config::ControllerConfig;
-use crate::mutation_quota::MutationQuotas;
-use crate::sessions::Sessions;
+use crate::mutation_buckets::MutationQuotas;
+use crate::sessions::{Sessions, Soft};
 use crate::topic_name;
 
 /// The controller: replicated state, indexes derived from it, and broker liveness, which is not replicated.
@@ -210,5 +210,25 @@ impl Controller {
             theirs.registered_at = self.state.registered_at.clone();
         }
         self.state == theirs && self.before_transaction.is_some() == other.before_transaction.is_some()
+    }
+
+    /// This controller is the active one from now on: every unfenced broker gets a whole session.
+    pub fn begin_sessions(&mut self, now_ms: i64) {
+        self.sessions = Sessions::begin(&self.state.image, self.planted, now_ms);
+        self.mutations = MutationQuotas::default();
+    }
+
+    /// Applies one of a decision's changes to unreplicated state, after the decision's records.
+    pub fn apply_soft(&mut self, soft: &Soft) {
+        if let Soft::PartitionsCounted { shared_by, left, now_ms } = soft {
+            self.mutations.apply(self.config.mutation_windows(), shared_by, *left, *now_ms);
+        }
+        self.sessions.apply(soft, self.state.image.provenance.offset);
+    }
+
+    /// When [`crate::FenceStaleBroker`] should run next; `None` while no broker has a session.
+    #[must_use]
+    pub fn next_expiry_ms(&self) -> Option<i64> {
+        self.sessions.next_expiry_ms(self.config.session_timeout_ms())
     }
 }

@@ -5,7 +5,7 @@ use headwater_protocol::messages::unregister_broker_request::UnregisterBrokerReq
 use headwater_protocol::messages::unregister_broker_response::UnregisterBrokerResponse;
 use headwater_protocol::metadata::unregister_broker_record::UnregisterBrokerRecord;
 
-use crate::decide::{Decision, MAX_RECORDS_PER_USER_OP};
+use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
 use crate::election::AvailabilityChange;
 use crate::error::ApiError;
 use crate::sessions::Soft;

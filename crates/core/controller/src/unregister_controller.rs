@@ -6,7 +6,7 @@ use headwater_base::{ErrorCode, NodeId};
 use headwater_protocol::messages::unregister_controller_request::UnregisterControllerRequest;
 use headwater_protocol::metadata::unregister_controller_record::UnregisterControllerRecord;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::error::ApiError;
 use crate::state::Controller;
 

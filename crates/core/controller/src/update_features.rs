@@ -16,7 +16,7 @@ use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 use headwater_protocol::metadata::no_op_record::NoOpRecord;
 
-use crate::decide::Decision;
+use crate::decision::Decision;
 use crate::error::ApiError;
 use crate::features::{self, ELIGIBLE_LEADER_REPLICAS, KRAFT_VERSION};
 use crate::java_hash_map;
