@@ -13,7 +13,6 @@ const ALWAYS_CHECKED: &[&str] = &["crates/shell/link", "crates/shell/tls"];
 
 /// Large crates that still have cycles, each with the number of imports that are part of one. The numbers may only fall.
 const WITH_CYCLES: &[(&str, usize)] = &[
-    ("crates/apps/tools", 3),
     ("crates/connectors/connector-mirror", 2),
     ("crates/connectors/connector-mysql", 81),
     ("crates/connectors/connector-postgres", 14),
@@ -28,7 +27,6 @@ const WITH_CYCLES: &[(&str, usize)] = &[
     ("crates/services/query", 40),
     ("crates/services/streams", 2),
     ("crates/shell/runtime", 27),
-    ("crates/testing/lean", 2),
     ("crates/testing/sim", 8),
 ];
 

@@ -2,8 +2,6 @@
 
 use std::io::{self, BufWriter, Write};
 
-use crate::jopt::OptionError;
-
 /// A tool's output. Standard output is buffered: call [`Console::flush`] before any slow operation.
 pub struct Console {
     out: BufWriter<Box<dyn Write>>,
@@ -187,17 +185,5 @@ impl Stop {
 impl From<Thrown> for Stop {
     fn from(thrown: Thrown) -> Self {
         Self::Thrown(thrown)
-    }
-}
-
-impl From<OptionError> for Thrown {
-    fn from(error: OptionError) -> Self {
-        Self::new(error.class(), error.to_string())
-    }
-}
-
-impl From<OptionError> for Stop {
-    fn from(error: OptionError) -> Self {
-        Self::Thrown(error.into())
     }
 }

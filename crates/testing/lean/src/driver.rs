@@ -12,7 +12,7 @@ use rustix::event::epoll::{self, CreateFlags, EventData, EventFlags};
 use rustix::fd::OwnedFd;
 
 use crate::latency::Latencies;
-use crate::produce::Plan;
+use crate::plan::Plan;
 use crate::wire::{Connection, PATIENCE, SILENT, produced};
 
 /// A connection and the send times of its in-flight requests.

@@ -26,6 +26,7 @@ mod groups;
 mod idle;
 mod latency;
 mod modern;
+mod plan;
 mod produce;
 mod ready;
 mod roundtrip;

@@ -11,43 +11,9 @@ use crate::batch::{self, Codec, Shape};
 use crate::driver::Driver;
 use crate::feeder::Feeder;
 use crate::latency::Latencies;
+use crate::plan::Plan;
 use crate::usage::Usage;
 use crate::wire::{Connection, produce_request, produced};
-
-/// Several requests of up to this size fit into a socket buffer; see [`Plan::is_light`].
-const LIGHT: usize = 4 << 10;
-
-/// The requests to send and their pacing.
-pub struct Plan {
-    /// Prepared requests, one partition after the other.
-    frames: Vec<Vec<u8>>,
-    /// The number of brokers. Partition leaders and connections are spread over them round-robin.
-    brokers: usize,
-    connections: usize,
-    /// In-flight requests per connection in a closed loop.
-    pub in_flight: usize,
-    /// The total number of requests.
-    pub requests: usize,
-    acks: i16,
-    rate: Option<usize>,
-}
-
-impl Plan {
-    /// The requests of connection `index`, shared out evenly.
-    pub fn share(&self, index: usize) -> usize {
-        self.requests / self.connections + usize::from(index < self.requests % self.connections)
-    }
-
-    /// Request `number` of connection `index`.
-    pub fn frame(&self, index: usize, number: usize) -> &[u8] {
-        &self.frames[(index + number * self.brokers) % self.frames.len()]
-    }
-
-    /// Whether requests fit into the socket buffer and get responses, so that one thread can serve all connections.
-    fn is_light(&self) -> bool {
-        self.frames[0].len() <= LIGHT && self.acks != 0
-    }
-}
 
 /// Runs the load and prints its figures.
 pub fn run(given: &Arguments) -> Result<String, String> {

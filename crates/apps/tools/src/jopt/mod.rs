@@ -3,6 +3,8 @@
 //! All visible behaviour matches: the accepted syntax (`--name value`, `--name=value`, `-name value`, combined short options,
 //! unambiguous prefixes where a tool allows them), the error messages, and the layout of the help page.
 
+use crate::console::{Stop, Thrown};
+
 mod help;
 mod line_break;
 mod names;
@@ -55,5 +57,17 @@ impl OptionError {
             Self::Conversion { .. } => "joptsimple.OptionArgumentConversionException",
             Self::Multiple(_) => "joptsimple.MultipleArgumentsForOptionException",
         }
+    }
+}
+
+impl From<OptionError> for Thrown {
+    fn from(error: OptionError) -> Self {
+        Self::new(error.class(), error.to_string())
+    }
+}
+
+impl From<OptionError> for Stop {
+    fn from(error: OptionError) -> Self {
+        Self::Thrown(error.into())
     }
 }

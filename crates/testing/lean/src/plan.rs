@@ -1,0 +1,36 @@
+//! The requests of a produce load, and their distribution over connections.
+
+/// Several requests of up to this size fit into a socket buffer; see [`Plan::is_light`].
+const LIGHT: usize = 4 << 10;
+
+/// The requests to send and their pacing.
+pub struct Plan {
+    /// Prepared requests, one partition after the other.
+    pub frames: Vec<Vec<u8>>,
+    /// The number of brokers. Partition leaders and connections are spread over them round-robin.
+    pub brokers: usize,
+    pub connections: usize,
+    /// In-flight requests per connection in a closed loop.
+    pub in_flight: usize,
+    /// The total number of requests.
+    pub requests: usize,
+    pub acks: i16,
+    pub rate: Option<usize>,
+}
+
+impl Plan {
+    /// The requests of connection `index`, shared out evenly.
+    pub fn share(&self, index: usize) -> usize {
+        self.requests / self.connections + usize::from(index < self.requests % self.connections)
+    }
+
+    /// Request `number` of connection `index`.
+    pub fn frame(&self, index: usize, number: usize) -> &[u8] {
+        &self.frames[(index + number * self.brokers) % self.frames.len()]
+    }
+
+    /// Whether requests fit into the socket buffer and get responses, so that one thread can serve all connections.
+    pub fn is_light(&self) -> bool {
+        self.frames[0].len() <= LIGHT && self.acks != 0
+    }
+}
