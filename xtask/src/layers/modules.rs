@@ -26,7 +26,6 @@ const WITH_CYCLES: &[(&str, usize)] = &[
     ("crates/services/host", 42),
     ("crates/services/query", 40),
     ("crates/services/streams", 2),
-    ("crates/shell/runtime", 27),
     ("crates/testing/sim", 8),
 ];
 

@@ -1,12 +1,10 @@
 //! Fixed threads for work that may block, with a bounded queue.
 
 use crate::real::io_pool::RealIoPool;
-use crate::sim::clock::SimSleep;
-use crate::sim::io_pool::{SimIoPool, completion_delay};
+use crate::simulated::clock::SimSleep;
+use crate::simulated::io_pool::{SimIoPool, completion_delay};
 use crate::sync::{Permits, oneshot};
-
-/// Work for an [`IoPool`].
-pub type Job = Box<dyn FnOnce() + Send>;
+use crate::types::Job;
 
 /// A fixed number of named threads that take jobs in FIFO order. Clones share the threads, which end when the last
 /// clone is gone and the queue is done. Simulated: jobs run as events, each after its own delay.

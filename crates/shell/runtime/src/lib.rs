@@ -13,6 +13,7 @@
 //! busy-waits. In the simulation, the seed determines all ordering and randomness. What this crate does *not* know: Kafka, logs beyond
 //! the [`Disk`] trait, connections' contents.
 
+mod cores;
 mod error;
 mod io_pool;
 mod line_limit;
@@ -24,23 +25,28 @@ mod random;
 mod real;
 mod runtime;
 pub mod sim;
+mod simulated;
 pub mod sync;
 mod task;
+mod tick;
 mod time;
+mod types;
 mod usage;
 
+pub use cores::{RealConfig, RealGround};
 pub use headwater_disk::{DirEntry, Disk, DiskFile, OpenMode};
-pub use io_pool::{IoPool, Job};
+pub use io_pool::IoPool;
 pub use line_limit::LineLimit;
-pub use net::{Incoming, ListenOptions, Listener, Stream};
+pub use net::{Incoming, Listener, Stream};
 pub use panic_policy::{Panicked, exempt, install_panic_policy};
 pub use random::Random;
 pub use real::disk::{RealDisk, RealFile, read_file};
-pub use real::executor::{RealConfig, RealGround};
 pub use real::process::{end_with_parent, leave_terminal, process_exists, read_variable, terminate, user_id};
 pub use real::signal::{host_name, raise_open_file_limit};
 pub use real::terminal::terminal_columns;
-pub use runtime::{DirLock, DiskSpace, LocalBoxFuture, Runtime, Signal};
+pub use runtime::{DirLock, Runtime};
 pub use task::{Cancelled, TaskHandle};
-pub use time::{Elapsed, Sleep, Tick};
+pub use tick::Tick;
+pub use time::{Elapsed, Sleep};
+pub use types::{DiskSpace, Job, ListenOptions, LocalBoxFuture, Signal};
 pub use usage::ProcessUsage;

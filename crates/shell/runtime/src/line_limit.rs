@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use crate::Tick;
+use crate::tick::Tick;
 
 /// The length of a rate-limit window.
 const WINDOW: Duration = Duration::from_secs(1);

@@ -1,32 +1,13 @@
 //! Sockets of both runtime backends. All methods take `&self`, so one task can wait for reading and writing at once; two tasks must not
 //! wait for the same direction of one stream.
 
+use crate::DiskFile;
 use crate::real::net::{RealIncoming, RealListener, RealStream};
-use crate::sim::socket::{SimListener, SimStream};
-use crate::{DiskFile, Runtime};
+use crate::simulated::socket::{SimListener, SimStream};
 use std::future::poll_fn;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
 use std::task::{Context, Poll};
-
-/// How a listener is opened.
-#[derive(Clone, Copy, Debug)]
-pub struct ListenOptions {
-    /// Connections that may wait to be accepted (`socket.listen.backlog.size`).
-    pub backlog: u32,
-    /// `SO_SNDBUF` of accepted connections in bytes; `None` leaves it to the system.
-    pub send_buffer: Option<u32>,
-    /// `SO_RCVBUF` of accepted connections in bytes; `None` leaves it to the system.
-    pub receive_buffer: Option<u32>,
-    /// `IPV6_V6ONLY`: a socket on `::` leaves IPv4 to another socket with the same port.
-    pub only_ipv6: bool,
-}
-
-impl Default for ListenOptions {
-    fn default() -> ListenOptions {
-        ListenOptions { backlog: 1024, send_buffer: None, receive_buffer: None, only_ipv6: false }
-    }
-}
 
 /// A listening TCP socket.
 pub struct Listener {
@@ -87,18 +68,6 @@ impl Incoming {
             IncomingInner::Real(incoming) => incoming.peer_addr(),
             IncomingInner::Sim(stream) => stream.peer_addr(),
         }
-    }
-
-    /// Registers the connection with the calling task's core. `TCP_NODELAY` is on.
-    ///
-    /// # Errors
-    /// Any OS error.
-    pub fn open(self, _runtime: &Runtime) -> io::Result<Stream> {
-        match self.inner {
-            IncomingInner::Real(incoming) => incoming.open().map(StreamInner::Real),
-            IncomingInner::Sim(stream) => Ok(StreamInner::Sim(stream)),
-        }
-        .map(|inner| Stream { inner })
     }
 }
 

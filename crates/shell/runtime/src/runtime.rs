@@ -1,15 +1,17 @@
 //! The handle through which higher layers use the runtime backend.
 
 use crate::io_pool::{IoPool, PoolInner};
-use crate::net::{ListenOptions, Listener, ListenerInner, Stream, StreamInner};
+use crate::net::{Incoming, IncomingInner, Listener, ListenerInner, Stream, StreamInner};
 use crate::os;
 use crate::real;
-use crate::sim::clock::SimSleep;
-use crate::sim::io_pool::SimIoPool;
-use crate::sim::{self, SimNode};
-use crate::sync::{Either, Permits, oneshot, select2};
+use crate::simulated::clock::SimSleep;
+use crate::simulated::io_pool::SimIoPool;
+use crate::simulated::{self, SimNode};
+use crate::sync::{Either, Permits, select2};
 use crate::task::{TaskHandle, with_handle};
-use crate::time::{Elapsed, Sleep, SleepInner, Tick};
+use crate::tick::Tick;
+use crate::time::{Elapsed, Sleep, SleepInner};
+use crate::types::{DiskSpace, ListenOptions, LocalBoxFuture, Signal};
 use crate::usage::ProcessUsage;
 use crate::{Disk, DiskFile, OpenMode};
 use headwater_base::PlantedBug;
@@ -17,12 +19,11 @@ use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A boxed future that stays on its core.
-pub type LocalBoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
+/// Creates the future of a task on the core that will run it.
+type MakeTask = Box<dyn FnOnce(Runtime) -> LocalBoxFuture<'static, ()> + Send>;
 
 /// A handle to one node's runtime. Cheap to clone, usable on every core.
 #[derive(Clone)]
@@ -36,26 +37,6 @@ pub(crate) enum Backend {
     Sim(SimNode),
 }
 
-/// A request to the process to end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Signal {
-    /// SIGINT.
-    Interrupt,
-    /// SIGTERM.
-    Terminate,
-    /// SIGHUP: the terminal was closed.
-    Hangup,
-}
-
-/// The space of a file system, in bytes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct DiskSpace {
-    /// The size of the file system.
-    pub total: u64,
-    /// The free space available to this process.
-    pub usable: u64,
-}
-
 /// An exclusive lock on a directory, held until it is dropped or the process exits.
 #[derive(Debug)]
 pub struct DirLock {
@@ -66,7 +47,7 @@ pub struct DirLock {
 #[expect(dead_code, reason = "held for its drop")]
 pub(crate) enum LockInner {
     Real(std::fs::File),
-    Sim(sim::disk::SimLock),
+    Sim(simulated::disk::SimLock),
 }
 
 impl Runtime {
@@ -168,7 +149,7 @@ impl Runtime {
     pub fn current_core(&self) -> usize {
         match &self.ground {
             Backend::Real(shared) => shared.current_core(),
-            Backend::Sim(node) => sim::current_core(node),
+            Backend::Sim(node) => simulated::current_core(node),
         }
     }
 
@@ -202,7 +183,7 @@ impl Runtime {
             Backend::Real(_) => {
                 tokio::task::spawn_local(future);
             }
-            Backend::Sim(node) => sim::spawn(node, None, name, future),
+            Backend::Sim(node) => simulated::spawn(node, None, name, future),
         }
     }
 
@@ -216,12 +197,12 @@ impl Runtime {
         self.spawn_boxed_on(core, name, Box::new(move |runtime| Box::pin(make(runtime))));
     }
 
-    fn spawn_boxed_on(&self, core: usize, name: &'static str, make: real::mailbox::SpawnFn) {
+    fn spawn_boxed_on(&self, core: usize, name: &'static str, make: MakeTask) {
+        let runtime = self.clone();
         match &self.ground {
-            Backend::Real(shared) => shared.spawn_on(core, make),
+            Backend::Real(shared) => shared.spawn_on(core, move || make(runtime)),
             Backend::Sim(node) => {
-                let runtime = self.clone();
-                sim::spawn(node, Some(core), name, Box::pin(async move { make(runtime).await }));
+                simulated::spawn(node, Some(core), name, Box::pin(async move { make(runtime).await }));
             }
         }
     }
@@ -235,7 +216,7 @@ impl Runtime {
     pub async fn listen(&self, address: SocketAddr, options: ListenOptions) -> io::Result<Listener> {
         match &self.ground {
             Backend::Real(_) => real::net::listen(address, options).map(ListenerInner::Real),
-            Backend::Sim(node) => sim::socket::listen(node, address, options).map(ListenerInner::Sim),
+            Backend::Sim(node) => simulated::socket::listen(node, address, options).map(ListenerInner::Sim),
         }
         .map(|inner| Listener { inner })
     }
@@ -247,7 +228,7 @@ impl Runtime {
     pub async fn connect(&self, address: SocketAddr) -> io::Result<Stream> {
         match &self.ground {
             Backend::Real(_) => real::net::connect(address).await.map(StreamInner::Real),
-            Backend::Sim(node) => sim::socket::connect(node, address).await.map(StreamInner::Sim),
+            Backend::Sim(node) => simulated::socket::connect(node, address).await.map(StreamInner::Sim),
         }
         .map(|inner| Stream { inner })
     }
@@ -370,10 +351,10 @@ impl Runtime {
     }
 
     /// Whether all of a file's range is in the page cache, so that reading it does not wait for the disk. Costs a few
-    /// microseconds per MiB. Simulated: as [`sim::SimConfig::cold_read_one_in`] says.
+    /// microseconds per MiB. Simulated: as [`simulated::SimConfig::cold_read_one_in`] says.
     pub fn is_cached(&self, file: &dyn DiskFile, offset: u64, len: u64) -> bool {
         match file.as_any().downcast_ref::<real::disk::RealFile>() {
-            Some(file) => os::calls().is_cached(file, offset, len),
+            Some(file) => os::calls().is_cached(file.file_ref(), offset, len),
             None => !self.is_cold_by_chance(),
         }
     }
@@ -390,7 +371,7 @@ impl Runtime {
         offset: u64,
     ) -> io::Result<Option<usize>> {
         match file.as_any().downcast_ref::<real::disk::RealFile>() {
-            Some(file) => os::calls().read_nowait(file, buffer, offset),
+            Some(file) => os::calls().read_nowait(file.file_ref(), buffer, offset),
             None if self.is_cold_by_chance() => Ok(None),
             None => file.read_at(buffer, offset).map(Some),
         }
@@ -449,21 +430,6 @@ impl Runtime {
             Backend::Sim(_) => None,
         }
     }
-
-    /// Runs blocking work on a thread made for it; for rare things such as reading a file of configuration.
-    ///
-    /// # Errors
-    /// If a thread cannot be created.
-    pub(crate) async fn on_own_thread<T: Send + 'static>(
-        name: &str,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> io::Result<T> {
-        let (sender, receiver) = oneshot::channel();
-        std::thread::Builder::new().name(name.to_owned()).spawn(move || {
-            let _ = sender.send(work());
-        })?;
-        receiver.await.map_err(|_| io::Error::other("the thread ended without a result"))
-    }
 }
 
 impl std::fmt::Debug for Runtime {
@@ -472,5 +438,19 @@ impl std::fmt::Debug for Runtime {
             Backend::Real(_) => f.write_str("Runtime(real)"),
             Backend::Sim(node) => write!(f, "Runtime(simulated node {})", node.node),
         }
+    }
+}
+
+impl Incoming {
+    /// Registers the connection with the calling task's core. `TCP_NODELAY` is on.
+    ///
+    /// # Errors
+    /// Any OS error.
+    pub fn open(self, _runtime: &Runtime) -> io::Result<Stream> {
+        match self.inner {
+            IncomingInner::Real(incoming) => incoming.open().map(StreamInner::Real),
+            IncomingInner::Sim(stream) => Ok(StreamInner::Sim(stream)),
+        }
+        .map(|inner| Stream { inner })
     }
 }

@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use rustix::io::{Errno, retry_on_intr};
 use rustix::time::{ClockId, clock_gettime};
 
-use crate::real::disk::RealFile;
+use crate::os::FileRef;
 use crate::usage::ProcessUsage;
 
 pub(crate) const OTHER_ACCEPT_ERRORS: &[Errno] = &[];
@@ -53,7 +53,7 @@ pub(crate) fn sync(file: &File, durable_sync: fn(&File) -> io::Result<()>) -> io
     durable_sync(file)
 }
 
-pub(crate) fn read_uncached(file: &RealFile, buffer: &mut [u8], position: u64) -> io::Result<usize> {
+pub(crate) fn read_uncached(file: FileRef<'_>, buffer: &mut [u8], position: u64) -> io::Result<usize> {
     // `F_NOCACHE` is only a hint, so its failure does not affect the read.
     let _ = rustix::fs::fcntl_nocache(file.descriptor(), true);
     file.read_blocking(buffer, position)

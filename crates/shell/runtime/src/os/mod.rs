@@ -4,6 +4,7 @@
 //!   Linux. In a build with debug assertions, `HEADWATER_TEST_PORTABLE` selects the portable one, so that the tests can run with it.
 //! - `native` has the few functions for which POSIX has no call, once for each system.
 
+mod file;
 #[cfg(target_os = "linux")]
 mod linux;
 #[cfg(target_os = "macos")]
@@ -17,14 +18,14 @@ use std::time::Duration;
 
 use rustix::io::Errno;
 use rustix::net::SendFlags;
-use rustix::process::Pid;
+use rustix::process::{Pid, Signal, getpid, getppid, kill_process};
 
+pub(crate) use self::file::FileRef;
 #[cfg(target_os = "linux")]
 pub(crate) use self::linux::native;
 #[cfg(target_os = "macos")]
 pub(crate) use self::macos as native;
 pub use self::native::{allow_volatile_syncs, descriptor_path, process_start_time};
-use crate::real::disk::RealFile;
 
 /// Blocks until a process has exited.
 type WaitForExit = Box<dyn FnOnce() + Send>;
@@ -38,9 +39,9 @@ pub(crate) enum Length {
 
 pub(crate) trait Calls {
     /// Whether the range can be read without waiting for the disk.
-    fn is_cached(&self, file: &RealFile, offset: u64, len: u64) -> bool;
+    fn is_cached(&self, file: FileRef<'_>, offset: u64, len: u64) -> bool;
     /// Reads from the page cache; `None` if the read would wait.
-    fn read_nowait(&self, file: &RealFile, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>>;
+    fn read_nowait(&self, file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>>;
     /// Reserves blocks up to `len`, and never shortens the file. `NOSYS` or `OPNOTSUPP` means that nothing was done.
     fn reserve_blocks(&self, file: BorrowedFd<'_>, len: u64, length: Length) -> Result<(), Errno>;
     /// Sends a part of a file without copying it. After `NOSYS`, `OPNOTSUPP` or `INVAL` the caller copies.
@@ -98,4 +99,20 @@ pub fn become_dependent_child() -> io::Result<()> {
 /// Any OS error.
 pub fn set_send_timeout(socket: BorrowedFd<'_>, timeout: Duration) -> io::Result<bool> {
     calls().set_send_timeout(socket, timeout)
+}
+
+/// Sends `signal` to this process when its parent exits.
+pub(crate) fn signal_at_parent_exit(signal: Signal) -> io::Result<()> {
+    let parent = getppid().ok_or(io::ErrorKind::NotFound)?;
+    let wait_for_exit = calls().watch_parent(parent)?;
+    // If the parent has exited, its pid may have been reused.
+    if getppid() != Some(parent) {
+        return Err(io::ErrorKind::NotFound.into());
+    }
+    std::thread::Builder::new().name("parent".to_owned()).spawn(move || {
+        wait_for_exit();
+        // A signal to oneself always arrives.
+        let _ = kill_process(getpid(), signal);
+    })?;
+    Ok(())
 }

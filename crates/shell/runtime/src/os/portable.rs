@@ -5,29 +5,26 @@ use std::os::fd::BorrowedFd;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use headwater_disk::DiskFile as _;
 use rustix::io::Errno;
 use rustix::mm::{MapFlags, ProtFlags, mmap, munmap};
 use rustix::net::SendFlags;
 use rustix::process::{Pid, Signal, getppid};
 
-use super::{Calls, Length, WaitForExit};
-use crate::real::disk::RealFile;
-use crate::real::process::signal_at_parent_exit;
+use super::{Calls, FileRef, Length, WaitForExit, signal_at_parent_exit};
 
 const PARENT_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) struct Portable;
 
 impl Calls for Portable {
-    fn is_cached(&self, file: &RealFile, offset: u64, len: u64) -> bool {
+    fn is_cached(&self, file: FileRef<'_>, offset: u64, len: u64) -> bool {
         // Reading past the end does not wait. After an error, the blocking read reports the cause.
         let Ok(file_len) = file.len() else { return false };
         let len = len.min(file_len.saturating_sub(offset));
         len == 0 || is_resident(file.descriptor(), offset, len).unwrap_or(false)
     }
 
-    fn read_nowait(&self, file: &RealFile, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
+    fn read_nowait(&self, file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
         self.is_cached(file, offset, buffer.len() as u64)
             .then(|| file.read_blocking(buffer, offset))
             .transpose()

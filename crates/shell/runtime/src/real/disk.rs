@@ -1,8 +1,8 @@
 //! Real files: positional calls, no seek, every error with operation and path.
 
-use crate::DiskSpace;
 use crate::error::context;
-use crate::os::{self, Length};
+use crate::os::{self, FileRef, Length};
+use crate::types::DiskSpace;
 use headwater_disk::{DirEntry, Disk, DiskFile, OpenMode, Space};
 use rustix::io::Errno;
 use std::any::Any;
@@ -211,6 +211,14 @@ fn sync_folder(path: &Path) -> io::Result<()> {
 }
 
 impl RealFile {
+    pub(crate) fn file_ref(&self) -> FileRef<'_> {
+        FileRef { file: &self.file, path: &self.path }
+    }
+
+    fn failed(&self, operation: &'static str) -> impl FnOnce(io::Error) -> io::Error + '_ {
+        self.file_ref().failed(operation)
+    }
+
     pub(crate) fn descriptor(&self) -> BorrowedFd<'_> {
         self.file.as_fd()
     }
@@ -233,25 +241,7 @@ impl RealFile {
     /// Evicts the file's clean pages from the page cache, for tests and benchmarks of cold reads. Returns false if they remain, as on
     /// an in-memory file system.
     pub fn drop_from_cache(&self) -> bool {
-        os::native::evict(self.descriptor()) && !os::calls().is_cached(self, 0, 1)
-    }
-
-    /// Reads, and waits for the disk if it must.
-    pub(crate) fn read_blocking(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        let mut filled = 0;
-        while filled < buf.len() {
-            match self.file.read_at(&mut buf[filled..], position + filled as u64) {
-                Ok(0) => break,
-                Ok(count) => filled += count,
-                Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return Err(self.failed("read")(error)),
-            }
-        }
-        Ok(filled)
-    }
-
-    pub(crate) fn failed<'a>(&'a self, operation: &'static str) -> impl FnOnce(io::Error) -> io::Error + 'a {
-        move |error| context(operation, self.path.display(), error)
+        os::native::evict(self.descriptor()) && !os::calls().is_cached(self.file_ref(), 0, 1)
     }
 
     fn write_all_vectored(&self, parts: &[IoSlice<'_>], mut position: u64) -> io::Result<()> {
@@ -298,18 +288,18 @@ impl RealFile {
 
 impl DiskFile for RealFile {
     fn len(&self) -> io::Result<u64> {
-        self.file.metadata().map(|meta| meta.len()).map_err(self.failed("look up"))
+        self.file_ref().len()
     }
 
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         if self.uncached {
-            return os::native::read_uncached(self, buf, position);
+            return os::native::read_uncached(self.file_ref(), buf, position);
         }
-        self.read_blocking(buf, position)
+        self.file_ref().read_blocking(buf, position)
     }
 
     fn read_cached_at(&self, buf: &mut [u8], position: u64) -> io::Result<Option<usize>> {
-        os::calls().read_nowait(self, buf, position)
+        os::calls().read_nowait(self.file_ref(), buf, position)
     }
 
     fn write_at(&self, data: &[u8], position: u64) -> io::Result<()> {

@@ -1,16 +1,16 @@
 //! One current-thread executor per data core and one for control; tasks never move between them.
 
 use super::alarms::{self, RealSleep};
-use super::mailbox::{Mailbox, SpawnFn};
 use crate::os::native::monotonic_nanos;
 use crate::random::{STEP, mix};
-use crate::runtime::Backend;
-use crate::{Runtime, Tick};
+use crate::sync::Mailbox;
+use crate::tick::Tick;
+use crate::types::LocalBoxFuture;
 use rustix::time::{ClockId, clock_gettime};
 use std::cell::Cell;
 use std::future::Future;
 use std::io;
-use std::pin::{Pin, pin};
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread::JoinHandle;
@@ -19,20 +19,6 @@ use tokio::runtime::{Builder, LocalOptions, LocalRuntime};
 
 thread_local! {
     static CURRENT_CORE: Cell<Option<usize>> = const { Cell::new(None) };
-}
-
-/// The configuration of the real runtime backend.
-#[derive(Clone, Debug)]
-pub struct RealConfig {
-    /// Threads for connections, each with its own executor. A program that does all of its work where `main` runs needs none.
-    pub data_cores: usize,
-}
-
-impl Default for RealConfig {
-    /// As many data cores as the process may use.
-    fn default() -> RealConfig {
-        RealConfig { data_cores: std::thread::available_parallelism().map_or(1, usize::from) }
-    }
 }
 
 /// State shared by all handles of one real runtime.
@@ -45,6 +31,23 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
+    pub(crate) fn new(data_cores: usize) -> Shared {
+        let mut seed = [0; 8];
+        random_bytes(&mut seed);
+        Shared {
+            origin: monotonic_nanos(),
+            random: AtomicU64::new(u64::from_le_bytes(seed)),
+            cores: (0..=data_cores).map(|_| Arc::default()).collect(),
+        }
+    }
+
+    /// Makes the data cores exit. Tasks that were sent to a core and have not started are dropped.
+    pub(crate) fn stop(&self) {
+        for mailbox in &self.cores {
+            mailbox.stop();
+        }
+    }
+
     pub(crate) fn now(&self) -> Tick {
         Tick(monotonic_nanos() - self.origin)
     }
@@ -66,8 +69,12 @@ impl Shared {
         CURRENT_CORE.get().unwrap_or(self.data_cores())
     }
 
-    pub(crate) fn spawn_on(&self, core: usize, make: SpawnFn) {
-        self.cores[core].spawn(make);
+    pub(crate) fn spawn_on(
+        &self,
+        core: usize,
+        make: impl FnOnce() -> LocalBoxFuture<'static, ()> + Send + 'static,
+    ) {
+        self.cores[core].spawn(Box::new(move || drop(tokio::task::spawn_local(make()))));
     }
 }
 
@@ -94,103 +101,6 @@ pub(crate) fn random_bytes(bytes: &mut [u8]) {
     }
 }
 
-/// The threads of the real runtime backend. Created once per process, except in tests.
-pub struct RealGround {
-    runtime: Runtime,
-    shared: Arc<Shared>,
-    control: LocalRuntime,
-    threads: Vec<JoinHandle<()>>,
-}
-
-impl RealGround {
-    /// Starts the threads of the data cores.
-    ///
-    /// # Errors
-    /// If a thread or an epoll instance cannot be created.
-    pub fn start(config: &RealConfig) -> io::Result<RealGround> {
-        let mut seed = [0; 8];
-        random_bytes(&mut seed);
-        let data_cores = config.data_cores;
-        let shared = Arc::new(Shared {
-            origin: monotonic_nanos(),
-            random: AtomicU64::new(u64::from_le_bytes(seed)),
-            cores: (0..=data_cores).map(|_| Arc::default()).collect(),
-        });
-        let runtime = Runtime { ground: Backend::Real(shared.clone()) };
-        let control = local_runtime()?;
-        let mut ground = RealGround { runtime, shared, control, threads: Vec::new() };
-        for core in 0..data_cores {
-            ground.threads.push(start_core(core, ground.shared.clone(), ground.runtime.clone())?);
-        }
-        Ok(ground)
-    }
-
-    /// Starts a runtime on a new thread and runs `main` there, for programs that have another executor or none. The thread exits after
-    /// `main` and need not be joined.
-    ///
-    /// # Errors
-    /// As [`RealGround::start`].
-    pub fn start_beside<F: Future<Output = ()>>(
-        name: &str,
-        config: RealConfig,
-        main: impl FnOnce(Runtime) -> F + Send + 'static,
-    ) -> io::Result<()> {
-        let (told, outcome) = std::sync::mpsc::sync_channel(1);
-        std::thread::Builder::new().name(name.to_owned()).spawn(move || {
-            match RealGround::start(&config) {
-                Ok(ground) => {
-                    // Sending fails only if the calling thread has exited.
-                    let _ = told.send(Ok(()));
-                    ground.block_on(main);
-                }
-                Err(error) => {
-                    let _ = told.send(Err(error));
-                }
-            }
-        })?;
-        outcome.recv().unwrap_or_else(|_| Err(io::Error::other("the thread ended before it began")))
-    }
-
-    /// A handle for use outside of `main`'s future.
-    pub fn runtime(&self) -> Runtime {
-        self.runtime.clone()
-    }
-
-    /// Runs `main` on the control core until it ends; then all tasks on all cores are dropped and the threads end.
-    pub fn block_on<F: Future>(self, main: impl FnOnce(Runtime) -> F) -> F::Output {
-        let runtime = self.runtime();
-        let mut output = None;
-        self.block_on_dyn(pin!(async { output = Some(main(runtime).await) }));
-        output.expect("`main` has completed")
-    }
-
-    /// Not generic, so that tokio's scheduler is compiled once and not for each caller.
-    fn block_on_dyn(self, main: Pin<&mut dyn Future<Output = ()>>) {
-        let control = self.shared.data_cores();
-        enter_core(&self.shared, control);
-        let runtime = self.runtime.clone();
-        let shared = self.shared.clone();
-        self.control.block_on(async {
-            tokio::task::spawn_local(async move { shared.cores[control].serve(runtime).await });
-            tokio::task::spawn_local(alarms::serve());
-            main.await;
-        });
-        leave_core();
-    }
-}
-
-impl Drop for RealGround {
-    fn drop(&mut self) {
-        for mailbox in &self.shared.cores {
-            mailbox.stop();
-        }
-        for thread in self.threads.drain(..) {
-            // A panic in the thread has already been printed.
-            let _ = thread.join();
-        }
-    }
-}
-
 fn enter_core(shared: &Shared, core: usize) {
     CURRENT_CORE.set(Some(core));
     Mailbox::set_home(Some(shared.cores[core].clone()));
@@ -203,11 +113,11 @@ fn leave_core() {
     alarms::set_here(false);
 }
 
-fn local_runtime() -> io::Result<LocalRuntime> {
+pub(crate) fn local_runtime() -> io::Result<LocalRuntime> {
     Builder::new_current_thread().enable_all().build_local(LocalOptions::default())
 }
 
-fn start_core(core: usize, shared: Arc<Shared>, runtime: Runtime) -> io::Result<JoinHandle<()>> {
+pub(crate) fn start_core(core: usize, shared: Arc<Shared>) -> io::Result<JoinHandle<()>> {
     std::thread::Builder::new().name(format!("core-{core}")).spawn(move || {
         enter_core(&shared, core);
         let executor = match local_runtime() {
@@ -216,7 +126,23 @@ fn start_core(core: usize, shared: Arc<Shared>, runtime: Runtime) -> io::Result<
         };
         executor.block_on(async {
             tokio::task::spawn_local(alarms::serve());
-            shared.cores[core].serve(runtime).await;
+            shared.cores[core].serve().await;
         });
     })
+}
+
+/// Makes the calling thread the control core until `main` completes.
+pub(crate) fn run_control_core(
+    executor: &LocalRuntime,
+    shared: Arc<Shared>,
+    main: Pin<&mut dyn Future<Output = ()>>,
+) {
+    let control = shared.data_cores();
+    enter_core(&shared, control);
+    executor.block_on(async {
+        tokio::task::spawn_local(async move { shared.cores[control].serve().await });
+        tokio::task::spawn_local(alarms::serve());
+        main.await;
+    });
+    leave_core();
 }

@@ -1,7 +1,7 @@
 //! Threads for work that blocks: one queue, one lock, a condition variable.
 
-use crate::io_pool::Job;
 use crate::sync::lock;
+use crate::types::Job;
 use std::collections::VecDeque;
 use std::io;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};

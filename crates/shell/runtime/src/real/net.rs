@@ -2,7 +2,9 @@
 
 use super::disk::RealFile;
 use crate::error::context;
-use crate::{DiskFile, ListenOptions, Runtime, os};
+use crate::sync::oneshot;
+use crate::types::ListenOptions;
+use crate::{DiskFile, os};
 use rustix::io::{Errno, retry_on_intr};
 use rustix::net::{RecvFlags, SendAncillaryBuffer, recv, send, sendmsg, sockopt};
 use std::io::{self, IoSlice};
@@ -142,7 +144,7 @@ pub(crate) async fn resolve(host: &str, port: u16) -> io::Result<Vec<SocketAddr>
         return Ok(vec![SocketAddr::new(ip, port)]);
     }
     let name = host.to_owned();
-    let found = Runtime::on_own_thread("resolver", move || {
+    let found = on_own_thread("resolver", move || {
         (name.as_str(), port).to_socket_addrs().map(|addresses| addresses.collect::<Vec<_>>())
     });
     found.await?.map_err(|error| context("resolve", host, error))
@@ -264,4 +266,16 @@ impl RealStream {
     pub(crate) fn set_nodelay(&self, on: bool) -> io::Result<()> {
         self.socket.set_nodelay(on)
     }
+}
+
+/// Runs rare blocking work on a new thread.
+async fn on_own_thread<T: Send + 'static>(
+    name: &str,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> io::Result<T> {
+    let (sender, receiver) = oneshot::channel();
+    std::thread::Builder::new().name(name.to_owned()).spawn(move || {
+        let _ = sender.send(work());
+    })?;
+    receiver.await.map_err(|_| io::Error::other("the thread ended without a result"))
 }

@@ -3,9 +3,9 @@
 use std::io;
 
 use rustix::io::Errno;
-use rustix::process::{
-    Pid, Signal, geteuid, getpid, getppid, kill_process, setsid as new_session, test_kill_process,
-};
+use rustix::process::{Pid, Signal, geteuid, kill_process, setsid as new_session, test_kill_process};
+
+use crate::os::signal_at_parent_exit;
 
 /// Reads an environment variable, for configuration that is loaded before a runtime exists. `None` if unset or not UTF-8.
 #[must_use]
@@ -52,19 +52,4 @@ pub fn terminate(pid: u32) -> io::Result<()> {
 /// When the system has no thread left, or the parent is gone already.
 pub fn end_with_parent() -> io::Result<()> {
     signal_at_parent_exit(Signal::TERM)
-}
-
-pub(crate) fn signal_at_parent_exit(signal: Signal) -> io::Result<()> {
-    let parent = getppid().ok_or(io::ErrorKind::NotFound)?;
-    let wait_for_exit = crate::os::calls().watch_parent(parent)?;
-    // If the parent has exited, its pid may have been reused.
-    if getppid() != Some(parent) {
-        return Err(io::ErrorKind::NotFound.into());
-    }
-    std::thread::Builder::new().name("parent".to_owned()).spawn(move || {
-        wait_for_exit();
-        // A signal to oneself always arrives.
-        let _ = kill_process(getpid(), signal);
-    })?;
-    Ok(())
 }

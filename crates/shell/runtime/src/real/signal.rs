@@ -1,7 +1,7 @@
 //! Signals, limits and the name of the machine.
 
-use crate::Signal;
 use crate::sync::{Either3, select3};
+use crate::types::Signal;
 use std::io;
 use std::sync::OnceLock;
 use tokio::signal::unix::{SignalKind, signal};

@@ -3,9 +3,9 @@
 //! Every type here is `Send` if its contents are, wakes in FIFO order, never loses a wake-up, and behaves the same on both runtime
 //! backends. No waker is called under a lock, so a waker may call back into the same object.
 
-use crate::sim::steps::give_way;
-use std::sync::TryLockError;
+use std::sync::{OnceLock, TryLockError};
 
+mod mailbox;
 mod memory_pool;
 mod mpsc_channel;
 mod notify;
@@ -15,6 +15,7 @@ mod select;
 mod wakeup;
 mod watch_channel;
 
+pub(crate) use mailbox::Mailbox;
 pub use memory_pool::{MemoryPool, Reservation};
 pub use notify::{Notified, Notify};
 pub use permits::{Acquire, Permit, Permits};
@@ -41,6 +42,10 @@ pub mod watch {
 #[error("the other end of the channel is gone")]
 pub struct Closed;
 
+/// Called when [`lock`] finds a mutex held, with whether this is a retry. It returns true to retry and false to block. The simulation
+/// sets it before it starts its first job that can be paused.
+pub(crate) static ON_CONTENTION: OnceLock<fn(bool) -> bool> = OnceLock::new();
+
 /// Locks a mutex; a poisoned one means that another thread panicked, which is a bug that ends the process anyway.
 ///
 /// Use this for every access to a mutex that an I/O job holds while it changes or syncs files. In the simulation such a job can be
@@ -51,7 +56,9 @@ pub fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
         match mutex.try_lock() {
             Ok(guard) => return guard,
             Err(TryLockError::Poisoned(guard)) => return guard.into_inner(),
-            Err(TryLockError::WouldBlock) if give_way(again) => again = true,
+            Err(TryLockError::WouldBlock) if ON_CONTENTION.get().is_some_and(|give_way| give_way(again)) => {
+                again = true
+            }
             Err(TryLockError::WouldBlock) => {
                 return mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
             }

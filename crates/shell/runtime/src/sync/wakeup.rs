@@ -1,6 +1,6 @@
 //! A waker that knows the core of its task, so that many wake-ups from elsewhere cost one system call together.
 
-use crate::real::mailbox::Mailbox;
+use super::mailbox::Mailbox;
 use std::sync::Arc;
 use std::task::Waker;
 

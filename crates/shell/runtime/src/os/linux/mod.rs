@@ -15,16 +15,16 @@ use rustix::net::{SendFlags, sockopt};
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, set_parent_process_death_signal};
 
 use super::{Calls, Length, WaitForExit};
-use crate::real::disk::RealFile;
+use crate::os::FileRef;
 
 pub(super) struct Linux;
 
 impl Calls for Linux {
-    fn is_cached(&self, file: &RealFile, offset: u64, len: u64) -> bool {
+    fn is_cached(&self, file: FileRef<'_>, offset: u64, len: u64) -> bool {
         page_cache::is_cached(file, offset, len)
     }
 
-    fn read_nowait(&self, file: &RealFile, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
+    fn read_nowait(&self, file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
         page_cache::read_nowait(file, buffer, offset)
     }
 

@@ -5,11 +5,10 @@ use std::num::NonZeroU64;
 use std::os::fd::{AsRawFd, BorrowedFd};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use headwater_disk::DiskFile as _;
 use rustix::fs::{Advice, OFlags, fadvise, fcntl_setfl};
 use rustix::io::{Errno, ReadWriteFlags, retry_on_intr};
 
-use crate::real::disk::RealFile;
+use crate::os::FileRef;
 
 /// The distance between probes. The kernel reads ahead at least 128 KiB, so an undetected gap costs one short wait.
 const PROBE_STEP: u64 = 256 << 10;
@@ -20,7 +19,7 @@ const DIRECT_ALIGNMENT: usize = 4096;
 /// Cleared when the system does not know (or forbids) `cachestat`.
 static CACHESTAT_WORKS: AtomicBool = AtomicBool::new(true);
 
-pub(super) fn is_cached(file: &RealFile, offset: u64, len: u64) -> bool {
+pub(super) fn is_cached(file: FileRef<'_>, offset: u64, len: u64) -> bool {
     if len == 0 {
         return true;
     }
@@ -50,7 +49,7 @@ fn probes(offset: u64, len: u64) -> impl Iterator<Item = u64> {
 }
 
 /// Whether a byte can be read without waiting; `None` where the file system cannot tell.
-fn probe(file: &RealFile, position: u64) -> Option<bool> {
+fn probe(file: FileRef<'_>, position: u64) -> Option<bool> {
     match read_once(file, &mut [0], position) {
         // A read at the end of the file does not block either.
         NowaitRead::Bytes(_) | NowaitRead::End => Some(true),
@@ -69,7 +68,7 @@ enum NowaitRead {
     Unknown,
 }
 
-fn read_once(file: &RealFile, buffer: &mut [u8], position: u64) -> NowaitRead {
+fn read_once(file: FileRef<'_>, buffer: &mut [u8], position: u64) -> NowaitRead {
     let read = || {
         let parts = &mut [IoSliceMut::new(buffer)];
         rustix::io::preadv2(file.descriptor(), parts, position, ReadWriteFlags::NOWAIT)
@@ -100,7 +99,7 @@ fn cached_pages(file: BorrowedFd<'_>, offset: u64, len: u64) -> io::Result<u64> 
     if result == 0 { Ok(statistics[0]) } else { Err(io::Error::last_os_error()) }
 }
 
-pub(super) fn read_nowait(file: &RealFile, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
+pub(super) fn read_nowait(file: FileRef<'_>, buffer: &mut [u8], offset: u64) -> io::Result<Option<usize>> {
     let mut filled = 0;
     while filled < buffer.len() {
         match read_once(file, &mut buffer[filled..], offset + filled as u64) {
@@ -118,7 +117,7 @@ pub(super) fn read_nowait(file: &RealFile, buffer: &mut [u8], offset: u64) -> io
 }
 
 /// Reads with `O_DIRECT`. Where the file system does not support that, the pages that the read loaded are dropped again.
-pub(crate) fn read_uncached(file: &RealFile, buffer: &mut [u8], position: u64) -> io::Result<usize> {
+pub(crate) fn read_uncached(file: FileRef<'_>, buffer: &mut [u8], position: u64) -> io::Result<usize> {
     match read_direct(file.descriptor(), buffer, position) {
         Err(Errno::INVAL | Errno::OPNOTSUPP) => {}
         outcome => return outcome.map_err(|error| file.failed("read")(error.into())),

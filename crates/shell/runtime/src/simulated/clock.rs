@@ -1,7 +1,7 @@
 //! Sleeping in virtual time.
 
 use super::world::{Event, EventKey, SimNode};
-use crate::Tick;
+use crate::tick::Tick;
 use std::task::{Context, Poll};
 
 pub(crate) struct SimSleep {

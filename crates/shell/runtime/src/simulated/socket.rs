@@ -3,7 +3,8 @@
 use super::net::ConnectState;
 use super::trace::Kind;
 use super::world::{SimNode, World};
-use crate::{DiskFile, ListenOptions};
+use crate::DiskFile;
+use crate::types::ListenOptions;
 use std::future::poll_fn;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;

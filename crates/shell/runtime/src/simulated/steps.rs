@@ -10,7 +10,8 @@
 
 use super::trace::Kind;
 use super::world::{Event, Shared, SimNode, World};
-use crate::io_pool::Job;
+use crate::sync::ON_CONTENTION;
+use crate::types::Job;
 use std::cell::{OnceCell, RefCell};
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -105,6 +106,7 @@ impl WorkerChannels {
 
 impl Worker {
     fn start() -> Worker {
+        ON_CONTENTION.get_or_init(|| give_way);
         let (orders, of_worker) = channel();
         let (to_world, stops) = channel();
         let work = move || {
@@ -155,7 +157,7 @@ impl World {
     }
 
     /// Removes the paused jobs of a node.
-    pub(super) fn take_stopped(&mut self, node: u32) -> Vec<Running> {
+    pub(crate) fn take_stopped(&mut self, node: u32) -> Vec<Running> {
         let of_node = |event: &Event| matches!(event, Event::Step(running) if running.node == node);
         let keys: Vec<_> =
             self.events.iter().filter(|(_, event)| of_node(event)).map(|(key, _)| *key).collect();
@@ -184,7 +186,7 @@ const STEP: Duration = Duration::from_micros(60);
 
 impl Shared {
     /// Lets a job make one step, and plans the next one.
-    pub(super) fn step(&self, mut running: Running) {
+    pub(crate) fn step(&self, mut running: Running) {
         let met = {
             let mut world = self.world();
             world.record(running.node, Kind::JobStep, running.pool, 0, 0);
@@ -235,7 +237,7 @@ impl Shared {
     }
 
     /// Called after a task is polled: any locks that it held while running job steps are free again.
-    pub(super) fn polled(&self) {
+    pub(crate) fn polled(&self) {
         let mut world = self.world();
         if std::mem::take(&mut world.hurried) {
             world.retry_blocked_jobs();
@@ -243,7 +245,7 @@ impl Shared {
     }
 
     /// Runs a crashed node's jobs to completion. Their remaining operations have no effect.
-    pub(super) fn finish_jobs(&self, stopped: Vec<Running>) {
+    pub(crate) fn finish_jobs(&self, stopped: Vec<Running>) {
         let mut left = VecDeque::from(stopped);
         let mut in_vain = 0;
         while let Some(mut running) = left.pop_front() {

@@ -2,7 +2,7 @@
 
 use super::trace::Kind;
 use super::world::{Effect, Event, SimNode, World};
-use crate::io_pool::Job;
+use crate::types::Job;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;

@@ -3,8 +3,9 @@
 use super::steps;
 use super::trace::Kind;
 use super::world::{Shared, SimNode};
+use crate::Random;
 use crate::sync::lock;
-use crate::{LocalBoxFuture, Random};
+use crate::types::LocalBoxFuture;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
@@ -14,7 +15,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct TaskId {
+pub(crate) struct TaskId {
     slot: usize,
     generation: u64,
 }
@@ -43,7 +44,7 @@ impl ReadyQueue {
         ReadyQueue { state: Mutex::new(state) }
     }
 
-    pub(super) fn add_lanes(&self, count: usize) -> usize {
+    pub(crate) fn add_lanes(&self, count: usize) -> usize {
         let mut state = lock(&self.state);
         let first = state.lanes.len();
         state.lanes.resize_with(first + count, VecDeque::new);
@@ -51,7 +52,7 @@ impl ReadyQueue {
     }
 
     /// Freezes or resumes lanes. A frozen lane still queues woken tasks, but does not run them.
-    pub(super) fn set_frozen(&self, lanes: RangeInclusive<usize>, frozen: bool) {
+    pub(crate) fn set_frozen(&self, lanes: RangeInclusive<usize>, frozen: bool) {
         let mut state = lock(&self.state);
         for lane in lanes {
             if frozen {
@@ -71,7 +72,7 @@ impl ReadyQueue {
         state.lanes[lane].push_back(task);
     }
 
-    pub(super) fn pop(&self) -> Option<TaskId> {
+    pub(crate) fn pop(&self) -> Option<TaskId> {
         let mut state = lock(&self.state);
         if state.busy.is_empty() {
             return None;
@@ -106,7 +107,7 @@ impl Wake for TaskWaker {
     }
 }
 
-pub(super) struct Task {
+pub(crate) struct Task {
     name: &'static str,
     node: u32,
     core: usize,
@@ -123,7 +124,7 @@ struct Slot {
 
 /// The tasks of one simulation. They are not `Send`, so they are kept outside the shared simulation state.
 #[derive(Default)]
-pub(super) struct Executor {
+pub(crate) struct Executor {
     slots: RefCell<Vec<Slot>>,
     free: RefCell<Vec<usize>>,
     spawned: Cell<u64>,
@@ -164,7 +165,7 @@ pub(crate) fn current_core(node: &SimNode) -> usize {
 }
 
 impl Executor {
-    pub(super) fn spawn(
+    pub(crate) fn spawn(
         &self,
         node: &SimNode,
         core: usize,
@@ -196,7 +197,7 @@ impl Executor {
     }
 
     /// Polls one task, if it still exists.
-    pub(super) fn poll(&self, shared: &Shared, id: TaskId) {
+    pub(crate) fn poll(&self, shared: &Shared, id: TaskId) {
         let (mut future, waker) = {
             let mut slots = self.slots.borrow_mut();
             let slot = &mut slots[id.slot];
@@ -232,7 +233,7 @@ impl Executor {
     }
 
     /// Takes all tasks of a node away from the executor.
-    pub(super) fn take_tasks(&self, node: u32) -> Vec<Task> {
+    pub(crate) fn take_tasks(&self, node: u32) -> Vec<Task> {
         let mut taken = Vec::new();
         for (index, slot) in self.slots.borrow_mut().iter_mut().enumerate() {
             if slot.task.as_ref().is_some_and(|task| task.node == node) {
@@ -243,7 +244,7 @@ impl Executor {
         taken
     }
 
-    pub(super) fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         let mut counts: BTreeMap<(u32, &'static str), usize> = BTreeMap::new();
         for task in self.slots.borrow().iter().filter_map(|slot| slot.task.as_ref()) {
             *counts.entry((task.node, task.name)).or_default() += 1;
@@ -254,12 +255,12 @@ impl Executor {
 }
 
 /// A guard that makes an executor and its simulation current on this thread.
-pub(super) struct Entered {
+pub(crate) struct Entered {
     outer: (Option<Rc<Executor>>, Option<Arc<Shared>>),
 }
 
 impl Entered {
-    pub(super) fn new(executor: &Rc<Executor>, world: &Arc<Shared>) -> Entered {
+    pub(crate) fn new(executor: &Rc<Executor>, world: &Arc<Shared>) -> Entered {
         Entered { outer: (RUNNING.replace(Some(executor.clone())), steps::enter(Some(world.clone()))) }
     }
 }

@@ -1,13 +1,39 @@
-//! Control of a simulation: starting and killing nodes, cutting links and advancing time.
+//! The simulated runtime backend: several nodes, one thread, virtual time, one seed.
+//!
+//! ```
+//! use headwater_runtime::{ListenOptions, sim::Sim};
+//! let sim = Sim::new(7);
+//! let (server, client) = (sim.add_node("server", 1), sim.add_node("client", 1));
+//! let address = sim.address(server, 9092);
+//! sim.start(server, |runtime| async move {
+//!     let listener = runtime.listen(address, ListenOptions::default()).await.expect("the port is free");
+//!     let stream = listener.accept().await.expect("a connection").open(&runtime).expect("a stream");
+//!     stream.write_all(b"hello").await.expect("a peer");
+//! });
+//! let runtime = sim.start(client, |_| async {});
+//! let greeting = sim.run_until(async move {
+//!     let stream = runtime.connect(address).await.expect("a listener");
+//!     let mut greeting = [0; 5];
+//!     stream.read_exact(&mut greeting).await.expect("five bytes");
+//!     greeting
+//! });
+//! assert_eq!(&greeting, b"hello");
+//! ```
+//!
+//! Rules: a task waits only on this crate's primitives; the tasks of one core run in wake-up order, and the seed decides which core of
+//! which node runs next; time advances only when no task is ready. Synchronous disk calls of tasks take no time; I/O pool jobs and
+//! network operations do. With [`SimConfig::step_one_in`], jobs pause midway, so that tasks, other jobs and crashes interleave with
+//! them (`simulated/steps.rs`).
 
-use super::executor::{Entered, Executor};
-use super::net::node_ip;
-use super::steps::Meetings;
-use super::trace::Kind;
-use super::world::{Node, NodeState, Power, Shared, SimConfig, SimNode, World};
-use crate::runtime::Backend;
+use crate::runtime::{Backend, Runtime};
+use crate::simulated::executor::{Entered, Executor};
+use crate::simulated::net::node_ip;
+pub use crate::simulated::steps::Meetings;
+use crate::simulated::trace::Kind;
+pub use crate::simulated::world::{Node, SimConfig};
+use crate::simulated::world::{NodeState, Power, Shared, SimNode, World};
 use crate::task::{TaskHandle, with_handle};
-use crate::{Runtime, Signal};
+use crate::types::Signal;
 use headwater_disk::MemDisk;
 use std::collections::BTreeMap;
 use std::future::Future;

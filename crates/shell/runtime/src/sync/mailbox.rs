@@ -1,15 +1,14 @@
 //! A core's queue of tasks that other threads spawn or wake. One wake-up of the core handles the whole batch: waking a task from
 //! another thread costs a system call, but from its own core only a queue push.
 
-use crate::sync::lock;
-use crate::{LocalBoxFuture, Runtime};
+use super::lock;
 use std::cell::RefCell;
 use std::future::poll_fn;
 use std::sync::{Arc, Mutex};
 use std::task::{Poll, Waker};
 
-/// A task on its way to another core.
-pub(crate) type SpawnFn = Box<dyn FnOnce(Runtime) -> LocalBoxFuture<'static, ()> + Send>;
+/// Spawns a task on the core that calls it.
+type SpawnFn = Box<dyn FnOnce() + Send>;
 
 thread_local! {
     static HOME: RefCell<Option<Arc<Mailbox>>> = const { RefCell::new(None) };
@@ -69,12 +68,12 @@ impl Mailbox {
     }
 
     /// Spawns a task on this core. The task is dropped if the runtime is stopping.
-    pub(crate) fn spawn(&self, make: SpawnFn) {
+    pub(crate) fn spawn(&self, spawn: SpawnFn) {
         let mut state = lock(&self.state);
         if state.stopping {
             return;
         }
-        state.arrivals.push(make);
+        state.arrivals.push(spawn);
         let server = state.server.take();
         drop(state);
         if let Some(server) = server {
@@ -96,7 +95,7 @@ impl Mailbox {
     }
 
     /// Spawns and wakes tasks on this core for other threads, until the runtime stops.
-    pub(crate) async fn serve(&self, runtime: Runtime) {
+    pub(crate) async fn serve(&self) {
         let (mut arrivals, mut wakers) = (Vec::new(), Vec::new());
         loop {
             let stopping = poll_fn(|context| {
@@ -115,8 +114,8 @@ impl Mailbox {
                 return;
             }
             wakers.drain(..).for_each(Waker::wake);
-            for make in arrivals.drain(..) {
-                tokio::task::spawn_local(make(runtime.clone()));
+            for spawn in arrivals.drain(..) {
+                spawn();
             }
         }
     }

@@ -5,9 +5,11 @@ use super::io_pool::Pool;
 use super::net::{Network, node_ip};
 use super::steps::{Meetings, Running, Worker};
 use super::trace::{Kind, Trace};
-use crate::io_pool::Job;
+use crate::Random;
 use crate::sync::lock;
-use crate::{Random, Signal, Tick};
+use crate::tick::Tick;
+use crate::types::Job;
+use crate::types::Signal;
 use headwater_base::PlantedBug;
 use headwater_disk::MemDisk;
 use std::collections::BTreeMap;
@@ -53,7 +55,7 @@ pub struct SimConfig {
     pub timer_delay: Duration,
     /// The wall clock at the start, in milliseconds since 1970.
     pub wall_clock_start_ms: i64,
-    /// [`super::Sim::run_until`] fails when the future has not ended after this much virtual time.
+    /// [`crate::sim::Sim::run_until`] fails when the future has not ended after this much virtual time.
     pub time_limit: Duration,
 }
 
