@@ -16,7 +16,6 @@ const WITH_CYCLES: &[(&str, usize)] = &[
     ("crates/connectors/connector-mirror", 2),
     ("crates/connectors/connector-mysql", 81),
     ("crates/connectors/connector-postgres", 14),
-    ("crates/core/group", 39),
     ("crates/core/log", 10),
     ("crates/core/schema", 11),
     ("crates/core/sql", 45),

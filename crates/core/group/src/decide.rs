@@ -1,8 +1,5 @@
 //! The operations of the group coordinator, with their response types and handlers.
 
-use std::sync::Arc;
-
-use headwater_base::Principal;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_describe_response::DescribedGroup as DescribedConsumerGroup;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
@@ -25,35 +22,15 @@ use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 use headwater_protocol::messages_4_4::delete_groups_response::DeletableGroupResult;
 use headwater_protocol::messages_4_4::streams_group_describe_response::DescribedGroup as DescribedStreamsGroup;
-use headwater_protocol::messages_4_4::txn_offset_commit_request::TxnOffsetCommitRequest;
 use headwater_protocol::messages_4_4::txn_offset_commit_response::TxnOffsetCommitResponse;
 
-use crate::classic::ClassicGroup;
-use crate::config::GroupConfig;
+use crate::caller::Caller;
 use crate::consumer::RegexResult;
+use crate::decision::Decision;
+use crate::offsets::CommitTransactionalOffsets;
 use crate::record::GroupRecord;
-use crate::state::{Refresh, Shard};
+use crate::state::Shard;
 use crate::streams::{self, DescribeStreamsGroup, StreamsGroupHeartbeat};
-use crate::timers::{Deadline, TimerKey};
-
-pub(crate) use headwater_coordinator::Ticket;
-
-/// The inputs of a decision other than the state and the operation.
-pub type Context<'a> = headwater_coordinator::Context<'a, GroupConfig>;
-
-/// The outcome of a group operation.
-pub type Decision = headwater_coordinator::Decision<Shard>;
-
-/// The client that sent a request.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Caller {
-    /// `client.id`; empty if there is none.
-    pub client_id: String,
-    /// The client's address in Kafka's format: `/127.0.0.1`.
-    pub client_host: String,
-    /// The authenticated principal.
-    pub principal: Principal,
-}
 
 /// A JoinGroup request, with its sender and version.
 #[derive(Clone, Debug)]
@@ -69,15 +46,6 @@ pub struct JoinGroup {
 pub struct ConsumerGroupHeartbeat {
     pub request: ConsumerGroupHeartbeatRequest,
     pub caller: Caller,
-}
-
-/// A TxnOffsetCommit request and its version.
-#[derive(Clone, Debug)]
-pub struct CommitTransactionalOffsets {
-    /// The request, with topic ids resolved to names.
-    pub request: TxnOffsetCommitRequest,
-    /// The request's version.
-    pub version: i16,
 }
 
 /// An OffsetCommit request and its version.
@@ -163,19 +131,4 @@ headwater_coordinator::operations! { Shard,
         |shard, _context, ticket, it| Decision::answer(ticket, shard.list_groups(&it));
     RegexResult => (), |it| Some(it.group()),
         |shard, context, _ticket, it| shard.regex_resolved(context, it);
-}
-
-/// A change to state that is not stored in the log.
-#[derive(Clone, Debug)]
-pub enum Soft {
-    /// Replaces the in-memory state of a classic group.
-    Group(Arc<ClassicGroup>),
-    /// A change to a streams group.
-    Streams(Arc<str>, streams::SoftChange),
-    /// Sets or cancels a timer.
-    Timer(TimerKey, Option<Deadline>),
-    /// A consumer group has refreshed its topic metadata.
-    MetadataRefresh(Arc<str>, Refresh),
-    /// Sets the deadline of a group's running regex job, or clears it when the job is done.
-    Resolving(Arc<str>, Option<i64>),
 }

@@ -3,7 +3,7 @@
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages_4_4::delete_groups_response::DeletableGroupResult;
 
-use crate::decide::{Decision, Ticket};
+use crate::decision::{Decision, Ticket};
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 

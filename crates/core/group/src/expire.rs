@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::classic::{ClassicGroup, Work};
 use crate::consumer::time_is_up;
-use crate::decide::{Context, Decision, Soft};
+use crate::decision::{Context, Decision, Soft};
 use crate::share;
 use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};

@@ -3,7 +3,8 @@
 //! ([`offsets`]).
 //!
 //! A [`Shard`] is the state of one partition of `__consumer_offsets`. It is a [`Machine`](headwater_coordinator::Machine) whose
-//! operations are in `decide.rs`; `headwater_coordinator` describes how they are executed.
+//! operations are in `decide.rs`; `headwater_coordinator` describes how they are executed. The module `state` has the data of every
+//! group type, and the module of each protocol has its request handlers.
 //!
 //! A request that has to wait (for other members to join, or for the leader's assignment) is stored as a ticket and completed by a
 //! later decision.
@@ -24,10 +25,12 @@
 
 mod apply;
 pub mod assignor;
+mod caller;
 pub mod classic;
 mod config;
 pub mod consumer;
 mod decide;
+mod decision;
 mod delete_groups;
 mod describe_groups;
 mod event;
@@ -36,18 +39,22 @@ mod list_groups;
 mod machine;
 pub mod offsets;
 mod record;
+mod refusal;
 pub mod regex;
 pub mod share;
 mod state;
 pub mod streams;
 mod timers;
 
+pub use caller::Caller;
 pub use config::{Bounded, ConsumerConfig, GroupConfig, MigrationPolicy};
 pub use decide::{
-    Caller, CommitOffsets, CommitTransactionalOffsets, ConfirmLeadership, ConsumerGroupHeartbeat, Context,
-    Decision, DeleteGroup, DescribeConsumerGroup, DescribeGroup, FetchOffsets, JoinGroup, Soft,
+    CommitOffsets, ConfirmLeadership, ConsumerGroupHeartbeat, DeleteGroup, DescribeConsumerGroup,
+    DescribeGroup, FetchOffsets, JoinGroup,
 };
+pub use decision::{Context, Decision, Soft};
 pub use event::{Event, EventKind, Eviction, GroupEvent, Limit};
+pub use offsets::CommitTransactionalOffsets;
 pub use record::GroupRecord;
 pub use state::{Refresh, Shard};
 pub use timers::{Deadline, TimerKey};

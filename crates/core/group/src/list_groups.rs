@@ -3,8 +3,8 @@
 use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::list_groups_response::ListedGroup;
 
-use crate::classic::CONSUMER;
-use crate::state::{Group, Shard};
+use crate::state::classic::group::CONSUMER;
+use crate::state::{Group, Shard, streams};
 
 impl Group {
     /// Kafka's name for the group type.
@@ -12,7 +12,7 @@ impl Group {
         match self {
             Group::Share(_) => "share",
             Group::Classic(_) => "classic",
-            Group::Streams(_) => crate::streams::PROTOCOL,
+            Group::Streams(_) => streams::PROTOCOL,
             Group::Consumer(_) => "consumer",
         }
     }
@@ -21,7 +21,7 @@ impl Group {
         match self {
             Group::Share(_) => "share",
             Group::Classic(group) => group.protocol_type.as_deref().unwrap_or_default(),
-            Group::Streams(_) => crate::streams::PROTOCOL,
+            Group::Streams(_) => streams::PROTOCOL,
             Group::Consumer(_) => CONSUMER,
         }
     }

@@ -8,7 +8,7 @@ use headwater_protocol::{EncodeError, FrameError};
 
 use crate::config::GroupConfig;
 use crate::consumer::{MemberState, RegexJob};
-use crate::decide::{Context, Decision, Soft};
+use crate::decision::{Context, Decision, Soft};
 use crate::event::Event;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};

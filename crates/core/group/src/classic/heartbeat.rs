@@ -5,8 +5,8 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::heartbeat_request::HeartbeatRequest;
 
-use super::group::ClassicState;
-use crate::decide::{Context, Decision, Soft, Ticket};
+use crate::decision::{Context, Decision, Soft, Ticket};
+use crate::state::classic::group::ClassicState;
 use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 

@@ -19,12 +19,13 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 
-use super::group::{ClassicGroup, ClassicState};
-use super::member::Member;
 use super::work::{NEW_MEMBER_JOIN_TIMEOUT_MS, Work, join_refused};
 use crate::UNKNOWN_MEMBER;
-use crate::decide::{Caller, Context, Decision, Ticket};
+use crate::caller::Caller;
+use crate::decision::{Context, Decision, Ticket};
 use crate::event::{Event, EventKind, Eviction, GroupEvent, Limit};
+use crate::state::classic::group::{ClassicGroup, ClassicState};
+use crate::state::classic::member::Member;
 use crate::state::{Group, Shard};
 
 /// The first version in which a member without an id gets MEMBER_ID_REQUIRED and must rejoin (KIP-394).

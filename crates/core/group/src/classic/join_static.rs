@@ -8,11 +8,11 @@ use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 
-use super::group::ClassicState;
 use super::join::Joining;
-use super::member::Member;
 use super::work::{Work, join_refused, sync_refused};
 use crate::event::{EventKind, replaced};
+use crate::state::classic::group::ClassicState;
+use crate::state::classic::member::Member;
 
 /// The first version whose response can list the members while instructing the leader to skip the assignment (KIP-814).
 const SKIP_ASSIGNMENT_FROM: i16 = 9;

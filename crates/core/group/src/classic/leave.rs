@@ -7,11 +7,11 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_protocol::messages::leave_group_response::{LeaveGroupResponse, MemberResponse};
 
-use super::group::{ClassicGroup, ClassicState};
 use super::work::Work;
 use crate::UNKNOWN_MEMBER;
-use crate::decide::{Context, Decision, Ticket};
+use crate::decision::{Context, Decision, Ticket};
 use crate::event::EventKind;
+use crate::state::classic::group::{ClassicGroup, ClassicState};
 use crate::state::{Group, Shard};
 
 impl Shard {

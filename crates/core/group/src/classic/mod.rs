@@ -9,19 +9,15 @@
 //!
 //! A "simple" group has no members and no protocol: it stores the offsets of consumers that use manual assignment.
 
-pub(crate) mod embedded;
-mod group;
 mod heartbeat;
 mod join;
 mod join_static;
 mod leave;
-mod member;
 mod rebalance;
 mod sync;
 mod work;
 
-pub(crate) use group::CONSUMER;
-pub use group::{ClassicGroup, ClassicState};
+pub use crate::state::classic::group::{ClassicGroup, ClassicState};
+pub use crate::state::classic::member::Member;
 pub(crate) use join::MEMBER_ID_REQUIRED_FROM;
-pub use member::Member;
 pub(crate) use work::{Work, join_refused, sync_refused};

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 
-use super::group::{ClassicState, InitialWait};
 use super::work::{NEW_MEMBER_JOIN_TIMEOUT_MS, Work, sync_refused};
 use crate::event::{EventKind, Limit};
+use crate::state::classic::group::{ClassicState, InitialWait};
 use crate::timers::{Deadline, TimerKey};
 
 impl Work<'_> {

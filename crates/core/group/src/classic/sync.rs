@@ -10,10 +10,10 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
-use super::group::{ClassicGroup, ClassicState};
 use super::work::{Work, sync_refused};
-use crate::decide::{Context, Decision, Ticket};
+use crate::decision::{Context, Decision, Ticket};
 use crate::event::EventKind;
+use crate::state::classic::group::{ClassicGroup, ClassicState};
 use crate::state::{Group, Shard};
 
 impl Shard {

@@ -6,11 +6,11 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::join_group_response::{JoinGroupResponse, JoinGroupResponseMember};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
-use super::group::{ClassicGroup, ClassicState};
-use super::member::Member;
 use crate::UNKNOWN_MEMBER;
-use crate::decide::{Context, Decision, Soft, Ticket};
+use crate::decision::{Context, Decision, Soft, Ticket};
 use crate::event::{Event, EventKind, Eviction, GroupEvent, Limit};
+use crate::state::classic::group::{ClassicGroup, ClassicState};
+use crate::state::classic::member::Member;
 use crate::timers::{Deadline, TimerKey, Timers};
 
 /// How long a member that is new may wait for its first generation (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`).

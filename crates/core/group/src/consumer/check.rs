@@ -3,8 +3,8 @@
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 
-use super::member::{AWAY_EPOCH, LEAVE_EPOCH};
 use crate::config::GroupConfig;
+use crate::state::consumer::member::{AWAY_EPOCH, LEAVE_EPOCH};
 
 /// The first version in which clients generate their own member ids.
 const CLIENTS_OWN_ID_FROM: i16 = 1;

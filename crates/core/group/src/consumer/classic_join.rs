@@ -16,16 +16,20 @@ use headwater_protocol::messages::join_group_request::JoinGroupRequest;
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 
 use super::downgrade::Downgrade;
-use super::group::ConsumerGroup;
-use super::member::ConsumerMember;
 use super::records;
 use super::regex::RegexChange;
-use super::work::{Refusal, Subscribed, Work, refuse};
+use super::work::{Subscribed, Work};
 use crate::UNKNOWN_MEMBER;
-use crate::classic::{CONSUMER, MEMBER_ID_REQUIRED_FROM, embedded, join_refused};
+use crate::caller::Caller;
+use crate::classic::{MEMBER_ID_REQUIRED_FROM, join_refused};
 use crate::config::MigrationPolicy;
-use crate::decide::{Caller, Context, Decision, Ticket};
+use crate::decision::{Context, Decision, Ticket};
+use crate::refusal::{Refusal, refuse};
 use crate::state::Shard;
+use crate::state::classic::embedded;
+use crate::state::classic::group::CONSUMER;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::ConsumerMember;
 use crate::timers::TimerKey;
 
 /// The rebalance timeout of a request that does not set one.

@@ -9,15 +9,18 @@ use headwater_protocol::messages::leave_group_response::{LeaveGroupResponse, Mem
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
-use super::group::ConsumerGroup;
 use super::identify::check_not_fenced;
-use super::member::{ConsumerMember, MemberState};
-use super::work::{Refusal, Work};
+use super::work::Work;
 use crate::UNKNOWN_MEMBER;
-use crate::classic::{CONSUMER, embedded, sync_refused};
-use crate::decide::{Context, Decision, Ticket};
+use crate::classic::sync_refused;
+use crate::decision::{Context, Decision, Ticket};
 use crate::event::EventKind;
+use crate::refusal::Refusal;
 use crate::state::Shard;
+use crate::state::classic::embedded;
+use crate::state::classic::group::CONSUMER;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::{ConsumerMember, MemberState};
 use crate::timers::TimerKey;
 
 impl ConsumerGroup {

@@ -7,10 +7,10 @@ use headwater_protocol::messages::consumer_group_describe_response::{
     Assignment, DescribedGroup, Member, TopicPartitions,
 };
 
-use super::group::ConsumerGroup;
-use super::member::ConsumerMember;
-use crate::decide::Context;
+use crate::decision::Context;
 use crate::state::Shard;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::ConsumerMember;
 
 /// The values of `MemberType` in the response.
 const CLASSIC_MEMBER: i8 = 0;

@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use super::group::ConsumerGroup;
-use super::member::ConsumerMember;
 use super::records::group_tombstones;
 use super::work::Work;
-use crate::classic::{self, CONSUMER, ClassicGroup, ClassicState, Member, embedded};
+use crate::classic::{self, ClassicGroup, ClassicState, Member};
 use crate::event::EventKind;
+use crate::state::classic::embedded;
+use crate::state::classic::group::CONSUMER;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::ConsumerMember;
 
 /// The membership changes that accompany a downgrade.
 pub(super) struct Downgrade<'a> {

@@ -19,13 +19,15 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 
-use super::assignment::to_answer;
-use super::group::ConsumerGroup;
-use super::member::{AWAY_EPOCH, ConsumerMember, LEAVE_EPOCH};
 use super::records;
 use super::regex::RegexChange;
-use super::work::{Refusal, Subscribed, Work, refuse};
-use crate::decide::{Caller, Context, Decision, Ticket};
+use super::work::{Subscribed, Work};
+use crate::caller::Caller;
+use crate::decision::{Context, Decision, Ticket};
+use crate::refusal::{Refusal, refuse};
+use crate::state::consumer::assignment::to_answer;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::{AWAY_EPOCH, ConsumerMember, LEAVE_EPOCH};
 use crate::state::{Group, Shard};
 
 /// The rebalance timeout of a request that does not set one.

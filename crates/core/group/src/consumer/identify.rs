@@ -16,12 +16,13 @@ use headwater_protocol::messages::consumer_group_heartbeat_request::{
     ConsumerGroupHeartbeatRequest, TopicPartitions as Owned,
 };
 
-use super::assignment::holds;
-use super::group::ConsumerGroup;
-use super::member::{AWAY_EPOCH, ConsumerMember};
 use super::records;
-use super::work::{Refusal, Work, refuse};
+use super::work::Work;
 use crate::event::{EventKind, replaced};
+use crate::refusal::{Refusal, refuse};
+use crate::state::consumer::assignment::holds;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::{AWAY_EPOCH, ConsumerMember};
 
 impl ConsumerGroup {
     /// Looks up a member by id, or fails with UNKNOWN_MEMBER_ID.

@@ -7,14 +7,15 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 
-use super::assignment::PartitionEpochs;
-use super::group::ConsumerGroup;
-use super::member::{AWAY_EPOCH, ConsumerMember};
 use super::metadata_hash::metadata_hash;
 use super::records;
-use super::work::{Refusal, Work, refuse};
-use crate::decide::{Context, Decision};
+use super::work::Work;
+use crate::decision::{Context, Decision};
 use crate::event::EventKind;
+use crate::refusal::{Refusal, refuse};
+use crate::state::consumer::assignment::PartitionEpochs;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::{AWAY_EPOCH, ConsumerMember};
 use crate::state::{Group, Shard};
 
 impl Shard {

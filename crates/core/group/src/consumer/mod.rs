@@ -14,35 +14,30 @@
 //!
 //! All group state comes from records: a decision only emits records and sets deadlines.
 
-mod assignment;
 mod check;
 mod classic_join;
 mod classic_member;
 mod describe;
 mod downgrade;
-mod group;
 mod heartbeat;
 mod identify;
 mod leave;
-mod member;
 mod metadata_hash;
 mod reconcile;
 mod records;
 mod regex;
 mod replay;
-mod subscriptions;
 mod target;
 mod timeouts;
 mod upgrade;
 mod work;
 mod xxh3;
 
-pub use assignment::PartitionEpochs;
+pub use crate::state::consumer::assignment::PartitionEpochs;
+pub use crate::state::consumer::group::{ConsumerGroup, ConsumerState, ResolvedRegex};
+pub use crate::state::consumer::member::{ConsumerMember, MemberState};
 pub use check::check_heartbeat;
 pub(crate) use check::is_blank;
-pub use group::{ConsumerGroup, ConsumerState, ResolvedRegex};
-pub use member::{ConsumerMember, MemberState};
 pub(crate) use metadata_hash::metadata_hash;
 pub use regex::{RegexJob, RegexResult};
 pub(crate) use timeouts::time_is_up;
-pub(crate) use work::{Refusal, refuse};

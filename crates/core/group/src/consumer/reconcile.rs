@@ -20,10 +20,10 @@ use std::sync::Arc;
 use headwater_base::Uuid;
 use headwater_protocol::messages::consumer_group_heartbeat_request::TopicPartitions as Owned;
 
-use super::assignment::{PartitionEpochs, holds};
-use super::group::ConsumerGroup;
-use super::member::{ConsumerMember, MemberState};
 use crate::assignor::TopicPartitions;
+use crate::state::consumer::assignment::{PartitionEpochs, holds};
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::{ConsumerMember, MemberState};
 
 /// The inputs of a member's reconciliation.
 pub(super) struct Reconciliation<'a> {

@@ -12,11 +12,11 @@ use headwater_protocol::group::consumer_group_target_assignment_member_value::Co
 use headwater_protocol::group::consumer_group_target_assignment_metadata_key::ConsumerGroupTargetAssignmentMetadataKey;
 use headwater_protocol::group::consumer_group_target_assignment_metadata_value::ConsumerGroupTargetAssignmentMetadataValue;
 
-use super::assignment::to_target;
-use super::group::{ConsumerGroup, ResolvedRegex};
-use super::member::ConsumerMember;
 use crate::assignor::TopicPartitions;
 use crate::record::GroupRecord;
+use crate::state::consumer::assignment::to_target;
+use crate::state::consumer::group::{ConsumerGroup, ResolvedRegex};
+use crate::state::consumer::member::ConsumerMember;
 
 fn member_key(group: &str, member: &str) -> ConsumerGroupMemberMetadataKey {
     ConsumerGroupMemberMetadataKey { group_id: group.to_owned(), member_id: member.to_owned() }

@@ -11,14 +11,16 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_metadata::Image;
 
-use super::group::{ConsumerGroup, ResolvedRegex};
-use super::member::ConsumerMember;
 use super::metadata_hash::metadata_hash;
 use super::records;
-use super::work::{Refusal, Work, refuse};
-use crate::decide::{Caller, Context, Decision, Soft};
+use super::work::Work;
+use crate::caller::Caller;
+use crate::decision::{Context, Decision, Soft};
 use crate::event::EventKind;
+use crate::refusal::{Refusal, refuse};
 use crate::regex::Pattern;
+use crate::state::consumer::group::{ConsumerGroup, ResolvedRegex};
+use crate::state::consumer::member::ConsumerMember;
 use crate::state::{Group, Shard};
 
 /// The minimum interval between resolutions of a group's expressions.

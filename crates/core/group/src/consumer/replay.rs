@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use super::assignment::of_target;
-use super::group::ConsumerGroup;
-use super::member::ConsumerMember;
 use crate::record::GroupRecord;
+use crate::state::consumer::assignment::of_target;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::ConsumerMember;
 use crate::state::{Group, Shard};
 
 /// The assignment epoch after its tombstone, while a group is being deleted.

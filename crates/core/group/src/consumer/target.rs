@@ -6,15 +6,15 @@ use std::sync::Arc;
 use headwater_base::Uuid;
 use headwater_metadata::Image;
 
-use super::group::ConsumerGroup;
-use super::member::ConsumerMember;
 use super::records;
 use crate::assignor::{
     ASSIGNORS, Assignor, GroupSpec, MemberSpec, PartitionCounts, SubscriptionType, TopicPartitions,
     UnknownTopic,
 };
-use crate::decide::Context;
+use crate::decision::Context;
 use crate::record::GroupRecord;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::ConsumerMember;
 
 struct Counts<'a>(&'a Image);
 

@@ -9,12 +9,12 @@
 
 use std::sync::Arc;
 
-use super::group::ConsumerGroup;
-use super::member::{AWAY_EPOCH, ConsumerMember, MemberState};
 use super::work::Work;
-use crate::decide::{Context, Decision};
+use crate::decision::{Context, Decision};
 use crate::event::{Event, Eviction, GroupEvent, Limit};
 use crate::state::Shard;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::{AWAY_EPOCH, ConsumerMember, MemberState};
 use crate::timers::TimerKey;
 
 /// Handles an expired timer of a consumer group, evicting the member that timed out.

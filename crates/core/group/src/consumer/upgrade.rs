@@ -12,18 +12,21 @@ use headwater_protocol::group::consumer_group_member_metadata_value::{
     ClassicMemberMetadata, ClassicProtocol,
 };
 
-use super::assignment::in_epoch;
-use super::group::ConsumerGroup;
-use super::member::ConsumerMember;
 use super::metadata_hash::metadata_hash;
 use super::records;
-use super::work::{Refusal, Work, refuse};
+use super::work::Work;
 use crate::assignor::TopicPartitions;
-use crate::classic::{self, ClassicGroup, ClassicState, embedded, join_refused, sync_refused};
-use crate::decide::Context;
+use crate::classic::{ClassicGroup, ClassicState, join_refused, sync_refused};
+use crate::decision::Context;
 use crate::event::EventKind;
 use crate::record::GroupRecord;
+use crate::refusal::{Refusal, refuse};
 use crate::state::Shard;
+use crate::state::classic::embedded;
+use crate::state::classic::group::CONSUMER;
+use crate::state::consumer::assignment::in_epoch;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::ConsumerMember;
 
 impl Shard {
     /// Converts a classic group to a consumer group.
@@ -73,7 +76,7 @@ fn check(context: &Context<'_>, classic: &ClassicGroup) -> Result<(), Refusal> {
     let config = &context.config.consumer;
     let why = if !config.migration.upgrades() {
         "online upgrade is disabled"
-    } else if classic.protocol_type.as_deref() != Some(classic::CONSUMER) {
+    } else if classic.protocol_type.as_deref() != Some(CONSUMER) {
         "the group does not use the consumer embedded protocol"
     } else if classic.members.len() > config.max_size {
         "the group size exceeds the consumer group maximum size"

@@ -7,32 +7,22 @@ use headwater_base::Uuid;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_heartbeat_request::TopicPartitions as Owned;
 
-use super::group::ConsumerGroup;
-use super::member::{ConsumerMember, MemberState};
 use super::metadata_hash::metadata_hash;
 use super::reconcile::{Fenced, Reconciliation};
 use super::records;
-use super::subscriptions::Subscriptions;
 use super::target;
 use crate::assignor::{SubscriptionType, TopicPartitions};
-use crate::decide::{Context, Decision, Soft};
+use crate::decision::{Context, Decision, Soft};
 use crate::event::{Event, EventKind, GroupEvent};
+use crate::refusal::{Refusal, refuse};
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::{ConsumerMember, MemberState};
+use crate::state::consumer::subscriptions::Subscriptions;
 use crate::state::{Refresh, Shard};
 use crate::timers::{Deadline, TimerKey};
 
 /// How long a group's topic metadata stays valid, unless a metadata update invalidates it.
 const REFRESH_AFTER_MS: i64 = i32::MAX as i64;
-
-/// The error code and message of a rejected request.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Refusal {
-    pub(crate) error: ErrorCode,
-    pub(crate) message: String,
-}
-
-pub(crate) fn refuse<T>(error: ErrorCode, message: impl Into<String>) -> Result<T, Refusal> {
-    Err(Refusal { error, message: message.into() })
-}
 
 /// The group epoch after the decision, and the subscription type if it may have changed.
 pub(super) struct Subscribed {

@@ -18,7 +18,7 @@ use headwater_protocol::messages::offset_commit_response::{
 
 use crate::classic::{ClassicGroup, ClassicState};
 use crate::consumer::ConsumerGroup;
-use crate::decide::{Context, Decision, Soft, Ticket};
+use crate::decision::{Context, Decision, Soft, Ticket};
 use crate::event::Event;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};

@@ -17,13 +17,22 @@ use headwater_protocol::messages_4_4::txn_offset_commit_response::{
 use super::commit::check_length;
 use crate::classic::{ClassicGroup, ClassicState};
 use crate::consumer::ConsumerGroup;
-use crate::decide::{CommitTransactionalOffsets, Context, Decision, Ticket};
+use crate::decision::{Context, Decision, Ticket};
 use crate::event::Event;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 
 /// The first version whose clients know GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
 const PRECISE_ERRORS_FROM: i16 = 6;
+
+/// A TxnOffsetCommit request and its version.
+#[derive(Clone, Debug)]
+pub struct CommitTransactionalOffsets {
+    /// The request, with topic ids resolved to names.
+    pub request: TxnOffsetCommitRequest,
+    /// The request's version.
+    pub version: i16,
+}
 
 impl Shard {
     pub(crate) fn commit_transactional_offsets(

@@ -11,7 +11,7 @@ use headwater_protocol::messages::offset_delete_response::{
 
 use super::budget::Tombstones;
 use crate::classic::ClassicState;
-use crate::decide::{Decision, Ticket};
+use crate::decision::{Decision, Ticket};
 use crate::event::Event;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};

@@ -13,7 +13,7 @@
 use std::sync::Arc;
 
 use crate::classic::ClassicState;
-use crate::decide::{Context, Decision, Soft};
+use crate::decision::{Context, Decision, Soft};
 use crate::event::{Event, EventKind, GroupEvent};
 use crate::offsets::CommittedOffset;
 use crate::offsets::budget::Tombstones;

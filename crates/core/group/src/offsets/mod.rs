@@ -6,7 +6,6 @@ mod commit_transactional;
 mod delete;
 mod expire;
 mod fetch;
-mod store;
 
-pub use store::CommittedOffset;
-pub(crate) use store::Offsets;
+pub use crate::state::offsets::CommittedOffset;
+pub use commit_transactional::CommitTransactionalOffsets;

@@ -5,9 +5,9 @@ use headwater_protocol::messages::share_group_describe_response::{
 };
 
 use super::assignor;
-use super::group::ShareMember;
-use crate::decide::Context;
+use crate::decision::Context;
 use crate::state::Shard;
+use crate::state::share::group::ShareMember;
 
 /// ShareGroupDescribe, of one group.
 #[derive(Clone, Debug)]

@@ -18,15 +18,17 @@ use headwater_protocol::messages::share_group_heartbeat_response::{
 };
 
 use super::assignor::{self, Candidate};
-use super::group::{Assignment, LEAVE_EPOCH, ShareGroup, ShareMember, Subscription};
-use super::state::{Initialization, StateTopic};
+use super::state::Initialization;
 use super::{Decided, ShareError};
 use crate::assignor::TopicPartitions;
+use crate::caller::Caller;
 use crate::config::{GroupConfig, of_group};
 use crate::consumer::{is_blank, metadata_hash};
-use crate::decide::{Caller, Context, Decision, Soft};
+use crate::decision::{Context, Decision, Soft};
 use crate::event::{Event, EventKind, Eviction, GroupEvent, Limit};
 use crate::state::Shard;
+use crate::state::share::group::{Assignment, LEAVE_EPOCH, ShareGroup, ShareMember, Subscription};
+use crate::state::share::topics::StateTopic;
 use crate::timers::{Deadline, TimerKey};
 
 /// The heartbeat interval while partitions are being initialized or the target assignment is out of date.

@@ -9,25 +9,26 @@
 
 mod assignor;
 mod describe;
-mod group;
 mod heartbeat;
 mod record;
 mod state;
 #[cfg(test)]
 mod tests;
 
+use std::sync::Arc;
+
 use headwater_base::ErrorCode;
 use headwater_protocol::messages::share_group_describe_response::DescribedGroup;
 
 use crate::assignor::TopicPartitions;
-use crate::config::Bounded;
-use crate::decide::Decision;
-use crate::state::Shard;
+pub use crate::config::share::ShareConfig;
+use crate::decision::Decision;
+pub use crate::record::share::ShareRecord;
+use crate::state::share::group::ShareGroup;
+use crate::state::{Group, Shard};
 pub use describe::DescribeShareGroup;
-pub(crate) use group::ShareGroup;
 pub(crate) use heartbeat::deadline_passed;
 pub use heartbeat::{HeartbeatOutcome, ShareGroupHeartbeat, check_heartbeat};
-pub use record::ShareRecord;
 pub use state::{
     BeginStateDeletion, BeginStateReset, Initialization, InitializedPartitions, StateDeleted,
     StateInitialized,
@@ -35,33 +36,6 @@ pub use state::{
 
 /// An error code with its message.
 pub type ShareError = (ErrorCode, String);
-
-/// The `group.share.*` settings that concern membership.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ShareConfig {
-    /// `group.share.session.timeout.ms`, with the bounds for group overrides.
-    pub session_timeout_ms: Bounded,
-    /// `group.share.heartbeat.interval.ms`, with the bounds for group overrides.
-    pub heartbeat_interval_ms: Bounded,
-    /// `group.share.assignment.interval.ms`, with the bounds for group overrides.
-    pub assignment_interval_ms: Bounded,
-    /// `group.share.max.size`.
-    pub max_size: usize,
-    /// `group.share.initialize.retry.interval.ms`.
-    pub initialize_retry_interval_ms: i32,
-}
-
-impl Default for ShareConfig {
-    fn default() -> Self {
-        Self {
-            session_timeout_ms: Bounded { default: 45_000, min: 45_000, max: 60_000 },
-            heartbeat_interval_ms: Bounded { default: 5_000, min: 5_000, max: 15_000 },
-            assignment_interval_ms: Bounded { default: 1_000, min: 0, max: 15_000 },
-            max_size: 200,
-            initialize_retry_interval_ms: 30_000,
-        }
-    }
-}
 
 headwater_coordinator::operations! { Shard,
     ShareGroupHeartbeat => Result<HeartbeatOutcome, ShareError>, |it| Some(&it.request.group_id),
@@ -84,11 +58,30 @@ headwater_coordinator::operations! { Shard,
 type Decided<T> = Result<(Decision, T), ShareError>;
 
 fn answered<T: Send + 'static>(
-    ticket: crate::decide::Ticket<Result<T, ShareError>>,
+    ticket: crate::decision::Ticket<Result<T, ShareError>>,
     decided: Decided<T>,
 ) -> Decision {
     match decided {
         Ok((decision, result)) => Decision { replies: vec![ticket.reply(Ok(result))], ..decision },
         Err(error) => Decision::answer(ticket, Err(error)),
+    }
+}
+
+impl Shard {
+    /// The share group with this id.
+    fn share_group(&self, id: &str) -> Result<&Arc<ShareGroup>, ShareError> {
+        match self.groups.get(id) {
+            Some(Group::Share(group)) => Ok(group),
+            Some(_) => Err((ErrorCode::GroupIdNotFound, format!("Group {id} is not a share group."))),
+            None => Err((ErrorCode::GroupIdNotFound, format!("Group {id} not found."))),
+        }
+    }
+
+    /// The share group with this id, or a new one if the id is free.
+    fn share_group_or_new(&self, id: &str) -> Result<Arc<ShareGroup>, ShareError> {
+        if self.groups.contains_key(id) {
+            return self.share_group(id).cloned();
+        }
+        Ok(Arc::new(ShareGroup::new(Arc::from(id))))
     }
 }

@@ -1,19 +1,16 @@
 //! Which partitions of a share group have state at the share coordinator (record 15), and the operations that change that.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use headwater_base::{ErrorCode, Uuid};
 use headwater_metadata::Image;
-use headwater_protocol::group::share_group_state_partition_metadata_value::{
-    ShareGroupStatePartitionMetadataValue, TopicInfo, TopicPartitionsInfo,
-};
 
-use super::group::ShareGroup;
 use super::{Decided, ShareError};
 use crate::assignor::TopicPartitions;
-use crate::decide::{Context, Decision, Soft};
+use crate::decision::{Context, Decision, Soft};
 use crate::record::GroupRecord;
+use crate::state::share::group::ShareGroup;
+use crate::state::share::topics::{StateTopic, StateTopics};
 use crate::state::{Group, Shard};
 use crate::timers::{Deadline, TimerKey};
 
@@ -67,69 +64,6 @@ pub struct StateDeleted {
 pub struct InitializedPartitions {
     /// `group.id`.
     pub group: String,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct StateTopic {
-    pub(super) name: String,
-    pub(super) partitions: BTreeSet<i32>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct StateTopics {
-    pub(super) initializing: BTreeMap<Uuid, StateTopic>,
-    pub(super) initialized: BTreeMap<Uuid, StateTopic>,
-    deleting: BTreeMap<Uuid, String>,
-}
-
-impl StateTopics {
-    pub(super) fn of_value(value: &ShareGroupStatePartitionMetadataValue) -> Self {
-        let topic = |info: &TopicPartitionsInfo| {
-            let partitions = info.partitions.iter().copied().collect();
-            (info.topic_id, StateTopic { name: info.topic_name.clone(), partitions })
-        };
-        Self {
-            initializing: value.initializing_topics.iter().map(topic).collect(),
-            initialized: value.initialized_topics.iter().map(topic).collect(),
-            deleting: value.deleting_topics.iter().map(|it| (it.topic_id, it.topic_name.clone())).collect(),
-        }
-    }
-
-    pub(super) fn to_value(&self) -> ShareGroupStatePartitionMetadataValue {
-        let topic = |(topic_id, topic): (&Uuid, &StateTopic)| TopicPartitionsInfo {
-            topic_id: *topic_id,
-            topic_name: topic.name.clone(),
-            partitions: topic.partitions.iter().copied().collect(),
-        };
-        let deleting =
-            self.deleting.iter().map(|(id, name)| TopicInfo { topic_id: *id, topic_name: name.clone() });
-        ShareGroupStatePartitionMetadataValue {
-            initializing_topics: self.initializing.iter().map(topic).collect(),
-            initialized_topics: self.initialized.iter().map(topic).collect(),
-            deleting_topics: deleting.collect(),
-        }
-    }
-
-    fn ids(&self) -> BTreeSet<Uuid> {
-        self.initializing.keys().chain(self.initialized.keys()).chain(self.deleting.keys()).copied().collect()
-    }
-
-    fn remove(&mut self, topic: Uuid) {
-        self.initializing.remove(&topic);
-        self.initialized.remove(&topic);
-        self.deleting.remove(&topic);
-    }
-
-    /// Takes partitions out of `initializing`, and returns those that were in it.
-    fn take_initializing(&mut self, topic: Uuid, partitions: &[i32]) -> Option<StateTopic> {
-        let known = self.initializing.get_mut(&topic)?;
-        let partitions = partitions.iter().copied().filter(|index| known.partitions.remove(index)).collect();
-        let taken = StateTopic { name: known.name.clone(), partitions };
-        if known.partitions.is_empty() {
-            self.initializing.remove(&topic);
-        }
-        Some(taken).filter(|taken| !taken.partitions.is_empty())
-    }
 }
 
 impl ShareGroup {

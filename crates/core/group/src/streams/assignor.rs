@@ -16,7 +16,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::task::{Role, TaskId, TaskOffsets, Tasks};
+use crate::state::streams::task::{Role, TaskId, TaskOffsets, Tasks};
 
 /// A member as the assignor sees it.
 #[derive(Clone, Copy, Debug)]

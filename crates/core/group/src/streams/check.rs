@@ -7,8 +7,8 @@ use headwater_protocol::messages_4_4::streams_group_heartbeat_request::{
     StreamsGroupHeartbeatRequest, Subtopology, Topology,
 };
 
-use super::member::{JOIN_EPOCH, STATIC_LEAVE_EPOCH};
 use crate::consumer::is_blank;
+use crate::state::streams::member::{JOIN_EPOCH, STATIC_LEAVE_EPOCH};
 
 /// The maximum number of subtopologies, because deriving partition counts takes quadratic time in the worst case.
 const MAX_SUBTOPOLOGIES: usize = 2_000;

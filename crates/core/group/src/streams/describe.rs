@@ -4,13 +4,13 @@ use headwater_metadata::Image;
 use headwater_protocol::group::streams_group_topology_value as stored;
 use headwater_protocol::messages_4_4::streams_group_describe_response as response;
 
-use super::group::StreamsGroup;
-use super::member::Member;
-use super::soft::ReportedOffsets;
-use super::task::{Role, TaskId, TaskOffsets, by_subtopology};
-use super::topology::Topology;
-use crate::decide::Context;
+use crate::decision::Context;
 use crate::state::Shard;
+use crate::state::streams::group::StreamsGroup;
+use crate::state::streams::member::Member;
+use crate::state::streams::soft::ReportedOffsets;
+use crate::state::streams::task::{Role, TaskId, TaskOffsets, by_subtopology};
+use crate::state::streams::topology::Topology;
 
 /// The name of the only task assignor.
 const ASSIGNOR: &str = "sticky";

@@ -5,11 +5,11 @@ use headwater_protocol::messages_4_4::streams_group_heartbeat_response::{
     Endpoint, EndpointToPartitions, TopicPartition,
 };
 
-use super::member::Member;
-use super::soft::SoftChange;
-use super::task::{Role, by_subtopology};
-use super::topology::{Topology, input_topics};
 use super::update::Update;
+use crate::state::streams::member::Member;
+use crate::state::streams::soft::SoftChange;
+use crate::state::streams::task::{Role, by_subtopology};
+use crate::state::streams::topology::{Topology, input_topics};
 
 impl Update<'_> {
     /// Returns the endpoint information epoch after this decision, bumped if `changed`.

@@ -17,20 +17,21 @@ use headwater_protocol::messages_4_4::streams_group_heartbeat_response::{
     Status, StreamsGroupHeartbeatResponse, TaskIds,
 };
 
-use super::group::{GroupMetadata, NOT_VALIDATED, StreamsGroup};
-use super::member::{JOIN_EPOCH, Member, MemberState};
-use super::partition_counts::{ConfiguredTopology, configure};
+use super::partition_counts::configure;
 use super::reconcile::next_assignment;
-use super::record::StreamsRecord;
-use super::soft::{ReportedOffsets, SoftChange};
 use super::static_members::needs_rebalance;
 use super::target::{Sender, Target};
-use super::task::{Role, TaskId, TaskOffsets, Tasks, by_subtopology, expand};
-use super::topology::{self, Topology};
 use super::update::Update;
-use crate::consumer::{Refusal, refuse};
-use crate::decide::{Caller, Context, Decision, Ticket};
+use crate::caller::Caller;
+use crate::decision::{Context, Decision, Ticket};
 use crate::event::EventKind;
+use crate::record::streams::StreamsRecord;
+use crate::refusal::{Refusal, refuse};
+use crate::state::streams::group::{GroupMetadata, NOT_VALIDATED, StreamsGroup};
+use crate::state::streams::member::{JOIN_EPOCH, Member, MemberState};
+use crate::state::streams::soft::{ReportedOffsets, SoftChange};
+use crate::state::streams::task::{Role, TaskId, TaskOffsets, Tasks, by_subtopology, expand};
+use crate::state::streams::topology::{self, ConfiguredTopology, StatusCode, Topology};
 use crate::state::{Group, Shard};
 use crate::timers::TimerKey;
 
@@ -64,25 +65,6 @@ impl HeartbeatResult {
             StreamsGroupHeartbeatResponse { error_code: error.code(), error_message, ..Default::default() };
         Self { response, missing_topics: Vec::new() }
     }
-}
-
-/// A condition that a successful heartbeat reports.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StatusCode {
-    /// The member's topology epoch is older than the group's.
-    StaleTopology = 0,
-    /// Source topics do not exist.
-    MissingSourceTopics = 1,
-    /// Topics do not have the partition counts that the topology needs.
-    IncorrectlyPartitionedTopics = 2,
-    /// Repartition or changelog topics do not exist yet.
-    MissingInternalTopics = 3,
-    /// A member has requested the shutdown of all instances.
-    ShutdownApplication = 4,
-    /// The target assignment is computed later.
-    AssignmentDelayed = 5,
-    /// The member lacks a client tag of `streams.rack.aware.assignment.tags`. Since version 1.
-    MissingClientTags = 6,
 }
 
 impl StatusCode {

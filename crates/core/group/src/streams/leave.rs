@@ -6,16 +6,16 @@ use headwater_protocol::group::streams_group_target_assignment_metadata_value::S
 use headwater_protocol::messages_4_4::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
 use headwater_protocol::messages_4_4::streams_group_heartbeat_response::StreamsGroupHeartbeatResponse;
 
-use super::group::StreamsGroup;
 use super::heartbeat::HeartbeatResult;
-use super::member::{Member, STATIC_LEAVE_EPOCH};
-use super::record::StreamsRecord;
-use super::soft::SoftChange;
 use super::update::Update;
-use crate::consumer::Refusal;
-use crate::decide::{Context, Decision};
+use crate::decision::{Context, Decision};
 use crate::event::{Event, EventKind, Eviction, GroupEvent, Limit};
+use crate::record::streams::StreamsRecord;
+use crate::refusal::Refusal;
 use crate::state::Shard;
+use crate::state::streams::group::StreamsGroup;
+use crate::state::streams::member::{Member, STATIC_LEAVE_EPOCH};
+use crate::state::streams::soft::SoftChange;
 use crate::timers::TimerKey;
 
 /// Handles a timer of the group that is due.

@@ -16,35 +16,24 @@
 
 pub mod assignor;
 mod check;
-mod config;
 mod describe;
 mod endpoints;
-mod group;
 mod heartbeat;
 mod leave;
-mod member;
 mod offsets;
 mod partition_counts;
 mod reconcile;
-mod record;
 mod replay;
-mod soft;
 mod static_members;
 mod target;
-mod task;
-mod topology;
 mod update;
 
+pub use crate::config::streams::StreamsConfig;
+pub use crate::record::streams::StreamsRecord;
+pub use crate::state::streams::soft::SoftChange;
+pub use crate::state::streams::task::{Role, TaskId, TaskOffsets, Tasks};
+pub use crate::state::streams::topology::StatusCode;
 pub use check::check_heartbeat;
-pub use config::StreamsConfig;
 pub use describe::DescribeStreamsGroup;
-pub(crate) use group::StreamsGroup;
-pub use heartbeat::{HeartbeatResult, StatusCode, StreamsGroupHeartbeat};
+pub use heartbeat::{HeartbeatResult, StreamsGroupHeartbeat};
 pub(crate) use leave::expire;
-pub use record::StreamsRecord;
-pub use soft::SoftChange;
-pub(crate) use soft::SoftState;
-pub use task::{Role, TaskId, TaskOffsets, Tasks};
-
-/// Kafka's name for both the group type and the protocol type.
-pub(crate) const PROTOCOL: &str = "streams";

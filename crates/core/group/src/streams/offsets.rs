@@ -8,9 +8,9 @@ use headwater_protocol::messages::offset_commit_request::OffsetCommitRequest;
 use headwater_protocol::messages::offset_fetch_request::OffsetFetchRequestGroup;
 use headwater_protocol::messages_4_4::txn_offset_commit_request::TxnOffsetCommitRequest;
 
-use super::group::StreamsGroup;
-use super::member::Member;
-use super::task::{Role, TaskId};
+use crate::state::streams::group::StreamsGroup;
+use crate::state::streams::member::Member;
+use crate::state::streams::task::{Role, TaskId};
 
 /// The first version of OffsetCommit that carries a member epoch.
 const MEMBER_EPOCH_FROM: i16 = 9;

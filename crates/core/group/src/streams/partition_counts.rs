@@ -14,25 +14,14 @@ use headwater_metadata::Image;
 use headwater_protocol::group::streams_group_topology_value::{CopartitionGroup, Subtopology, TopicInfo};
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 
-use super::heartbeat::StatusCode;
-use super::topology::{Topology, input_topics};
-use crate::consumer::{Refusal, metadata_hash, refuse};
+use crate::consumer::metadata_hash;
+use crate::refusal::{Refusal, refuse};
+use crate::state::streams::topology::{ConfiguredTopology, StatusCode, Topology, input_topics};
 
 /// The maximum number of topics listed in a status message.
 const TOPICS_IN_STATUS: usize = 3;
 /// A partition count or replication factor that the topology leaves open.
 const UNDEFINED: i32 = 0;
-
-/// A topology, checked against the cluster's topics.
-#[derive(Debug, Default)]
-pub struct ConfiguredTopology {
-    pub(super) metadata_hash: i64,
-    /// The number of tasks, by subtopology. Empty unless the topology is ready.
-    pub(super) task_counts: BTreeMap<Arc<str>, i32>,
-    /// Why the topology is not ready.
-    pub(super) problem: Option<(StatusCode, String)>,
-    pub(super) missing_internal_topics: Vec<CreatableTopic>,
-}
 
 enum Failure {
     /// A problem that creating or changing topics can fix.

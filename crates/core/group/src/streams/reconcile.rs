@@ -5,11 +5,11 @@
 
 use headwater_base::error_code::ErrorCode;
 
-use super::group::StreamsGroup;
-use super::member::{Assignment, Member, MemberState};
 use super::target::Target;
-use super::task::{Role, TaskEpochs, Tasks};
-use crate::consumer::{Refusal, refuse};
+use crate::refusal::{Refusal, refuse};
+use crate::state::streams::group::StreamsGroup;
+use crate::state::streams::member::{Assignment, Member, MemberState};
+use crate::state::streams::task::{Role, TaskEpochs, Tasks};
 
 /// The member's next assignment, if it differs. `owned` is what the heartbeat says that the member runs.
 pub(super) fn next_assignment(

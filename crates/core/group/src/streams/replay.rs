@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::group::{GroupMetadata, StreamsGroup};
-use super::member::{Assignment, LEAVE_EPOCH};
-use super::record::StreamsRecord;
 use super::target;
-use super::topology::Topology;
+use crate::record::streams::StreamsRecord;
+use crate::state::streams::group::{GroupMetadata, StreamsGroup};
+use crate::state::streams::member::{Assignment, LEAVE_EPOCH};
+use crate::state::streams::topology::Topology;
 use crate::state::{Group, Shard};
 
 /// The assignment epoch of a group that is being deleted.

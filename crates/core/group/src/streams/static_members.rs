@@ -6,14 +6,14 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages_4_4::streams_group_heartbeat_request::StreamsGroupHeartbeatRequest;
 
-use super::group::StreamsGroup;
-use super::member::{Assignment, JOIN_EPOCH, Member, STATIC_LEAVE_EPOCH};
-use super::record::StreamsRecord;
 use super::target;
 use super::update::Update;
-use crate::consumer::{Refusal, refuse};
 use crate::event::EventKind;
 use crate::record::GroupRecord;
+use crate::record::streams::StreamsRecord;
+use crate::refusal::{Refusal, refuse};
+use crate::state::streams::group::StreamsGroup;
+use crate::state::streams::member::{Assignment, JOIN_EPOCH, Member, STATIC_LEAVE_EPOCH};
 use crate::timers::TimerKey;
 
 impl StreamsGroup {

@@ -8,13 +8,12 @@ use headwater_protocol::group::streams_group_target_assignment_member_value::{
 use headwater_protocol::group::streams_group_target_assignment_metadata_value::StreamsGroupTargetAssignmentMetadataValue;
 
 use super::assignor::{self, MemberSpec, SubtopologySpec};
-use super::member::Member;
-use super::partition_counts::ConfiguredTopology;
-use super::record::StreamsRecord;
-use super::task::{Role, TaskOffsets, Tasks, by_subtopology, expand};
-use super::topology::Topology;
 use super::update::Update;
 use crate::event::EventKind;
+use crate::record::streams::StreamsRecord;
+use crate::state::streams::member::Member;
+use crate::state::streams::task::{Role, TaskOffsets, Tasks, by_subtopology, expand};
+use crate::state::streams::topology::{ConfiguredTopology, Topology};
 
 /// The target assignment of one member.
 pub(super) struct Target {

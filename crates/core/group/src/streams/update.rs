@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use super::config::GroupSettings;
-use super::group::{GroupMetadata, StreamsGroup};
-use super::record::StreamsRecord;
-use super::soft::{SoftChange, SoftState};
-use crate::decide::{Context, Decision, Soft};
+use crate::config::streams::GroupSettings;
+use crate::decision::{Context, Decision, Soft};
 use crate::event::{Event, EventKind, GroupEvent};
 use crate::record::GroupRecord;
+use crate::record::streams::StreamsRecord;
 use crate::state::Shard;
+use crate::state::streams::group::{GroupMetadata, StreamsGroup};
+use crate::state::streams::soft::{SoftChange, SoftState};
 use crate::timers::{Deadline, TimerKey};
 
 /// An operation in progress on a streams group. `group` and `soft` are the state before it; all changes are in `decision`.

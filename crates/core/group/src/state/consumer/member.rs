@@ -9,7 +9,7 @@ use headwater_protocol::group::consumer_group_member_metadata_value::{
     ClassicMemberMetadata, ConsumerGroupMemberMetadataValue,
 };
 
-use super::assignment::{PartitionEpochs, of_current, to_current};
+use crate::state::consumer::assignment::{PartitionEpochs, of_current, to_current};
 
 /// The member epoch with which a member leaves permanently.
 pub const LEAVE_EPOCH: i32 = -1;
@@ -136,7 +136,7 @@ impl ConsumerMember {
         self.classic.as_ref()?.supported_protocols.first().map(|protocol| protocol.name.as_str())
     }
 
-    pub(super) fn subscription_value(&self) -> ConsumerGroupMemberMetadataValue {
+    pub(crate) fn subscription_value(&self) -> ConsumerGroupMemberMetadataValue {
         ConsumerGroupMemberMetadataValue {
             instance_id: self.instance_id.as_deref().map(str::to_owned),
             rack_id: self.rack_id.clone(),
@@ -150,7 +150,7 @@ impl ConsumerMember {
         }
     }
 
-    pub(super) fn with_subscription(&self, value: &ConsumerGroupMemberMetadataValue) -> Self {
+    pub(crate) fn with_subscription(&self, value: &ConsumerGroupMemberMetadataValue) -> Self {
         Self {
             instance_id: value.instance_id.as_deref().map(Arc::from),
             rack_id: value.rack_id.clone(),
@@ -165,7 +165,7 @@ impl ConsumerMember {
         }
     }
 
-    pub(super) fn assignment_value(&self) -> ConsumerGroupCurrentMemberAssignmentValue {
+    pub(crate) fn assignment_value(&self) -> ConsumerGroupCurrentMemberAssignmentValue {
         ConsumerGroupCurrentMemberAssignmentValue {
             member_epoch: self.epoch,
             previous_member_epoch: self.previous_epoch,
@@ -175,7 +175,7 @@ impl ConsumerMember {
         }
     }
 
-    pub(super) fn with_assignment(&self, value: &ConsumerGroupCurrentMemberAssignmentValue) -> Self {
+    pub(crate) fn with_assignment(&self, value: &ConsumerGroupCurrentMemberAssignmentValue) -> Self {
         Self {
             epoch: value.member_epoch,
             previous_epoch: value.previous_member_epoch,
@@ -187,7 +187,7 @@ impl ConsumerMember {
     }
 
     /// The member after the tombstone of its current assignment.
-    pub(super) fn without_assignment(&self) -> Self {
+    pub(crate) fn without_assignment(&self) -> Self {
         Self {
             epoch: LEAVE_EPOCH,
             previous_epoch: LEAVE_EPOCH,

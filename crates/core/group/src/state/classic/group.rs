@@ -9,9 +9,9 @@ use headwater_protocol::group::group_metadata_value::{GroupMetadataValue, Member
 use headwater_protocol::messages::join_group_request::JoinGroupRequestProtocol;
 use imbl::{OrdMap, OrdSet};
 
-use super::embedded;
 use super::member::Member;
 use crate::record::GroupRecord;
+use crate::state::classic::embedded;
 
 /// The protocol type of consumers, whose metadata the coordinator may read.
 pub(crate) const CONSUMER: &str = "consumer";

@@ -5,29 +5,29 @@ use std::sync::Arc;
 
 use headwater_coordinator::ChangedTopics;
 
-use super::partition_counts::ConfiguredTopology;
 use super::task::TaskOffsets;
+use super::topology::ConfiguredTopology;
 use crate::state::{Group, Shard};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SoftState {
     /// The cached result of checking the topology against the topics. It is dropped when one of them changes.
-    pub(super) configured: Option<Arc<ConfiguredTopology>>,
+    pub(crate) configured: Option<Arc<ConfiguredTopology>>,
     /// The member that asked the whole application to shut down. Reset when the group becomes empty.
-    pub(super) shutdown_requested_by: Option<Arc<str>>,
+    pub(crate) shutdown_requested_by: Option<Arc<str>>,
     /// Counts the changes of which endpoint serves which partitions.
-    pub(super) endpoint_epoch: Option<i32>,
+    pub(crate) endpoint_epoch: Option<i32>,
     /// The task offsets that each member last reported.
-    pub(super) offsets: BTreeMap<Arc<str>, ReportedOffsets>,
+    pub(crate) offsets: BTreeMap<Arc<str>, ReportedOffsets>,
 }
 
 /// The task offsets of a member.
 #[derive(Clone, Debug, Default)]
 pub struct ReportedOffsets {
     /// The offsets of the state that the member's process has on disk.
-    pub(super) current: Arc<TaskOffsets>,
+    pub(crate) current: Arc<TaskOffsets>,
     /// The end offsets of the changelogs.
-    pub(super) end: Arc<TaskOffsets>,
+    pub(crate) end: Arc<TaskOffsets>,
 }
 
 /// A change of the state that is not in the log.

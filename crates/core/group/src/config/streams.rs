@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use headwater_metadata::{ConfigResource, Image, ResourceType};
 
-use crate::config::{Bounded, of_group};
+use super::{Bounded, of_group};
 
 /// `group.streams.*`: the node's values, and the bounds of what a group may set as `streams.*`.
 #[derive(Clone, Debug, PartialEq, Eq)]

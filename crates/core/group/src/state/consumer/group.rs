@@ -6,10 +6,11 @@ use std::sync::Arc;
 use headwater_base::Uuid;
 use headwater_protocol::group::consumer_group_regular_expression_value::ConsumerGroupRegularExpressionValue;
 
-use super::assignment::PartitionEpochs;
 use super::member::{ConsumerMember, MemberState};
 use super::subscriptions::Subscriptions;
 use crate::assignor::TopicPartitions;
+use crate::state::classic::group::CONSUMER;
+use crate::state::consumer::assignment::PartitionEpochs;
 
 /// The initial group epoch and assignment epoch, until records set them.
 const FIRST_EPOCH: i32 = 1;
@@ -253,7 +254,7 @@ impl ConsumerGroup {
         protocol_type: &str,
         mut protocols: impl Iterator<Item = &'a str>,
     ) -> bool {
-        if protocol_type != crate::classic::CONSUMER {
+        if protocol_type != CONSUMER {
             return false;
         }
         if self.members.is_empty() {
@@ -267,7 +268,7 @@ impl ConsumerGroup {
         member.state == MemberState::UnreleasedPartitions
             && self.target(&member.id).iter().any(|(topic, partitions)| {
                 partitions.iter().any(|partition| {
-                    !super::assignment::holds(&member.assigned, *topic, *partition)
+                    !crate::state::consumer::assignment::holds(&member.assigned, *topic, *partition)
                         && self.owner_epoch(*topic, *partition).is_some()
                 })
             })

@@ -10,15 +10,15 @@ use headwater_protocol::group::streams_group_member_metadata_value::StreamsGroup
 use super::task::{Role, TaskEpochs, TaskId, by_subtopology, expand};
 
 /// The member epoch with which a member joins.
-pub(super) const JOIN_EPOCH: i32 = 0;
+pub(crate) const JOIN_EPOCH: i32 = 0;
 /// The member epoch with which a member leaves.
-pub(super) const LEAVE_EPOCH: i32 = -1;
+pub(crate) const LEAVE_EPOCH: i32 = -1;
 /// The member epoch with which a static member leaves and keeps its tasks.
-pub(super) const STATIC_LEAVE_EPOCH: i32 = -2;
+pub(crate) const STATIC_LEAVE_EPOCH: i32 = -2;
 
 /// How far a member has reconciled its assignment. The numbers are those of the record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum MemberState {
+pub(crate) enum MemberState {
     /// The member has its target assignment.
     Stable = 1,
     /// The member must revoke tasks before it gets the next epoch.
@@ -31,24 +31,24 @@ pub(super) enum MemberState {
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Member {
-    pub(super) id: Arc<str>,
-    pub(super) metadata: StreamsGroupMemberMetadataValue,
-    pub(super) assignment: Assignment,
+    pub(crate) id: Arc<str>,
+    pub(crate) metadata: StreamsGroupMemberMetadataValue,
+    pub(crate) assignment: Assignment,
 }
 
 /// The current assignment of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Assignment {
-    pub(super) epoch: i32,
-    pub(super) previous_epoch: i32,
-    pub(super) state: MemberState,
-    pub(super) assigned: TaskEpochs,
+pub(crate) struct Assignment {
+    pub(crate) epoch: i32,
+    pub(crate) previous_epoch: i32,
+    pub(crate) state: MemberState,
+    pub(crate) assigned: TaskEpochs,
     /// Tasks that the member owns until it confirms that it has revoked them.
-    pub(super) revoking: TaskEpochs,
+    pub(crate) revoking: TaskEpochs,
 }
 
 impl Member {
-    pub(super) fn new(id: Arc<str>) -> Self {
+    pub(crate) fn new(id: Arc<str>) -> Self {
         let metadata = StreamsGroupMemberMetadataValue {
             instance_id: None,
             rack_id: None,
@@ -65,21 +65,21 @@ impl Member {
 }
 
 impl Assignment {
-    pub(super) fn empty(epoch: i32) -> Self {
+    pub(crate) fn empty(epoch: i32) -> Self {
         let (assigned, revoking) = (TaskEpochs::new(), TaskEpochs::new());
         Self { epoch, previous_epoch: epoch, state: MemberState::Stable, assigned, revoking }
     }
 
-    pub(super) fn is_reconciled_to(&self, target_epoch: i32) -> bool {
+    pub(crate) fn is_reconciled_to(&self, target_epoch: i32) -> bool {
         self.state == MemberState::Stable && self.epoch == target_epoch
     }
 
     /// All tasks that the member may still be running.
-    pub(super) fn owned(&self) -> impl Iterator<Item = &(Role, TaskId)> {
+    pub(crate) fn owned(&self) -> impl Iterator<Item = &(Role, TaskId)> {
         self.assigned.keys().chain(self.revoking.keys())
     }
 
-    pub(super) fn from_record(value: &StreamsGroupCurrentMemberAssignmentValue) -> Self {
+    pub(crate) fn from_record(value: &StreamsGroupCurrentMemberAssignmentValue) -> Self {
         let known = [MemberState::Stable, MemberState::UnrevokedTasks, MemberState::UnreleasedTasks];
         let revoking = [
             &value.active_tasks_pending_revocation,
@@ -101,7 +101,7 @@ impl Assignment {
         }
     }
 
-    pub(super) fn to_record(&self) -> StreamsGroupCurrentMemberAssignmentValue {
+    pub(crate) fn to_record(&self) -> StreamsGroupCurrentMemberAssignmentValue {
         StreamsGroupCurrentMemberAssignmentValue {
             member_epoch: self.epoch,
             previous_member_epoch: self.previous_epoch,

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use headwater_coordinator::Ticket;
 use headwater_protocol::group::group_metadata_value::MemberMetadata;
 use headwater_protocol::messages::join_group_request::{JoinGroupRequest, JoinGroupRequestProtocol};
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
-use crate::consumer::ConsumerMember;
-use crate::decide::{Caller, Ticket};
+use crate::caller::Caller;
+use crate::state::consumer::member::ConsumerMember;
 
 /// A member's state. Shared, and copied on write.
 #[derive(Clone, Debug, PartialEq)]

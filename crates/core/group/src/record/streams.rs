@@ -15,8 +15,7 @@ use headwater_protocol::group::streams_group_topology_key::StreamsGroupTopologyK
 use headwater_protocol::group::streams_group_topology_value::StreamsGroupTopologyValue;
 use headwater_protocol::group::{RecordKey, RecordValue};
 
-use super::group::StreamsGroup;
-use crate::record::GroupRecord;
+use super::GroupRecord;
 
 /// The version of all streams group record values.
 const VERSION: i16 = 0;
@@ -98,14 +97,5 @@ impl StreamsRecord {
             _ => return Ok(None),
         };
         Ok(Some(GroupRecord::Streams(group, record)))
-    }
-}
-
-impl StreamsGroup {
-    /// The tombstones that delete an empty group, in the order that Apache Kafka's replay requires.
-    pub(crate) fn tombstones(&self) -> Vec<GroupRecord> {
-        [StreamsRecord::TargetMetadata(None), StreamsRecord::Metadata(None), StreamsRecord::Topology(None)]
-            .map(|record| GroupRecord::Streams(self.id.to_string(), record))
-            .into()
     }
 }

@@ -1,11 +1,14 @@
 //! The settings of the group coordinator.
 
+pub(crate) mod share;
+pub(crate) mod streams;
+
 use std::sync::Arc;
 
 use headwater_metadata::{ConfigResource, Image, ResourceType};
 
-use crate::share::ShareConfig;
-use crate::streams::StreamsConfig;
+use self::share::ShareConfig;
+use self::streams::StreamsConfig;
 
 /// Limits and timeouts. The driver passes them to each decision, so that changes take effect immediately.
 #[derive(Clone, Debug, PartialEq, Eq)]

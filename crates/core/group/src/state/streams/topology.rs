@@ -6,20 +6,21 @@ use std::sync::Arc;
 use headwater_protocol::group::streams_group_topology_value::{
     CopartitionGroup, StreamsGroupTopologyValue, Subtopology, TopicConfig, TopicInfo,
 };
+use headwater_protocol::messages::create_topics_request::CreatableTopic;
 use headwater_protocol::messages_4_4::streams_group_heartbeat_request as request;
 
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Topology {
-    pub(super) epoch: i32,
-    pub(super) subtopologies: BTreeMap<Arc<str>, Subtopology>,
+pub(crate) struct Topology {
+    pub(crate) epoch: i32,
+    pub(crate) subtopologies: BTreeMap<Arc<str>, Subtopology>,
     /// The subtopology that consumes a topic, by topic.
     consumers: BTreeMap<String, Arc<str>>,
     /// Source, repartition and changelog topics.
-    pub(super) required_topics: BTreeSet<String>,
+    pub(crate) required_topics: BTreeSet<String>,
 }
 
 impl Topology {
-    pub(super) fn from_record(value: &StreamsGroupTopologyValue) -> Self {
+    pub(crate) fn from_record(value: &StreamsGroupTopologyValue) -> Self {
         let subtopologies: BTreeMap<Arc<str>, Subtopology> = value
             .subtopologies
             .iter()
@@ -34,18 +35,18 @@ impl Topology {
         Self { epoch: value.epoch, subtopologies, consumers, required_topics }
     }
 
-    pub(super) fn consumer_of(&self, topic: &str) -> Option<&Arc<str>> {
+    pub(crate) fn consumer_of(&self, topic: &str) -> Option<&Arc<str>> {
         self.consumers.get(topic)
     }
 }
 
 /// The source topics and repartition source topics of a subtopology.
-pub(super) fn input_topics(subtopology: &Subtopology) -> impl Iterator<Item = &str> {
+pub(crate) fn input_topics(subtopology: &Subtopology) -> impl Iterator<Item = &str> {
     let repartition = subtopology.repartition_source_topics.iter().map(|topic| &topic.name);
     subtopology.source_topics.iter().chain(repartition).map(String::as_str)
 }
 
-pub(super) fn to_record(topology: &request::Topology) -> StreamsGroupTopologyValue {
+pub(crate) fn to_record(topology: &request::Topology) -> StreamsGroupTopologyValue {
     let topic = |topic: &request::TopicInfo| TopicInfo {
         name: topic.name.clone(),
         partitions: topic.partitions,
@@ -69,4 +70,34 @@ pub(super) fn to_record(topology: &request::Topology) -> StreamsGroupTopologyVal
         copartition_groups: it.copartition_groups.iter().map(copartition_group).collect(),
     });
     StreamsGroupTopologyValue { epoch: topology.epoch, subtopologies: subtopologies.collect() }
+}
+
+/// A topology, checked against the cluster's topics.
+#[derive(Debug, Default)]
+pub struct ConfiguredTopology {
+    pub(crate) metadata_hash: i64,
+    /// The number of tasks, by subtopology. Empty unless the topology is ready.
+    pub(crate) task_counts: BTreeMap<Arc<str>, i32>,
+    /// Why the topology is not ready.
+    pub(crate) problem: Option<(StatusCode, String)>,
+    pub(crate) missing_internal_topics: Vec<CreatableTopic>,
+}
+
+/// A condition that a successful heartbeat reports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StatusCode {
+    /// The member's topology epoch is older than the group's.
+    StaleTopology = 0,
+    /// Source topics do not exist.
+    MissingSourceTopics = 1,
+    /// Topics do not have the partition counts that the topology needs.
+    IncorrectlyPartitionedTopics = 2,
+    /// Repartition or changelog topics do not exist yet.
+    MissingInternalTopics = 3,
+    /// A member has requested the shutdown of all instances.
+    ShutdownApplication = 4,
+    /// The target assignment is computed later.
+    AssignmentDelayed = 5,
+    /// The member lacks a client tag of `streams.rack.aware.assignment.tags`. Since version 1.
+    MissingClientTags = 6,
 }

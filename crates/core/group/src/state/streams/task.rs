@@ -30,10 +30,10 @@ pub type Tasks = BTreeSet<(Role, TaskId)>;
 pub type TaskOffsets = BTreeMap<TaskId, i64>;
 
 /// The tasks of a member. An active task has the member epoch in which it was assigned, the others have 0.
-pub(super) type TaskEpochs = BTreeMap<(Role, TaskId), i32>;
+pub(crate) type TaskEpochs = BTreeMap<(Role, TaskId), i32>;
 
 /// Expands a subtopology and its partitions into tasks.
-pub(super) fn expand(
+pub(crate) fn expand(
     role: Role,
     subtopology: &str,
     partitions: &[i32],
@@ -45,7 +45,7 @@ pub(super) fn expand(
 }
 
 /// The sorted `tasks` of one role as a list with one entry per subtopology.
-pub(super) fn by_subtopology<'a, Entry>(
+pub(crate) fn by_subtopology<'a, Entry>(
     tasks: impl IntoIterator<Item = &'a (Role, TaskId)>,
     role: Role,
     entry: impl Fn(String, Vec<i32>) -> Entry,

@@ -14,7 +14,7 @@ pub type PartitionEpochs = BTreeMap<Uuid, BTreeMap<i32, i32>>;
 
 /// Reads a current assignment from a record. If the assignment epochs are absent (older records) or their count is wrong, all
 /// partitions get the member epoch.
-pub(super) fn of_current(topics: &[current::TopicPartitions], member_epoch: i32) -> PartitionEpochs {
+pub(crate) fn of_current(topics: &[current::TopicPartitions], member_epoch: i32) -> PartitionEpochs {
     let mut read = PartitionEpochs::new();
     for topic in topics.iter().filter(|topic| !topic.partitions.is_empty()) {
         let epochs = topic.assignment_epochs.as_ref().filter(|all| all.len() == topic.partitions.len());
@@ -27,7 +27,7 @@ pub(super) fn of_current(topics: &[current::TopicPartitions], member_epoch: i32)
     read
 }
 
-pub(super) fn to_current(partitions: &PartitionEpochs) -> Vec<current::TopicPartitions> {
+pub(crate) fn to_current(partitions: &PartitionEpochs) -> Vec<current::TopicPartitions> {
     let topics = partitions.iter().map(|(topic_id, partitions)| current::TopicPartitions {
         topic_id: *topic_id,
         partitions: partitions.keys().copied().collect(),
@@ -36,7 +36,7 @@ pub(super) fn to_current(partitions: &PartitionEpochs) -> Vec<current::TopicPart
     topics.collect()
 }
 
-pub(super) fn of_target(topics: &[target::TopicPartition]) -> TopicPartitions {
+pub(crate) fn of_target(topics: &[target::TopicPartition]) -> TopicPartitions {
     let mut read = TopicPartitions::new();
     for topic in topics.iter().filter(|topic| !topic.partitions.is_empty()) {
         let partitions = read.entry(topic.topic_id).or_default();
@@ -47,7 +47,7 @@ pub(super) fn of_target(topics: &[target::TopicPartition]) -> TopicPartitions {
     read
 }
 
-pub(super) fn to_target(partitions: &TopicPartitions) -> Vec<target::TopicPartition> {
+pub(crate) fn to_target(partitions: &TopicPartitions) -> Vec<target::TopicPartition> {
     let topics = partitions.iter().map(|(topic_id, partitions)| target::TopicPartition {
         topic_id: *topic_id,
         partitions: partitions.clone(),
@@ -56,7 +56,7 @@ pub(super) fn to_target(partitions: &TopicPartitions) -> Vec<target::TopicPartit
 }
 
 /// The partitions without epochs, for a heartbeat response.
-pub(super) fn to_answer(partitions: &PartitionEpochs) -> heartbeat::Assignment {
+pub(crate) fn to_answer(partitions: &PartitionEpochs) -> heartbeat::Assignment {
     let topic_partitions = partitions.iter().map(|(topic_id, partitions)| heartbeat::TopicPartitions {
         topic_id: *topic_id,
         partitions: partitions.keys().copied().collect(),
@@ -65,7 +65,7 @@ pub(super) fn to_answer(partitions: &PartitionEpochs) -> heartbeat::Assignment {
 }
 
 /// Gives all partitions the same assignment epoch.
-pub(super) fn in_epoch(partitions: &TopicPartitions, epoch: i32) -> PartitionEpochs {
+pub(crate) fn in_epoch(partitions: &TopicPartitions, epoch: i32) -> PartitionEpochs {
     let topics = partitions.iter().map(|(topic, partitions)| {
         (*topic, partitions.iter().map(|partition| (*partition, epoch)).collect::<BTreeMap<_, _>>())
     });
@@ -73,7 +73,7 @@ pub(super) fn in_epoch(partitions: &TopicPartitions, epoch: i32) -> PartitionEpo
 }
 
 /// Whether an assignment contains the partition.
-pub(super) fn holds(partitions: &PartitionEpochs, topic: Uuid, partition: i32) -> bool {
+pub(crate) fn holds(partitions: &PartitionEpochs, topic: Uuid, partition: i32) -> bool {
     partitions.get(&topic).is_some_and(|partitions| partitions.contains_key(&partition))
 }
 

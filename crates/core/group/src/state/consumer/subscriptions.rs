@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
-use super::member::ConsumerMember;
 use crate::assignor::SubscriptionType;
+use crate::state::consumer::member::ConsumerMember;
 
 /// The number of subscriptions to a topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

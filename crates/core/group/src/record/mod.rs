@@ -1,5 +1,8 @@
 //! Records of `__consumer_offsets`, as this crate writes and reads them (`GroupCoordinatorRecordHelpers`).
 
+pub(crate) mod share;
+pub(crate) mod streams;
+
 use headwater_protocol::group::consumer_group_current_member_assignment_key::ConsumerGroupCurrentMemberAssignmentKey;
 use headwater_protocol::group::consumer_group_current_member_assignment_value::ConsumerGroupCurrentMemberAssignmentValue;
 use headwater_protocol::group::consumer_group_member_metadata_key::ConsumerGroupMemberMetadataKey;
@@ -21,8 +24,8 @@ use headwater_protocol::group::offset_commit_value::OffsetCommitValue;
 use headwater_protocol::group::{RecordKey, RecordValue};
 use headwater_protocol::{EncodeError, FrameError};
 
-use crate::share::ShareRecord;
-use crate::streams::StreamsRecord;
+use self::share::ShareRecord;
+use self::streams::StreamsRecord;
 
 /// The versions of group metadata and offset commit values that Kafka 4.3.1 writes.
 const GROUP_METADATA_VERSION: i16 = 3;

@@ -11,32 +11,34 @@ use headwater_protocol::group::streams_group_metadata_value::{
 use super::member::Member;
 use super::task::{Role, TaskId, Tasks};
 use super::topology::Topology;
-use crate::consumer::{Refusal, refuse};
+use crate::record::GroupRecord;
+use crate::record::streams::StreamsRecord;
+use crate::refusal::{Refusal, refuse};
 use crate::state::{Group, Shard};
 
 /// The epoch of a group, and of its target assignment, before a record sets one.
 const FIRST_EPOCH: i32 = 1;
 /// The validated topology epoch of a group whose topics are not ready.
-pub(super) const NOT_VALIDATED: i32 = -1;
+pub(crate) const NOT_VALIDATED: i32 = -1;
 /// The only setting of the assignor.
 const STANDBY_REPLICAS: &str = "num.standby.replicas";
 
 /// The group epoch, and the inputs of the assignment whose change bumps it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct GroupMetadata {
-    pub(super) epoch: i32,
+pub(crate) struct GroupMetadata {
+    pub(crate) epoch: i32,
     /// A hash over the topics of the topology.
-    pub(super) metadata_hash: i64,
-    pub(super) validated_topology_epoch: i32,
+    pub(crate) metadata_hash: i64,
+    pub(crate) validated_topology_epoch: i32,
     /// The `num.standby.replicas` of the last assignment; `None` in records written by Kafka 4.1.
-    pub(super) standby_replicas: Option<i32>,
+    pub(crate) standby_replicas: Option<i32>,
     /// The state of Kafka's topology description plugin, which is kept for Kafka's coordinators.
-    pub(super) stored_description_epoch: i32,
-    pub(super) failed_description_epoch: i32,
+    pub(crate) stored_description_epoch: i32,
+    pub(crate) failed_description_epoch: i32,
 }
 
 impl GroupMetadata {
-    pub(super) fn from_record(value: &StreamsGroupMetadataValue) -> Self {
+    pub(crate) fn from_record(value: &StreamsGroupMetadataValue) -> Self {
         let mut configs = value.last_assignment_configs.iter().flatten();
         Self {
             epoch: value.epoch,
@@ -50,7 +52,7 @@ impl GroupMetadata {
         }
     }
 
-    pub(super) fn to_record(self) -> StreamsGroupMetadataValue {
+    pub(crate) fn to_record(self) -> StreamsGroupMetadataValue {
         let config =
             |count: i32| LastAssignmentConfig { key: STANDBY_REPLICAS.to_owned(), value: count.to_string() };
         StreamsGroupMetadataValue {
@@ -67,21 +69,21 @@ impl GroupMetadata {
 #[derive(Clone, Debug)]
 pub(crate) struct StreamsGroup {
     pub(crate) id: Arc<str>,
-    pub(super) metadata: GroupMetadata,
+    pub(crate) metadata: GroupMetadata,
     /// The group's topology; `None` only while the records of one operation are partly applied.
-    pub(super) topology: Option<Arc<Topology>>,
-    pub(super) assignment_epoch: i32,
+    pub(crate) topology: Option<Arc<Topology>>,
+    pub(crate) assignment_epoch: i32,
     /// When the target assignment was computed, by the wall clock; 0 if unknown.
-    pub(super) assignment_timestamp_ms: i64,
+    pub(crate) assignment_timestamp_ms: i64,
     pub(crate) members: BTreeMap<Arc<str>, Arc<Member>>,
     /// The target assignment, by member.
-    pub(super) targets: BTreeMap<Arc<str>, Arc<Tasks>>,
+    pub(crate) targets: BTreeMap<Arc<str>, Arc<Tasks>>,
     /// The members that own each task, also while they revoke it.
     owners: BTreeMap<TaskId, BTreeSet<(Role, Arc<str>)>>,
 }
 
 impl StreamsGroup {
-    pub(super) fn new(id: Arc<str>) -> Self {
+    pub(crate) fn new(id: Arc<str>) -> Self {
         let metadata = GroupMetadata {
             epoch: FIRST_EPOCH,
             metadata_hash: 0,
@@ -126,7 +128,7 @@ impl StreamsGroup {
     }
 
     /// Whether the last heartbeat found all topics of the topology with the right number of partitions.
-    pub(super) fn is_validated(&self) -> bool {
+    pub(crate) fn is_validated(&self) -> bool {
         self.topology
             .as_ref()
             .is_some_and(|topology| topology.epoch == self.metadata.validated_topology_epoch)
@@ -137,7 +139,7 @@ impl StreamsGroup {
         !self.members.is_empty() && self.topology.as_ref().is_some_and(|it| it.consumer_of(topic).is_some())
     }
 
-    pub(super) fn member(&self, id: &str) -> Result<&Arc<Member>, Refusal> {
+    pub(crate) fn member(&self, id: &str) -> Result<&Arc<Member>, Refusal> {
         match self.members.get(id) {
             Some(member) => Ok(member),
             None => refuse(
@@ -147,12 +149,12 @@ impl StreamsGroup {
         }
     }
 
-    pub(super) fn target(&self, member: &str) -> Arc<Tasks> {
+    pub(crate) fn target(&self, member: &str) -> Arc<Tasks> {
         self.targets.get(member).cloned().unwrap_or_default()
     }
 
     /// Whether a member of `process` has to wait for a task: it is active elsewhere, or the process still has it.
-    pub(super) fn is_unreleased(&self, (role, task): &(Role, TaskId), process: &str) -> bool {
+    pub(crate) fn is_unreleased(&self, (role, task): &(Role, TaskId), process: &str) -> bool {
         self.owners.get(task).into_iter().flatten().any(|(owned_as, owner)| {
             (*role == Role::Active && *owned_as == Role::Active)
                 || self.members.get(owner).is_some_and(|owner| owner.metadata.process_id == process)
@@ -160,7 +162,7 @@ impl StreamsGroup {
     }
 
     /// Changes a member, which is added if it does not exist.
-    pub(super) fn update_member(&mut self, id: &str, change: impl FnOnce(&mut Member)) {
+    pub(crate) fn update_member(&mut self, id: &str, change: impl FnOnce(&mut Member)) {
         let mut member = self.remove_member(id).unwrap_or_else(|| Arc::new(Member::new(Arc::from(id))));
         change(Arc::make_mut(&mut member));
         for (role, task) in member.assignment.owned() {
@@ -169,7 +171,7 @@ impl StreamsGroup {
         self.members.insert(Arc::clone(&member.id), member);
     }
 
-    pub(super) fn remove_member(&mut self, id: &str) -> Option<Arc<Member>> {
+    pub(crate) fn remove_member(&mut self, id: &str) -> Option<Arc<Member>> {
         let member = self.members.remove(id)?;
         for (role, task) in member.assignment.owned() {
             let Some(owners) = self.owners.get_mut(task) else { continue };
@@ -180,10 +182,17 @@ impl StreamsGroup {
         }
         Some(member)
     }
+
+    /// The tombstones that delete an empty group, in the order that Apache Kafka's replay requires.
+    pub(crate) fn tombstones(&self) -> Vec<GroupRecord> {
+        [StreamsRecord::TargetMetadata(None), StreamsRecord::Metadata(None), StreamsRecord::Topology(None)]
+            .map(|record| GroupRecord::Streams(self.id.to_string(), record))
+            .into()
+    }
 }
 
 impl Shard {
-    pub(super) fn streams_group(&self, id: &str) -> Result<&Arc<StreamsGroup>, Refusal> {
+    pub(crate) fn streams_group(&self, id: &str) -> Result<&Arc<StreamsGroup>, Refusal> {
         match self.groups.get(id) {
             Some(Group::Streams(group)) => Ok(group),
             Some(_) => refuse(ErrorCode::GroupIdNotFound, format!("Group {id} is not a streams group.")),

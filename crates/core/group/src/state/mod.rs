@@ -1,13 +1,19 @@
 //! The state built from one partition of `__consumer_offsets`.
 
+pub(crate) mod classic;
+pub(crate) mod consumer;
+pub(crate) mod offsets;
+pub(crate) mod share;
+pub(crate) mod streams;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::classic::{ClassicGroup, ClassicState};
-use crate::consumer::ConsumerGroup;
-use crate::offsets::Offsets;
-use crate::share::ShareGroup;
-use crate::streams::{self, StreamsGroup};
+use self::classic::group::{ClassicGroup, ClassicState};
+use self::consumer::group::ConsumerGroup;
+use self::offsets::Offsets;
+use self::share::group::ShareGroup;
+use self::streams::group::StreamsGroup;
 use crate::timers::Timers;
 
 /// A group of one of the protocols.
@@ -85,7 +91,7 @@ pub struct Shard {
     /// The deadlines of running regex jobs, by group.
     pub(crate) resolving: BTreeMap<Arc<str>, i64>,
     /// The state of streams groups that is not in the log.
-    pub(crate) streams: BTreeMap<Arc<str>, streams::SoftState>,
+    pub(crate) streams: BTreeMap<Arc<str>, streams::soft::SoftState>,
     /// The offset of the last metadata update that created topics.
     pub(crate) new_topics_version: i64,
 }

@@ -1,0 +1,32 @@
+//! The inputs and the outcome of a group operation.
+
+use std::sync::Arc;
+
+pub(crate) use headwater_coordinator::Ticket;
+
+use crate::config::GroupConfig;
+use crate::state::classic::group::ClassicGroup;
+use crate::state::streams::soft::SoftChange;
+use crate::state::{Refresh, Shard};
+use crate::timers::{Deadline, TimerKey};
+
+/// The inputs of a decision other than the state and the operation.
+pub type Context<'a> = headwater_coordinator::Context<'a, GroupConfig>;
+
+/// The outcome of a group operation.
+pub type Decision = headwater_coordinator::Decision<Shard>;
+
+/// A change to state that is not stored in the log.
+#[derive(Clone, Debug)]
+pub enum Soft {
+    /// Replaces the in-memory state of a classic group.
+    Group(Arc<ClassicGroup>),
+    /// A change to a streams group.
+    Streams(Arc<str>, SoftChange),
+    /// Sets or cancels a timer.
+    Timer(TimerKey, Option<Deadline>),
+    /// A consumer group has refreshed its topic metadata.
+    MetadataRefresh(Arc<str>, Refresh),
+    /// Sets the deadline of a group's running regex job, or clears it when the job is done.
+    Resolving(Arc<str>, Option<i64>),
+}
