@@ -1,6 +1,7 @@
 //! Consumer and producer configurations for tools, with the errors that the Java clients' constructors throw.
 
 use headwater_client::Error;
+use headwater_client::ErrorReason;
 use headwater_client::config::{Loaded, Properties, Role};
 use headwater_client::consumer::ConsumerConfig;
 use headwater_client::producer::ProducerConfig;
@@ -15,7 +16,7 @@ pub fn consumer_config(properties: &Properties) -> Result<ConsumerConfig, Thrown
     check_servers(properties)?;
     match ConsumerConfig::from_properties(properties) {
         Ok((config, _)) => Ok(config),
-        Err(error) if is_of_values(&error) => Err(error.into()),
+        Err(error) if is_validation_error(&error) => Err(error.into()),
         // Kafka wraps errors found during client construction in another exception.
         Err(error) => Err(failed("consumer", &error)),
     }
@@ -27,7 +28,7 @@ pub fn share_consumer_config(properties: &Properties) -> Result<ShareConsumerCon
     check_servers(properties)?;
     match ShareConsumerConfig::from_properties(properties) {
         Ok((config, _)) => Ok(config),
-        Err(error) if is_of_values(&error) => Err(error.into()),
+        Err(error) if is_validation_error(&error) => Err(error.into()),
         Err(error) => {
             let failed = Thrown::new(
                 "org.apache.kafka.common.KafkaException",
@@ -44,7 +45,7 @@ pub fn producer_config(properties: &Properties) -> Result<ProducerConfig, Thrown
     check_servers(properties)?;
     match ProducerConfig::from_properties(properties) {
         Ok((config, _)) => Ok(config),
-        Err(error) if is_of_values(&error) => Err(error.into()),
+        Err(error) if is_validation_error(&error) => Err(error.into()),
         Err(error) => Err(failed("producer", &error)),
     }
 }
@@ -64,14 +65,41 @@ fn check_servers(properties: &Properties) -> Result<(), Thrown> {
 }
 
 /// Whether Kafka raises the error during configuration validation, before it constructs the client.
-fn is_of_values(error: &Error) -> bool {
-    let message = error.message();
-    message.starts_with("Invalid value ")
-        || message.starts_with("Must set ")
-        || message.contains(" cannot be set ")
+fn is_validation_error(error: &Error) -> bool {
+    error.reason() == Some(&ErrorReason::InvalidSetting)
 }
 
 fn failed(client: &str, error: &Error) -> Thrown {
     let message = format!("Failed to construct kafka {client}");
     Thrown::new("org.apache.kafka.common.KafkaException", message).caused_by(&config_exception(error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_errors_of_client_construction_are_wrapped() {
+        type Check = fn(&Properties) -> Option<Thrown>;
+        let consumer: Check = |given| consumer_config(given).err();
+        let share: Check = |given| share_consumer_config(given).err();
+        let producer: Check = |given| producer_config(given).err();
+        for (check, settings, class) in [
+            (consumer, "auto.offset.reset=x", "ConfigException"),
+            (consumer, "enable.auto.commit=true", "ConfigException"),
+            (consumer, "group.remote.assignor=range", "ConfigException"),
+            (consumer, "bootstrap.servers=no-port", "KafkaException"),
+            (share, "auto.offset.reset=latest", "ConfigException"),
+            (share, "group.id=g;share.acquire.mode=x", "ConfigException"),
+            (share, "client.id=no-group", "KafkaException"),
+            (producer, "enable.idempotence=true;acks=1", "ConfigException"),
+            (producer, "partitioner.class=it cannot be set here", "KafkaException"),
+        ] {
+            let pairs = settings.split(';').filter_map(|pair| pair.split_once('='));
+            let given =
+                headwater_client::config::properties([("bootstrap.servers", "a:1")].into_iter().chain(pairs));
+            let thrown = check(&given).expect(settings);
+            assert_eq!(thrown.class.rsplit('.').next(), Some(class), "{settings}");
+        }
+    }
 }

@@ -7,7 +7,7 @@ use headwater_base::ErrorCode;
 use headwater_base::properties::Unreadable;
 use headwater_client::config::{ClientConfig, Loaded, Properties, Role, providers};
 use headwater_client::producer::ProducerConfig;
-use headwater_client::{Admin, Error, ErrorKind};
+use headwater_client::{Admin, Error, ErrorKind, ErrorReason};
 use headwater_runtime::{RealConfig, RealGround, Runtime};
 
 use crate::console::{Stop, Thrown};
@@ -98,7 +98,7 @@ pub fn admin_config(properties: &Properties) -> Result<ClientConfig, Thrown> {
 /// Parses a producer's configuration, with the errors of the `KafkaProducer` constructor.
 pub fn producer_config(properties: &Properties) -> Result<ProducerConfig, Thrown> {
     ProducerConfig::from_properties(properties).map(|(config, _)| config).map_err(|error| {
-        if error.message().starts_with("Invalid url in ") {
+        if error.reason() == Some(&ErrorReason::InvalidBootstrapAddress) {
             return Thrown::new(
                 "org.apache.kafka.common.KafkaException",
                 "Failed to construct kafka producer",
@@ -161,25 +161,20 @@ impl From<Error> for Thrown {
                 None => thrown,
             };
         }
-        if error.kind() != ErrorKind::Timeout {
-            return Thrown::new(&class, error.message());
-        }
-        // Without a leader, Kafka's client times out in the Metadata lookup.
-        let call = ["deleteRecords", "listOffsets"]
-            .into_iter()
-            .find(|call| error.message().strip_prefix("Call ").is_some_and(|rest| rest.starts_with(call)));
-        if let Some(call) = call {
-            let call = format!("{call}(api=METADATA)");
-            return Thrown::new(&class, format!("Timed out waiting for a node assignment. Call: {call}"));
-        }
-        // Kafka's client finds the group coordinator in a separate call, and uses different call names.
-        let (before, call) = error.message().split_once("Call: ").unwrap_or((error.message(), ""));
-        let call = match call {
-            "describeConsumerGroups" => "describeConsumerGroups(api=FIND_COORDINATOR)",
-            "deleteGroups" => "deleteConsumerGroups(api=FIND_COORDINATOR)",
+        let call = match error.reason() {
+            // Without a leader, Kafka's client times out in the Metadata lookup.
+            Some(ErrorReason::CallTimedOut(call)) if call == "deleteRecords" => "deleteRecords(api=METADATA)",
+            Some(ErrorReason::CallTimedOut(call)) if call == "listOffsets" => "listOffsets(api=METADATA)",
+            // Kafka's client finds the group coordinator in a separate call, and uses different call names.
+            Some(ErrorReason::NoNodeForCall(call)) if call == "describeConsumerGroups" => {
+                "describeConsumerGroups(api=FIND_COORDINATOR)"
+            }
+            Some(ErrorReason::NoNodeForCall(call)) if call == "deleteGroups" => {
+                "deleteConsumerGroups(api=FIND_COORDINATOR)"
+            }
             _ => return Thrown::new(&class, error.message()),
         };
-        Thrown::new(&class, format!("{before}Call: {call}"))
+        Thrown::new(&class, format!("Timed out waiting for a node assignment. Call: {call}"))
     }
 }
 

@@ -37,8 +37,27 @@ pub enum ErrorKind {
     CorruptRecord,
 }
 
-/// A client error. It displays Kafka's message; `{error:#}` appends the causes, such as the refused connection that led to a timeout.
+/// Distinguishes errors of one [`ErrorKind`], for the client itself and the command-line tools. It is not part of the stable API.
+#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ErrorReason {
+    /// A setting that passes its own definition, but that Kafka rejects before it constructs the client.
+    InvalidSetting,
+    /// A bootstrap address is not `host:port`.
+    InvalidBootstrapAddress,
+    /// No node was available before the deadline.
+    NoNode,
+    /// No node was available before the deadline of the call with this name.
+    NoNodeForCall(String),
+    /// Every attempt of the call with this name failed.
+    CallTimedOut(String),
+    /// The coordinator does not support subscriptions by regular expression.
+    PatternUnsupported,
+}
+
+/// A client error. It displays Kafka's message; `{error:#}` appends the causes, such as the refused connection that led to a timeout.
+#[derive(Clone, Debug, Eq)]
 pub struct Error {
     kind: ErrorKind,
     message: String,
@@ -46,6 +65,20 @@ pub struct Error {
     is_missing_partition: bool,
     cause: Option<Arc<Error>>,
     discontinuity: Option<Arc<Discontinuity>>,
+    reason: Option<Arc<ErrorReason>>,
+}
+
+/// The reason only classifies the message, so an error equals one that a program builds from the same kind and message.
+impl PartialEq for Error {
+    fn eq(&self, other: &Error) -> bool {
+        let Error { kind, message, written, is_missing_partition, cause, discontinuity, reason: _ } = self;
+        *kind == other.kind
+            && *message == other.message
+            && *written == other.written
+            && *is_missing_partition == other.is_missing_partition
+            && *cause == other.cause
+            && *discontinuity == other.discontinuity
+    }
 }
 
 /// Kafka's message for every TLS handshake failure.
@@ -64,6 +97,7 @@ impl Error {
             written: false,
             cause: None,
             discontinuity: None,
+            reason: None,
             is_missing_partition: false,
         }
     }
@@ -72,14 +106,7 @@ impl Error {
     #[must_use]
     pub fn api(code: ErrorCode, message: Option<String>) -> Error {
         let message = message.unwrap_or_else(|| code.message().to_owned());
-        Error {
-            kind: ErrorKind::Api(code),
-            message,
-            written: false,
-            cause: None,
-            discontinuity: None,
-            is_missing_partition: false,
-        }
+        Error::new(ErrorKind::Api(code), message)
     }
 
     /// Sets whether the failed request may have reached the broker.
@@ -87,6 +114,23 @@ impl Error {
     pub(crate) fn with_written(mut self, written: bool) -> Error {
         self.written = written;
         self
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_reason(mut self, reason: ErrorReason) -> Error {
+        self.reason = Some(Arc::new(reason));
+        self
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reason(&self) -> Option<&ErrorReason> {
+        self.reason.as_deref()
+    }
+
+    pub(crate) fn invalid_setting(message: impl Into<String>) -> Error {
+        Error::new(ErrorKind::Config, message).with_reason(ErrorReason::InvalidSetting)
     }
 
     /// Sets the error's cause.

@@ -85,7 +85,7 @@ use headwater_runtime::{RealConfig, RealGround};
 
 pub use admin::Admin;
 pub use consumer::{Batch, ConsumedRecord, Consumer, OwnedRecord, RecordStream, SharedRecord};
-pub use error::{Error, ErrorKind, Result};
+pub use error::{Error, ErrorKind, ErrorReason, Result};
 pub use headwater_protocol::Request;
 pub use net::routing::Target;
 pub use producer::{Delivery, Producer, Record, RecordMetadata};

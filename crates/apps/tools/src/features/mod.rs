@@ -3,7 +3,7 @@
 mod options;
 mod update;
 
-use headwater_client::{Admin, Target};
+use headwater_client::{Admin, ErrorReason, Target};
 use headwater_protocol::messages::api_versions_response::SupportedFeatureKey;
 
 use crate::argparse::{Values, parse};
@@ -145,12 +145,16 @@ fn features_json(features: &[Found], epoch: i64) -> Json {
 }
 
 fn failed(error: headwater_client::Error) -> Thrown {
+    let timed_out = matches!(
+        error.reason(),
+        Some(ErrorReason::CallTimedOut(call) | ErrorReason::NoNodeForCall(call)) if call == "apiVersions"
+    );
     let error = Thrown::from(error);
-    let text = if error.text().starts_with("Call apiVersions timed out") {
-        // Kafka's client waits for an unknown node until it times out.
-        "Timed out waiting for a node assignment. Call: describeFeatures".to_owned()
+    // Kafka's client waits for an unknown node until it times out.
+    let text = if timed_out {
+        "Timed out waiting for a node assignment. Call: describeFeatures"
     } else {
-        error.text().replace("Call: apiVersions", "Call: describeFeatures")
+        error.text()
     };
     Thrown::new(&error.class, text).wrapped("java.util.concurrent.ExecutionException")
 }

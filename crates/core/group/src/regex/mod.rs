@@ -20,7 +20,8 @@ const MAX_CACHE_BYTES: usize = 1 << 20;
 
 /// An error in an expression, displayed with RE2/J's message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum SyntaxError {
+#[non_exhaustive]
+pub enum SyntaxError {
     #[error("missing closing ]")]
     MissingBracket,
     #[error("missing closing )")]
@@ -49,6 +50,14 @@ pub(crate) enum SyntaxError {
     TooLarge,
 }
 
+impl SyntaxError {
+    /// The message that goes with INVALID_REGULAR_EXPRESSION (`Utils.throwIfRegularExpressionIsInvalid`).
+    #[must_use]
+    pub fn message(self, expression: &str) -> String {
+        format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {self}.")
+    }
+}
+
 /// A compiled expression.
 #[derive(Clone, Debug)]
 pub struct Pattern(Regex);
@@ -57,11 +66,17 @@ impl Pattern {
     /// Compiles an expression.
     ///
     /// # Errors
-    /// The message that goes with INVALID_REGULAR_EXPRESSION (`Utils.throwIfRegularExpressionIsInvalid`).
+    /// The first syntax error, or an exceeded limit.
+    pub fn new(text: &str) -> Result<Self, SyntaxError> {
+        build(text).map(Self)
+    }
+
+    /// As [`Pattern::new`].
+    ///
+    /// # Errors
+    /// The [`SyntaxError::message`] for the client.
     pub fn compile(text: &str) -> Result<Self, String> {
-        build(text).map(Self).map_err(|fault| {
-            format!("SubscribedTopicRegex `{text}` is not a valid regular expression: {fault}.")
-        })
+        Self::new(text).map_err(|error| error.message(text))
     }
 
     /// Whether the whole topic name matches.

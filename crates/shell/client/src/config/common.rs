@@ -4,7 +4,7 @@ use headwater_base::config::host_port::{self, HostPort};
 
 use super::security::Security;
 use super::{Bootstrap, Loaded, Properties, Role};
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::{Error, ErrorKind, ErrorReason, Result};
 use crate::machine::backoff::Backoff;
 
 /// What to do when no known broker can be reached (`metadata.recovery.strategy`, KIP-899).
@@ -124,7 +124,10 @@ pub(super) fn bootstrap_addresses(loaded: &Loaded) -> Result<Vec<HostPort>> {
 /// `host:port` entries (`ClientUtils.parseAddresses`).
 fn addresses(key: &str, entries: &[String]) -> Result<Vec<HostPort>> {
     let parse = |entry: &String| {
-        let invalid = |_| Error::new(ErrorKind::Config, format!("Invalid url in {key}: {entry}"));
+        let invalid = |_| {
+            Error::new(ErrorKind::Config, format!("Invalid url in {key}: {entry}"))
+                .with_reason(ErrorReason::InvalidBootstrapAddress)
+        };
         let address = host_port::split(entry).map_err(invalid)?;
         if address.host.is_empty() {
             return Err(invalid(false));

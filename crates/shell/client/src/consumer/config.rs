@@ -150,7 +150,7 @@ fn protocol(loaded: &Loaded, given: &Properties) -> Result<GroupProtocol> {
         return Ok(protocol);
     }
     let message = format!("{} cannot be set when group.protocol={name}", wrong.join(", "));
-    Err(Error::new(ErrorKind::Config, message))
+    Err(Error::invalid_setting(message))
 }
 
 /// Parses assignors from Java class names or protocol names.
@@ -176,14 +176,11 @@ fn reset(text: &str) -> Result<ResetPolicy> {
         "latest" => Ok(ResetPolicy::Latest),
         "none" => Ok(ResetPolicy::None),
         _ => by_duration().map(ResetPolicy::ByDuration).ok_or_else(|| {
-            Error::new(
-                ErrorKind::Config,
-                format!(
-                    "Invalid value {text} for configuration auto.offset.reset: Invalid value `{text}` for configuration \
-                     auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format \
-                     'by_duration:<PnDTnHnMn.nS.>'."
-                ),
-            )
+            Error::invalid_setting(format!(
+                "Invalid value {text} for configuration auto.offset.reset: Invalid value `{text}` for configuration \
+                 auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format \
+                 'by_duration:<PnDTnHnMn.nS.>'."
+            ))
         }),
     }
 }
@@ -198,7 +195,7 @@ fn auto_commit(loaded: &Loaded, given: &Properties, has_group: bool) -> Result<O
     }
     if given.contains_key("enable.auto.commit") {
         let message = "enable.auto.commit cannot be set to true when default group id (null) is used.";
-        return Err(Error::new(ErrorKind::Config, message));
+        return Err(Error::invalid_setting(message));
     }
     Ok(None)
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use headwater_runtime::Tick;
 
 use super::cluster::Cluster;
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::{Error, ErrorReason, Result};
 use headwater_link::{Answer, Link, Versions};
 use headwater_protocol::Request;
 
@@ -95,13 +95,15 @@ impl Cluster {
 
 /// The timeout error of a call, including its last failure.
 fn timed_out(name: &str, attempts: u32, last: &Error) -> Error {
-    let error = match last.kind() {
-        ErrorKind::Timeout if last.message().starts_with("Timed out waiting for a node") => {
-            Error::timeout(format!("Timed out waiting for a node assignment. Call: {name}")).caused_as(last)
+    let error = match last.reason() {
+        Some(ErrorReason::NoNode | ErrorReason::NoNodeForCall(_)) => {
+            Error::timeout(format!("Timed out waiting for a node assignment. Call: {name}"))
+                .with_reason(ErrorReason::NoNodeForCall(name.to_owned()))
+                .caused_as(last)
         }
         _ => {
             let message = format!("Call {name} timed out after {attempts} attempt(s): {last}");
-            Error::timeout(message).caused_by(last)
+            Error::timeout(message).with_reason(ErrorReason::CallTimedOut(name.to_owned())).caused_by(last)
         }
     };
     error.with_written(last.may_have_been_written())

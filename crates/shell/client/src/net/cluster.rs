@@ -18,7 +18,7 @@ use headwater_protocol::messages::metadata_response::{MetadataResponse, Metadata
 use headwater_runtime::{Runtime, Tick};
 
 use crate::config::{ClientConfig, RecoveryStrategy};
-use crate::error::{Error, ErrorKind, Result, check, check_with};
+use crate::error::{Error, ErrorKind, ErrorReason, Result, check, check_with};
 use crate::machine::connection::MAX_IN_FLIGHT;
 use crate::machine::metadata::Metadata;
 use headwater_link::{Destination, Encryption, Link, LinkConfig, LinkErrorKind, Security, Versions};
@@ -402,7 +402,7 @@ fn is_final(kind: LinkErrorKind) -> bool {
 
 /// The timeout error when no node is available, with the last failure as its cause.
 fn no_node(last: Option<&Error>) -> Error {
-    let error = Error::timeout("Timed out waiting for a node assignment.");
+    let error = Error::timeout("Timed out waiting for a node assignment.").with_reason(ErrorReason::NoNode);
     match last {
         Some(last) => error.caused_by(last),
         None => error,

@@ -8,7 +8,7 @@ use headwater_runtime::Tick;
 use super::cluster::{Cluster, Topics};
 use super::routing::Target;
 use super::together::together;
-use crate::error::{Error, Result};
+use crate::error::{Error, ErrorReason, Result};
 use headwater_link::Link;
 
 /// A result for each partition.
@@ -105,7 +105,7 @@ impl Cluster {
                 Some(last) => Error::timeout(format!("{text} {last}")).caused_by(&last),
                 None => Error::timeout(text),
             };
-            done.insert(key, Err(error));
+            done.insert(key, Err(error.with_reason(ErrorReason::CallTimedOut(name.to_owned()))));
         }
         questions.into_iter().filter_map(|(key, _)| done.remove_entry(&key)).collect()
     }

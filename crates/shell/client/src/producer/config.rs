@@ -157,7 +157,7 @@ fn idempotence(loaded: &mut Loaded, given: &Properties, acks: i16, strict: bool)
     ];
     for (_, refusal, notice) in obstacles.into_iter().filter(|it| it.0) {
         if asked_for {
-            return refuse(refusal);
+            return Err(Error::invalid_setting(refusal));
         }
         tracing::info!("{notice}");
         idempotent = false;

@@ -75,20 +75,25 @@ impl ShareConsumerConfig {
     }
 
     pub(crate) fn read(settings: &Settings) -> Result<(Self, Vec<String>)> {
-        let invalid = |message: String| Error::new(ErrorKind::Config, message);
         let given: Vec<&str> =
             UNSUPPORTED.iter().copied().filter(|key| settings.properties().contains_key(*key)).collect();
         if !given.is_empty() {
-            return Err(invalid(format!("{} cannot be set when using a share group.", given.join(", "))));
+            return Err(Error::invalid_setting(format!(
+                "{} cannot be set when using a share group.",
+                given.join(", ")
+            )));
         }
         let loaded = settings.load(Role::Consumer)?;
         let Some(group) = loaded.text("group.id").filter(|group| !group.is_empty()) else {
-            return Err(invalid("You must provide a valid group.id in the consumer configuration.".into()));
+            return Err(Error::new(
+                ErrorKind::Config,
+                "You must provide a valid group.id in the consumer configuration.",
+            ));
         };
         let is_second = |key: &str, [first, second]: [&str; 2]| match loaded.text(key).unwrap_or(first) {
             text if text.eq_ignore_ascii_case(first) => Ok(false),
             text if text.eq_ignore_ascii_case(second) => Ok(true),
-            text => Err(invalid(format!(
+            text => Err(Error::invalid_setting(format!(
                 "Invalid value {text} for configuration {key}: Invalid value `{text}` for configuration {key}. The value \
                  must either be '{first}' or '{second}'."
             ))),

@@ -13,7 +13,7 @@ use crate::script;
 use headwater_client::machine::backoff::Backoff;
 use headwater_client::machine::member::consumer::{ConsumerMember, Due, Interest, Settings};
 use headwater_client::machine::member::{Effect, Todo};
-use headwater_client::{Error, ErrorKind};
+use headwater_client::{Error, ErrorKind, ErrorReason};
 
 fn id(letter: &str) -> u128 {
     u128::from(letter.as_bytes()[0] - b'a' + 1)
@@ -140,11 +140,14 @@ impl World {
             }
             "fails" => {
                 let kind = match words[2] {
-                    "version" => ErrorKind::UnsupportedVersion,
+                    "version" | "pattern" => ErrorKind::UnsupportedVersion,
                     "closed" => ErrorKind::Closed,
                     _ => ErrorKind::Disconnected,
                 };
-                let error = Error::new(kind, words[3..].join(" "));
+                let mut error = Error::new(kind, words[3..].join(" "));
+                if words[2] == "pattern" {
+                    error = error.with_reason(ErrorReason::PatternUnsupported);
+                }
                 let effect = self.member.unanswered(self.last, number(1), 0, error);
                 return self.effect(effect);
             }

@@ -12,7 +12,7 @@ use headwater_runtime::Tick;
 use super::super::Core;
 use super::membership::{Group, Member};
 use super::task;
-use crate::error::{Error, ErrorKind, Result};
+use crate::error::{Error, ErrorKind, ErrorReason, Result};
 use crate::net::cluster::Topics;
 
 /// The first ConsumerGroupHeartbeat version that supports regex subscriptions.
@@ -32,7 +32,8 @@ impl Core {
         let version = link.ready().await?.pick(ApiKey::ConsumerGroupHeartbeat, 0, i16::MAX)?;
         if version < WITH_PATTERN && request.subscribed_topic_regex.is_some() {
             if request.subscribed_topic_regex.as_deref() != Some("") {
-                return Err(Error::new(ErrorKind::UnsupportedVersion, NO_PATTERNS));
+                return Err(Error::new(ErrorKind::UnsupportedVersion, NO_PATTERNS)
+                    .with_reason(ErrorReason::PatternUnsupported));
             }
             let request = ConsumerGroupHeartbeatRequest { subscribed_topic_regex: None, ..request.clone() };
             return self.cluster.exchange(&link, version, &request, deadline).await;

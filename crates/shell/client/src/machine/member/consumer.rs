@@ -22,7 +22,7 @@ use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGro
 
 use super::heartbeat::{Identity, LocalAssignment, Partitions, Sent};
 use super::{Effect, Todo};
-use crate::error::{Error, ErrorKind};
+use crate::error::{Error, ErrorKind, ErrorReason};
 use crate::machine::backoff::Backoff;
 
 const NO_PROTOCOL: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the \
@@ -424,7 +424,7 @@ impl ConsumerMember {
         self.sent = Sent::default();
         if error.kind() == ErrorKind::UnsupportedVersion {
             let told = match &self.interest.pattern {
-                Some(_) if error.message().contains("regular expression") => error,
+                Some(_) if error.reason() == Some(&ErrorReason::PatternUnsupported) => error,
                 _ => Error::new(ErrorKind::UnsupportedVersion, NO_PROTOCOL),
             };
             return Some(self.give_up(told));
