@@ -146,7 +146,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/shell/oauth",
         ours: &["base", "login", "runtime", "link", "tls"],
-        others: &["ring", "serde_json", "tracing", "ureq-proto"],
+        others: &["percent-encoding", "ring", "serde_json", "tracing", "ureq-proto"],
     },
     Row {
         folder: "crates/shell/broker",

@@ -354,7 +354,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/apps/tools",
         ours: &["java", "base", "protocol", "records", "log", "login", "group", "runtime", "client"],
-        others: &["jiff", "comfy-table", "tracing"],
+        others: &["base64", "jiff", "comfy-table", "tracing"],
     },
     // A library for the tests of other projects: a whole node, and the client for its topics.
     Row {

@@ -1,7 +1,11 @@
 //! JSON as Jackson writes it: no spaces, members in the order in which they were set.
+//!
+//! `serde_json::Value` cannot reproduce the output of Kafka's tools: it sorts members, reformats numbers, and writes `\u` escapes in
+//! lower case.
 
 use std::fmt::Write as _;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_base::{PartitionIndex, TopicPartition};
 
 use crate::console::Thrown;
@@ -60,7 +64,7 @@ impl Json {
             Self::Text(text) => quote(text, out),
             Self::Bytes(bytes) => {
                 out.push('"');
-                base64(bytes, out);
+                BASE64_STANDARD.encode_string(bytes, out);
                 out.push('"');
             }
             Self::Array(values) => {
@@ -313,22 +317,6 @@ fn quote(text: &str, out: &mut String) {
         }
     }
     out.push('"');
-}
-
-/// Standard base64 with padding.
-fn base64(bytes: &[u8], out: &mut String) {
-    const LETTERS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    for chunk in bytes.chunks(3) {
-        let word =
-            chunk.iter().fold(0_u32, |word, byte| word << 8 | u32::from(*byte)) << (8 * (3 - chunk.len()));
-        for index in 0..4 {
-            if index <= chunk.len() {
-                out.push(char::from(LETTERS[(word >> (18 - 6 * index)) as usize & 63]));
-            } else {
-                out.push('=');
-            }
-        }
-    }
 }
 
 #[cfg(test)]

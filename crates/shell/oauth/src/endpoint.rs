@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_base::config::oauth::{Endpoint, HttpEndpoint};
 use headwater_runtime::Runtime;
 use serde_json::Value;
@@ -53,7 +54,7 @@ pub(crate) async fn fetch(
 
 async fn ask(runtime: &Runtime, provider: &HttpEndpoint, form: Option<&Form>) -> Result<String, Failure> {
     let end = runtime.now() + Duration::from_millis(provider.retry_ms);
-    let mut pause = Duration::from_millis(provider.backoff_ms.max(1));
+    let mut delays = Delays::new(Duration::from_millis(provider.backoff_ms.max(1)), Duration::MAX);
     loop {
         let failure = match http::exchange(runtime, provider, form).await {
             Ok((200 | 201, body)) => return Ok(text(&body)),
@@ -63,11 +64,11 @@ async fn ask(runtime: &Runtime, provider: &HttpEndpoint, form: Option<&Form>) ->
                 is_lasting: error.kind() == std::io::ErrorKind::InvalidData,
             },
         };
+        let pause = delays.next_delay();
         if failure.is_lasting || runtime.now() + pause > end {
             return Err(failure);
         }
         runtime.sleep(pause).await;
-        pause = pause.saturating_mul(2);
     }
 }
 

@@ -3,6 +3,7 @@
 use headwater_base::config::oauth::Grant;
 use headwater_login::base64;
 use headwater_runtime::Runtime;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 use crate::endpoint::{Failure, read};
 use crate::http::Form;
@@ -36,11 +37,9 @@ pub(crate) fn form(runtime: &Runtime, grant: &Grant, scope: Option<&str>) -> Res
     Ok(Form { authorization, body: fields.join("&") })
 }
 
+/// Encodes a form value as Java's `URLEncoder` does.
 fn url_encoded(text: &str) -> String {
-    let encoded = |byte: u8| match byte {
-        b' ' => "+".to_owned(),
-        _ if byte.is_ascii_alphanumeric() || b"-_.*".contains(&byte) => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    text.bytes().map(encoded).collect()
+    const ESCAPED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'*').remove(b' ');
+    utf8_percent_encode(text, ESCAPED).to_string().replace(' ', "+")
 }

@@ -248,6 +248,12 @@ pub fn walk(bytes: &[u8]) -> (Option<i64>, u64, usize) {
     (next, records, at)
 }
 
+/// The record timestamp. Retention would delete a record with an old one.
+pub fn now_ms() -> i64 {
+    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+    i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

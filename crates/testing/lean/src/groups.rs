@@ -107,9 +107,7 @@ pub fn rebalance(given: &Arguments) -> Result<String, String> {
 pub fn first(given: &Arguments) -> Result<String, String> {
     let rounds = given.count("rounds", 5)?;
     let mut connection = Connection::open(&given.broker)?;
-    // Use the current time, or retention could delete the record between two rounds.
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    let batch = batch::build(&Shape::ONE, i64::try_from(now.as_millis()).unwrap_or(i64::MAX));
+    let batch = batch::build(&Shape::ONE, batch::now_ms());
     connection.send(&produce_request(&given.topic, 0, -1, &batch))?;
     produced(connection.receive()?)?;
     let protocol = Protocol::given(given)?;

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::fs;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use crate::arguments::Arguments;
 use crate::batch::{self, Codec, Shape};
@@ -73,8 +73,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
 /// Returns the plan and the size of a batch in bytes.
 fn plan(given: &Arguments, shape: &Shape) -> Result<(Plan, usize), String> {
     let acks = i16::try_from(given.number("acks", -1)?).map_err(|_| "--acks")?;
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|error| error.to_string())?.as_millis();
-    let now_ms = i64::try_from(now_ms).map_err(|_| "the clock")?;
+    let now_ms = batch::now_ms();
     let partitions = given.count("partitions", 1)?;
     let batches: Vec<_> = (1..=given.count("variants", 1)? as u64)
         .map(|seed| batch::build(&Shape { seed, ..*shape }, now_ms))

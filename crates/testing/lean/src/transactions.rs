@@ -75,7 +75,7 @@ fn with_retries(what: &str, mut ask: impl FnMut() -> Result<i16, String>) -> Res
 impl Producer {
     /// Creates and initializes a producer. The first one triggers the creation of `__transaction_state`.
     fn new(connection: Connection, transactional_id: String) -> Result<Self, String> {
-        let batch = batch::build(&Shape::ONE, now_ms());
+        let batch = batch::build(&Shape::ONE, batch::now_ms());
         let mut producer =
             Self { connection, to_coordinator: None, transactional_id, id: -1, epoch: -1, batch };
         let mut coordinator = String::new();
@@ -142,10 +142,4 @@ impl Producer {
             Ok(code)
         })
     }
-}
-
-/// The record timestamp. Retention would delete a record with an old one.
-fn now_ms() -> i64 {
-    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    i64::try_from(now.as_millis()).unwrap_or(i64::MAX)
 }

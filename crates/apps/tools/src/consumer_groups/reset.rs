@@ -1,7 +1,5 @@
 //! `--reset-offsets`.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use headwater_base::{ErrorCode, TopicPartition};
 use headwater_client::admin::{CommittedOffset, OffsetReset};
 use headwater_client::{Admin, Error, ErrorKind};
@@ -199,7 +197,7 @@ pub(crate) async fn prepare(
             let class = "java.time.format.DateTimeParseException";
             Thrown::new(class, "Text cannot be parsed to a Duration")
         })?;
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
+        let now = jiff::Timestamp::now().as_millisecond();
         OffsetReset::Timestamp(now.saturating_sub(duration))
     } else if let Some(file) = given(options, "from-file")? {
         return from_file(admin, options, group, &file, console).await;

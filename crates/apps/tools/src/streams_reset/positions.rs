@@ -1,7 +1,6 @@
 //! The new offsets of input topics and intermediate topics.
 
 use std::collections::BTreeMap;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use headwater_base::{PartitionIndex, TopicPartition};
 use headwater_client::admin::OffsetReset;
@@ -158,7 +157,7 @@ impl Reset<'_> {
         let duration_ms = parse_duration_ms(&text).ok_or_else(|| {
             Thrown::new("java.time.format.DateTimeParseException", "Text cannot be parsed to a Duration")
         })?;
-        let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64);
+        let now_ms = jiff::Timestamp::now().as_millisecond();
         Ok(Some(now_ms.saturating_sub(duration_ms)))
     }
 
