@@ -496,12 +496,6 @@ impl NodeConfig {
     pub fn initial_broker_registration_timeout_ms(&self) -> u64 {
         u64::try_from(self.values.int("initial.broker.registration.timeout.ms")).unwrap_or(0)
     }
-
-    /// The time without a heartbeat after which the controller fences a broker.
-    #[must_use]
-    pub fn broker_session_timeout_ms(&self) -> i64 {
-        self.values.long("broker.session.timeout.ms")
-    }
 }
 
 fn written(texts: &BTreeMap<String, String>, node_id: NodeId) -> BTreeMap<String, String> {
