@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn only_a_controls_inputs_affect_its_hash() {
-        let root = std::env::temp_dir().join(format!("headwater-controls-{}", std::process::id()));
+        let root = headwater_testkit::TempDir::new("controls");
         let write = |path: &str, text: &str| {
             let file = root.join("conformance").join(path);
             std::fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
@@ -220,7 +220,6 @@ mod tests {
             (control(&root, &suite).names(true), control(&root, &suite).names(false)),
             (vec!["b"], vec!["a", "b"])
         );
-        std::fs::remove_dir_all(&root).expect("our folder");
     }
 
     #[test]

@@ -233,9 +233,8 @@ mod tests {
 
     #[test]
     fn results_are_found_again_by_part() {
-        let folder = std::env::temp_dir().join(format!("headwater-full-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("a folder");
-        let results = Results { file: folder.join("kills.txt"), folder: folder.clone() };
+        let folder = headwater_testkit::TempDir::new("full");
+        let results = Results { file: folder.join("kills.txt"), folder: folder.to_path_buf() };
         assert_eq!(results.of("0"), Ok(None));
         results.add("0", Sums { passed: 20, failed: 0 }, Duration::from_secs(9)).expect("room");
         results.add("20", Sums { passed: 19, failed: 1 }, Duration::from_secs(9)).expect("room");
@@ -243,6 +242,5 @@ mod tests {
         assert_eq!(results.of("2"), Ok(None));
         let parts = Parts::Counted { total: 60, count: 20, run: "" }.all();
         assert_eq!(results.closing("kills", &parts), Err("39 passed, 1 failed".to_owned()));
-        std::fs::remove_dir_all(&folder).expect("our folder");
     }
 }

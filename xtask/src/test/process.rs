@@ -94,20 +94,15 @@ mod tests {
 
     #[test]
     fn a_process_reports_its_exit_code_and_logs_its_output() {
-        let log = std::env::temp_dir().join(format!("headwater-xtask-{}.log", std::process::id()));
-        let folder = std::env::temp_dir();
+        let directory = headwater_testkit::TempDir::new("xtask");
+        let log = directory.join("log");
         let words = [("WORD", "hello".to_owned())];
         let mut running =
-            Running::start("echo $WORD; exit 3", &folder, &log, Duration::from_secs(30), &words)
+            Running::start("echo $WORD; exit 3", &directory, &log, Duration::from_secs(30), &words)
                 .expect("bash is there");
-        let ended = loop {
-            if let Some(ended) = running.ended().expect("a child of ours") {
-                break ended;
-            }
-            std::thread::sleep(Duration::from_millis(5));
-        };
+        let ended =
+            headwater_testkit::wait_for("the command exits", || running.ended().expect("a child of ours"));
         let said = std::fs::read_to_string(running.log()).expect("the log");
-        std::fs::remove_file(&log).expect("the log");
         assert_eq!((ended.code, said.as_str()), (3, "hello\n"));
     }
 }

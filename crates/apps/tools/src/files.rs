@@ -52,7 +52,7 @@ mod tests {
 
     #[test]
     fn a_directory_whose_utf8_name_kafka_garbled_is_found() {
-        let root = std::env::temp_dir().join(format!("headwater-folders-{}", std::process::id()));
+        let root = headwater_testkit::TempDir::new("folders");
         let file = |folder: &str| format!("log.dirs={0}/plain, {0}/{folder}\n", root.display());
         let folder = |text: &str| parse_properties(text.as_bytes()).expect("entries")["log.dirs"].clone();
         let (meant, kafkas) = (file("Größe"), file(&text::latin1("Größe".as_bytes())));
@@ -67,6 +67,5 @@ mod tests {
         assert_eq!(folder(&meant), named(&kafkas), "the one with data");
         // A Unicode escape means the same in both encodings.
         assert_eq!(folder("log.dirs=/Gr\\u00f6\\u00dfe\n# ö"), "/Größe");
-        std::fs::remove_dir_all(root).expect("it is there");
     }
 }

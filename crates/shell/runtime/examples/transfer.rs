@@ -53,8 +53,8 @@ async fn sent(stream: &Stream, file: &dyn DiskFile, size: usize) -> f64 {
 }
 
 fn main() {
-    let root = std::env::temp_dir().join(format!("headwater-transfer-{}", std::process::id()));
-    let folder = root.clone();
+    let root = headwater_testkit::TempDir::new("transfer");
+    let folder = root.to_path_buf();
     RealGround::start(&RealConfig { data_cores: 2 }).unwrap().block_on(|runtime| async move {
         runtime.create_root(&folder).unwrap();
         let file = runtime.disk(&folder).unwrap().open("file", OpenMode::Create).unwrap();
@@ -75,5 +75,4 @@ fn main() {
             println!("{:>5} KiB: is_cached {:.1} us", size >> 10, median(times));
         }
     });
-    std::fs::remove_dir_all(&root).unwrap();
 }

@@ -426,8 +426,7 @@ mod tests {
     #[test]
     fn old_message_formats_are_shown_as_the_reference_shows_them() {
         let data = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../types/records/testdata");
-        let folder = std::env::temp_dir().join(format!("headwater-dump-log-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("a folder");
+        let folder = headwater_testkit::TempDir::new("dump-log");
         let segment = folder.join("00000000000000000000.log");
         for magic in 0..2 {
             std::fs::copy(data.join(format!("format-{magic}.log")), &segment).expect("a copy");
@@ -443,6 +442,5 @@ mod tests {
             let found = found.split_once('\n').map_or("", |(_, rest)| rest);
             assert_eq!(found.lines().collect::<Vec<_>>(), expected.lines().collect::<Vec<_>>());
         }
-        std::fs::remove_dir_all(&folder).expect("gone");
     }
 }

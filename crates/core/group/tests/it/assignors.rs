@@ -276,7 +276,8 @@ fn reference_assigns_the_same() {
     for (group, _) in &cases {
         group.text(&mut text);
     }
-    let file = std::env::temp_dir().join(format!("headwater-assignors-{}", std::process::id()));
+    let directory = headwater_testkit::TempDir::new("assignors");
+    let file = directory.join("input");
     std::fs::write(&file, text).unwrap();
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Assign.java");
     let output = Command::new("java")
@@ -286,7 +287,6 @@ fn reference_assigns_the_same() {
         .arg(&file)
         .output()
         .expect("java runs");
-    let _ = std::fs::remove_file(&file);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let theirs = String::from_utf8_lossy(&output.stdout);
     let mut theirs = theirs.lines();

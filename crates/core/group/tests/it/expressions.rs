@@ -122,7 +122,8 @@ fn reference_takes_the_same_expressions() {
         let parts = 1 + rng.below(6);
         texts.push((0..parts).map(|_| PARTS[rng.below(PARTS.len() as u64) as usize]).collect());
     }
-    let file = std::env::temp_dir().join(format!("headwater-expressions-{}", std::process::id()));
+    let directory = headwater_testkit::TempDir::new("expressions");
+    let file = directory.join("input");
     std::fs::write(&file, texts.join("\n")).unwrap();
     let program =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Expressions.java");
@@ -134,7 +135,6 @@ fn reference_takes_the_same_expressions() {
         .args(NAMES)
         .output()
         .expect("java runs");
-    let _ = std::fs::remove_file(&file);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let theirs = String::from_utf8_lossy(&output.stdout);
     let mut different = Vec::new();

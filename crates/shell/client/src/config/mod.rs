@@ -214,7 +214,8 @@ mod tests {
 
     #[test]
     fn variables_are_resolved_once_and_only_with_providers() {
-        let file = std::env::temp_dir().join(format!("headwater-client-providers-{}", std::process::id()));
+        let directory = headwater_testkit::TempDir::new("client-providers");
+        let file = directory.join("input");
         std::fs::write(&file, "servers=b:2\nid=${file:nowhere:id}\n").expect("a file");
         let [servers, id] = ["servers", "id"].map(|key| format!("${{file:{}:{key}}}", file.display()));
         let class = "org.apache.kafka.common.config.provider.FileConfigProvider";

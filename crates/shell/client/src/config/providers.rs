@@ -264,7 +264,7 @@ mod tests {
 
     #[test]
     fn providers_resolve_variables() {
-        let root = std::env::temp_dir().join(format!("headwater-providers-{}", std::process::id()));
+        let root = headwater_testkit::TempDir::new("providers");
         fs::create_dir_all(root.join("mounted/below")).expect("a folder");
         fs::write(root.join("secrets"), "store=s3cret\nother=${env:PATH}\n").expect("a file");
         fs::write(root.join("mounted/password"), "mounted secret").expect("a file");
@@ -302,6 +302,5 @@ mod tests {
         ] {
             assert!(resolved(&root, &[(key, value)]).is_err_and(|failure| failure.0.contains(why)), "{why}");
         }
-        fs::remove_dir_all(root).expect("it is there");
     }
 }

@@ -118,7 +118,8 @@ mod tests {
 
     #[test]
     fn prepared_settings_read_the_trust_store_once() {
-        let file = std::env::temp_dir().join(format!("headwater-client-prepared-{}", std::process::id()));
+        let directory = headwater_testkit::TempDir::new("client-prepared");
+        let file = directory.join("input");
         std::fs::write(&file, CA).unwrap();
         let mut settings = Settings::new(properties([
             ("bootstrap.servers", "a:1"),

@@ -226,7 +226,8 @@ fn reference_assigns_the_same() {
     let cases = rounds(5, 600);
     let mut text = String::new();
     cases.iter().for_each(|(group, _)| group.text(&mut text));
-    let file = std::env::temp_dir().join(format!("headwater-client-assignors-{}", std::process::id()));
+    let directory = headwater_testkit::TempDir::new("client-assignors");
+    let file = directory.join("input");
     std::fs::write(&file, text).unwrap();
     let output = Command::new("java")
         .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
@@ -235,7 +236,6 @@ fn reference_assigns_the_same() {
         .arg(&file)
         .output()
         .expect("java runs");
-    let _ = std::fs::remove_file(&file);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let theirs = String::from_utf8_lossy(&output.stdout);
     let mut theirs = theirs.lines();

@@ -45,8 +45,7 @@ fn sums_in_a_database_are_right_after_a_crash_at_any_step() {
         }
         producer.close().await;
 
-        let folder = std::env::temp_dir().join(format!("headwater-database-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).expect("a folder");
+        let folder = headwater_testkit::TempDir::new("database");
         let file = folder.join("sums");
         let mut crashes = 0;
         loop {
@@ -66,6 +65,5 @@ fn sums_in_a_database_are_right_after_a_crash_at_any_step() {
         }
         // A transaction has ten orders: one crash point after the poll, two per order, and one after the commit.
         assert!(crashes >= 22, "{crashes} crashes");
-        std::fs::remove_dir_all(&folder).expect("it is there");
     });
 }

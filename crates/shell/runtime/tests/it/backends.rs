@@ -4,8 +4,6 @@ use headwater_runtime::sim::Sim;
 use headwater_runtime::sync::oneshot;
 use headwater_runtime::{RealConfig, RealGround, Runtime};
 use std::future::Future;
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The number of seeds for each simulated scenario.
 const SEEDS: u64 = 15;
@@ -41,25 +39,4 @@ where
         on_sim(seed, &scenario);
     }
     on_real(scenario);
-}
-
-/// A temporary directory that is removed on drop.
-pub struct TempDir {
-    pub path: PathBuf,
-}
-
-impl TempDir {
-    pub fn new() -> TempDir {
-        static COUNT: AtomicU64 = AtomicU64::new(0);
-        let number = COUNT.fetch_add(1, Ordering::Relaxed);
-        let path = std::env::temp_dir().join(format!("headwater-runtime-{}-{number}", std::process::id()));
-        std::fs::create_dir_all(&path).unwrap();
-        TempDir { path }
-    }
-}
-
-impl Drop for TempDir {
-    fn drop(&mut self) {
-        std::fs::remove_dir_all(&self.path).unwrap();
-    }
 }

@@ -1,17 +1,18 @@
 //! Files behave the same on both runtime backends.
 
-use crate::backends::{TempDir, on_both, on_real, on_sim};
+use crate::backends::{on_both, on_real, on_sim};
 #[cfg(target_os = "linux")]
 use crate::played::play;
 use headwater_runtime::{Disk, OpenMode, Runtime};
+use headwater_testkit::TempDir;
 use std::io::{self, IoSlice};
 use std::path::PathBuf;
 use std::sync::Arc;
 
 fn on_both_disks(question: fn(&dyn Disk)) {
     on_both(move |runtime: Runtime| async move {
-        let folder = TempDir::new();
-        let root = folder.path.join("a/b");
+        let folder = TempDir::new("runtime");
+        let root = folder.join("a/b");
         runtime.create_root(&root).unwrap();
         runtime.create_root(&root).unwrap();
         question(&*runtime.disk(&root).unwrap());
@@ -70,10 +71,10 @@ fn reserving_space_does_not_change_the_length() {
 fn truncation_frees_reserved_space() {
     on_real(|runtime: Runtime| async move {
         use std::os::unix::fs::MetadataExt;
-        let folder = TempDir::new();
-        let disk = runtime.disk(&folder.path).unwrap();
+        let folder = TempDir::new("runtime");
+        let disk = runtime.disk(&folder).unwrap();
         let file = disk.open("f", OpenMode::Create).unwrap();
-        let taken = || std::fs::metadata(folder.path.join("f")).unwrap().blocks() * 512;
+        let taken = || std::fs::metadata(folder.join("f")).unwrap().blocks() * 512;
         file.reserve(1 << 20).unwrap();
         // A file system that cannot reserve has taken nothing.
         assert!(taken() == 0 || taken() >= 1 << 20, "{}", taken());
@@ -127,8 +128,8 @@ fn names_and_errors() {
 #[test]
 fn a_directory_lock_is_exclusive() {
     on_both(|runtime| async move {
-        let folder = TempDir::new();
-        let root = folder.path.join("data");
+        let folder = TempDir::new("runtime");
+        let root = folder.join("data");
         assert_eq!(kind(runtime.lock_dir(&root)), io::ErrorKind::NotFound);
         assert_eq!(kind(runtime.disk(&root)), io::ErrorKind::NotFound);
         runtime.create_root(&root).unwrap();
@@ -142,8 +143,8 @@ fn a_directory_lock_is_exclusive() {
 #[test]
 fn a_directory_lock_excludes_a_java_record_lock() {
     use rustix::fs::{FlockOperation, fcntl_lock};
-    let folder = TempDir::new();
-    let root: PathBuf = folder.path.clone();
+    let folder = TempDir::new("runtime");
+    let root: PathBuf = folder.to_path_buf();
     on_real(move |runtime| {
         let lock = runtime.lock_dir(&root).unwrap();
         let attempt = || {
@@ -161,8 +162,8 @@ fn a_directory_lock_excludes_a_java_record_lock() {
 
 #[test]
 fn the_page_cache_is_asked_before_reading() {
-    let folder = TempDir::new();
-    let root: PathBuf = folder.path.clone();
+    let folder = TempDir::new("runtime");
+    let root: PathBuf = folder.to_path_buf();
     on_real(move |runtime| {
         let file = runtime.disk(&root).unwrap().open("f", OpenMode::Create).unwrap();
         async move {
@@ -201,8 +202,8 @@ fn simulated_files_are_cold_by_chance() {
 
 #[test]
 fn what_was_dropped_from_the_page_cache_is_cold() {
-    let folder = TempDir::new();
-    let root: PathBuf = folder.path.clone();
+    let folder = TempDir::new("runtime");
+    let root: PathBuf = folder.to_path_buf();
     on_real(move |runtime| {
         let disk: Arc<dyn Disk> = runtime.disk(&root).unwrap();
         async move {
@@ -229,8 +230,8 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
 
 #[test]
 fn an_uncached_read_leaves_the_page_cache_as_it_is() {
-    let folder = TempDir::new();
-    let root: PathBuf = folder.path.clone();
+    let folder = TempDir::new("runtime");
+    let root: PathBuf = folder.to_path_buf();
     on_real(move |runtime| {
         let disk: Arc<dyn Disk> = runtime.disk(&root).unwrap();
         async move {
@@ -258,9 +259,9 @@ fn a_failed_nonblocking_read_falls_back_to_a_blocking_read() {
     // Linux 5.9 and 5.10 return 0 if the read would block; other systems lack non-blocking reads or fail them.
     for errno in [0, libc::EIO, libc::EAGAIN, libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP] {
         play(libc::SYS_preadv2, errno, || {
-            let folder = TempDir::new();
+            let folder = TempDir::new("runtime");
             on_real(|runtime| {
-                let disk: Arc<dyn Disk> = runtime.disk(&folder.path).unwrap();
+                let disk: Arc<dyn Disk> = runtime.disk(&folder).unwrap();
                 async move {
                     let file = disk.open("f", OpenMode::Create).unwrap();
                     file.write_at(&[5; 10_000], 0).unwrap();

@@ -1,10 +1,11 @@
 //! Tests of sockets on both runtime backends.
 
-use crate::backends::{TempDir, on_both, on_real};
+use crate::backends::{on_both, on_real};
 #[cfg(target_os = "linux")]
 use crate::played::play;
 use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Disk, ListenOptions, Listener, OpenMode, Runtime, Stream};
+use headwater_testkit::TempDir;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -216,8 +217,8 @@ fn a_file_larger_than_the_socket_buffer_is_sent_whole() {
         let disk: std::sync::Arc<dyn Disk> = std::sync::Arc::new(headwater_disk::MemDisk::new());
         send_and_check(runtime, disk, 700_000).await;
     });
-    let folder = TempDir::new();
-    let root = folder.path.clone();
+    let folder = TempDir::new("runtime");
+    let root = folder.to_path_buf();
     on_real(move |runtime| {
         let disk = runtime.disk(&root).unwrap();
         send_and_check(runtime, disk, 24 << 20)
@@ -229,9 +230,9 @@ fn a_file_larger_than_the_socket_buffer_is_sent_whole() {
 fn a_file_is_copied_if_sendfile_fails() {
     for errno in [libc::EINVAL, libc::ENOSYS, libc::EOPNOTSUPP, 0] {
         play(libc::SYS_sendfile, errno, || {
-            let folder = TempDir::new();
+            let folder = TempDir::new("runtime");
             on_real(|runtime| {
-                let disk = runtime.disk(&folder.path).unwrap();
+                let disk = runtime.disk(&folder).unwrap();
                 send_and_check(runtime, disk, 3 << 20)
             });
         });

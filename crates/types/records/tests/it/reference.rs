@@ -37,8 +37,7 @@ fn agrees_with_the_reference() {
         return;
     };
     let seed = 20_261_121;
-    let folder = std::env::temp_dir().join(format!("headwater-records-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).unwrap();
+    let folder = headwater_testkit::TempDir::new("records");
     let expected = write_ours(&folder, seed);
     std::fs::write(folder.join("cases.bin"), cases::encode(&cases::all())).unwrap();
     run(&jars, &folder, seed);
@@ -52,7 +51,6 @@ fn agrees_with_the_reference() {
             (0..hex.len() / 2).map(|at| u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).unwrap()).collect();
         assert_eq!(murmur2(&key).to_string(), hash, "key {hex}");
     }
-    std::fs::remove_dir_all(&folder).unwrap();
 }
 
 fn run(jars: &Path, folder: &Path, seed: u64) {

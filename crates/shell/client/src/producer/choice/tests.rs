@@ -114,11 +114,11 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         return None;
     };
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
-    let folder = std::env::temp_dir().join(format!("headwater-choices-{}", std::process::id()));
+    let folder = headwater_testkit::TempDir::new("choices");
     // Compiled and loaded with Kafka's classes, so that it can override package-private methods.
     let classes = jars.join("*");
     let compiled =
-        Command::new("javac").arg("-d").arg(&folder).arg("-cp").arg(&classes).arg(program).output();
+        Command::new("javac").arg("-d").arg(&*folder).arg("-cp").arg(&classes).arg(program).output();
     let compiled = compiled.expect("javac runs");
     assert!(compiled.status.success(), "{}", String::from_utf8_lossy(&compiled.stderr));
     let class_path = format!("{}:{}", folder.display(), classes.display());
@@ -134,7 +134,6 @@ fn ask(questions: &str) -> Option<Vec<String>> {
     let writer = std::thread::spawn(move || input.write_all(questions.as_bytes()).unwrap());
     let output = child.wait_with_output().unwrap();
     writer.join().unwrap();
-    std::fs::remove_dir_all(&folder).unwrap();
     assert!(output.status.success());
     Some(String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect())
 }
