@@ -122,10 +122,10 @@ struct Api {
     name: Option<&'static str>,
     /// The versions that the broker supports.
     range: Option<(i16, i16)>,
-    usable: Usable,
+    usable: UsableVersion,
 }
 
-enum Usable {
+enum UsableVersion {
     /// The highest version that both the broker and this tool support.
     Yes(i16),
     TooNew,
@@ -140,10 +140,10 @@ fn apis(versions: &ApiVersionsResponse) -> Vec<Api> {
     for found in &versions.api_keys {
         let row = ApiKey::from_code(found.api_key).map(|key| key.row());
         let usable = match row {
-            None => Usable::No,
-            Some(row) if row.max_version < found.min_version => Usable::TooNew,
-            Some(row) if found.max_version < row.min_version => Usable::TooOld,
-            Some(row) => Usable::Yes(row.max_version.min(found.max_version)),
+            None => UsableVersion::No,
+            Some(row) if row.max_version < found.min_version => UsableVersion::TooNew,
+            Some(row) if found.max_version < row.min_version => UsableVersion::TooOld,
+            Some(row) => UsableVersion::Yes(row.max_version.min(found.max_version)),
         };
         let range = Some((found.min_version, found.max_version));
         apis.push(Api { key: found.api_key, name: row.map(|row| row.name), range, usable });
@@ -151,7 +151,7 @@ fn apis(versions: &ApiVersionsResponse) -> Vec<Api> {
     for row in ApiKey::rows().iter().filter(|row| row.listeners.contains(&Listener::Broker)) {
         let key = row.key.code();
         if !apis.iter().any(|it| it.key == key) {
-            apis.push(Api { key, name: Some(row.name), range: None, usable: Usable::No });
+            apis.push(Api { key, name: Some(row.name), range: None, usable: UsableVersion::No });
         }
     }
     apis.sort_by_key(|api| api.key);
@@ -164,10 +164,10 @@ impl Api {
         let Some((min, max)) = self.range else { return format!("{name}({key}): UNSUPPORTED") };
         let range = if min == max { min.to_string() } else { format!("{min} to {max}") };
         let usable = match self.usable {
-            Usable::Yes(version) => format!(" [usable: {version}]"),
-            Usable::TooNew => " [unusable: node too new]".to_owned(),
-            Usable::TooOld => " [unusable: node too old]".to_owned(),
-            Usable::No => String::new(),
+            UsableVersion::Yes(version) => format!(" [usable: {version}]"),
+            UsableVersion::TooNew => " [unusable: node too new]".to_owned(),
+            UsableVersion::TooOld => " [unusable: node too old]".to_owned(),
+            UsableVersion::No => String::new(),
         };
         format!("{name}({key}): {range}{usable}")
     }
@@ -175,10 +175,10 @@ impl Api {
     fn cells(&self) -> [Cell; 5] {
         let version = |number: Option<i16>| number.map_or_else(|| "-".to_owned(), |it| it.to_string());
         let usable = match self.usable {
-            Usable::Yes(version) => Cell::good(version.to_string()),
-            Usable::TooNew => Cell::bad("node too new"),
-            Usable::TooOld => Cell::bad("node too old"),
-            Usable::No => Cell::warn("-"),
+            UsableVersion::Yes(version) => Cell::good(version.to_string()),
+            UsableVersion::TooNew => Cell::bad("node too new"),
+            UsableVersion::TooOld => Cell::bad("node too old"),
+            UsableVersion::No => Cell::warn("-"),
         };
         let (min, max) = (self.range.map(|(min, _)| min), self.range.map(|(_, max)| max));
         let name = self.name.unwrap_or("UNKNOWN");
@@ -187,7 +187,7 @@ impl Api {
 
     fn json(&self) -> Json {
         let version = |number: Option<i16>| number.map_or(Json::Null, |it| Json::Number(i64::from(it)));
-        let usable = if let Usable::Yes(version) = self.usable { Some(version) } else { None };
+        let usable = if let UsableVersion::Yes(version) = self.usable { Some(version) } else { None };
         Json::object([
             ("key", Json::Number(i64::from(self.key))),
             ("name", self.name.map_or(Json::Null, Json::text)),

@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn nothing_is_written_without_a_terminal() {
-        let (out, err) = (Box::new(std::io::sink()), Box::new(Refuses));
+        let (out, err) = (Box::new(std::io::sink()), Box::new(FailingWriter));
         let mut console = Console::new(out, err);
         let mut progress = Progress::new("x", None, false);
         progress.next = progress.began;
@@ -106,9 +106,9 @@ mod tests {
         progress.end(&mut console);
     }
 
-    struct Refuses;
+    struct FailingWriter;
 
-    impl std::io::Write for Refuses {
+    impl std::io::Write for FailingWriter {
         fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
             panic!("written: {bytes:?}")
         }

@@ -33,9 +33,9 @@ pub struct OfClient<O> {
 }
 
 /// The mutation quota state while one request is processed.
-pub(crate) struct PartitionQuota(Option<Applied>);
+pub(crate) struct PartitionQuota(Option<QuotaUsage>);
 
-struct Applied {
+struct QuotaUsage {
     limit: Limit,
     windows: Windows,
     bucket: TokenBucket,
@@ -59,7 +59,7 @@ impl Controller {
             let known = self.mutations.bucket(&(limit.user.clone(), limit.client_id.clone()));
             let bucket = known.unwrap_or_else(|| TokenBucket::full(windows, limit.value, now_ms));
             let (knows_refusal, wait) = (client.knows_refusal, Duration::ZERO);
-            Some(Applied { limit, windows, bucket, now_ms, knows_refusal, wait })
+            Some(QuotaUsage { limit, windows, bucket, now_ms, knows_refusal, wait })
         });
         PartitionQuota(applied)
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::classic::{ClassicGroup, Work};
+use crate::classic::{ClassicGroup, DecisionBuilder};
 use crate::consumer::time_is_up;
 use crate::decision::{Context, Decision, Soft};
 use crate::share;
@@ -26,7 +26,7 @@ impl Shard {
             Group::Streams(group) => return crate::streams::expire(context, self, group, key),
             Group::Consumer(group) => return time_is_up(context, self, group, key),
         };
-        let mut work = Work::new(context, &self.timers, ClassicGroup::clone(group));
+        let mut work = DecisionBuilder::new(context, &self.timers, ClassicGroup::clone(group));
         // Cancel the timer first, because the handler may set it again.
         work.timer(key.clone(), None);
         match key {

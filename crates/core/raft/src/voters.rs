@@ -209,7 +209,7 @@ mod tests {
             }
         }
         assert!(!set(1..=1).is_majority(&BTreeSet::from([NodeId(2)])), "a stranger's vote");
-        assert!(!set([]).is_majority(&BTreeSet::new()), "nobody is no majority of nobody");
+        assert!(!set([]).is_majority(&BTreeSet::new()), "an empty voter set has no majority");
     }
 
     #[test]

@@ -33,11 +33,11 @@ fn config() -> LinkConfig {
 }
 
 /// The API, version and correlation id of each request that the server received.
-type Seen = Rc<RefCell<Vec<(ApiKey, i16, i32)>>>;
+type ReceivedRequests = Rc<RefCell<Vec<(ApiKey, i16, i32)>>>;
 
 /// Responds to ApiVersions and to the first `answered` heartbeats of each connection, with the correlation id as the error code.
-fn server(sim: &Sim, answered: usize) -> (Node, Seen) {
-    let (node, seen) = (sim.add_node("server", 1), Seen::default());
+fn server(sim: &Sim, answered: usize) -> (Node, ReceivedRequests) {
+    let (node, seen) = (sim.add_node("server", 1), ReceivedRequests::default());
     let (address, all) = (sim.address(node, PORT), Rc::clone(&seen));
     sim.start(node, move |runtime| async move {
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");
@@ -49,7 +49,7 @@ fn server(sim: &Sim, answered: usize) -> (Node, Seen) {
     (node, seen)
 }
 
-async fn serve(stream: Stream, seen: Seen, answered: usize) {
+async fn serve(stream: Stream, seen: ReceivedRequests, answered: usize) {
     let (mut frames, mut heartbeats) = (Frames::new(1 << 20), 0);
     let mut buffer = [0; 1_000];
     while let Ok(count @ 1..) = stream.read(&mut buffer).await {
@@ -90,7 +90,7 @@ fn frame_of(key: ApiKey, version: i16, id: i32, body: &impl Message) -> Vec<u8> 
 }
 
 /// Runs a test as a client of a server.
-fn with_server<F>(answered: usize, test: impl FnOnce(Runtime, HostPort, Seen) -> F)
+fn with_server<F>(answered: usize, test: impl FnOnce(Runtime, HostPort, ReceivedRequests) -> F)
 where
     F: Future<Output = ()> + 'static,
 {

@@ -28,7 +28,7 @@
 use crate::runtime::{Backend, Runtime};
 use crate::simulated::executor::{Entered, Executor};
 use crate::simulated::net::node_ip;
-pub use crate::simulated::steps::Meetings;
+pub use crate::simulated::steps::{InterleavingCounts, InterleavingCounts as Meetings};
 use crate::simulated::trace::Kind;
 pub use crate::simulated::world::{Node, SimConfig};
 use crate::simulated::world::{NodeState, Power, Shared, SimNode, World};
@@ -315,7 +315,7 @@ impl Sim {
     }
 
     /// Counts of the I/O job interleavings so far.
-    pub fn meetings(&self) -> Meetings {
+    pub fn meetings(&self) -> InterleavingCounts {
         self.inner.shared.world().meetings
     }
 

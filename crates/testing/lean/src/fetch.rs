@@ -21,7 +21,7 @@ struct Plan {
 }
 
 #[derive(Default)]
-struct Seen {
+struct FetchTotals {
     latencies: Latencies,
     records: u64,
     bytes: u64,
@@ -47,7 +47,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
             .zip(ready)
             .map(|(index, connection)| scope.spawn(move || read(plan, index, connection)))
             .collect();
-        let mut all = Seen::default();
+        let mut all = FetchTotals::default();
         for worker in workers {
             let one = worker.join().map_err(|_| "a worker panicked")??;
             all.latencies.join(one.latencies);
@@ -67,7 +67,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
     ))
 }
 
-fn read(plan: &Plan, index: usize, mut connection: Connection) -> Result<Seen, String> {
+fn read(plan: &Plan, index: usize, mut connection: Connection) -> Result<FetchTotals, String> {
     let mut from: Vec<(usize, i64)> = (0..plan.partitions)
         .filter(|p| p % plan.connections == index % plan.partitions)
         .map(|p| (p, 0))
@@ -78,7 +78,7 @@ fn read(plan: &Plan, index: usize, mut connection: Connection) -> Result<Seen, S
     if plan.connections == 1 {
         connection.stay_awake();
     }
-    let mut seen = Seen::default();
+    let mut seen = FetchTotals::default();
     let mut empty_answers = 0;
     while seen.latencies.len() < plan.requests && seen.bytes < plan.bytes {
         let frame = fetch_at(plan.isolation, &plan.topic, &from, plan.max_bytes, (1, 100));

@@ -29,19 +29,19 @@ const WINDOW: usize = 20;
 const LOADED: Duration = Duration::from_secs(30);
 
 /// The maximum heartbeat and produce latencies of each phase, in microseconds.
-type Worst = Arc<Mutex<[(u128, u128); PHASES.len()]>>;
+type MaxLatencies = Arc<Mutex<[(u128, u128); PHASES.len()]>>;
 
-struct Healthy {
+struct HealthyClients {
     phase: Arc<AtomicUsize>,
     over: Arc<AtomicBool>,
-    worst: Worst,
+    worst: MaxLatencies,
     threads: Vec<JoinHandle<Result<usize, String>>>,
 }
 
-impl Healthy {
+impl HealthyClients {
     fn begin(given: &Arguments, count: usize) -> Result<Self, String> {
         let (phase, over, worst) =
-            (Arc::<AtomicUsize>::default(), Arc::<AtomicBool>::default(), Worst::default());
+            (Arc::<AtomicUsize>::default(), Arc::<AtomicBool>::default(), MaxLatencies::default());
         let mut threads = Vec::new();
         for number in 0..count {
             let mut member = Member::open(&given.broker, &fresh(&format!("healthy{number}")), &given.topic)?;
@@ -74,7 +74,7 @@ fn ask(
     produce: &[u8],
     phase: &AtomicUsize,
     over: &AtomicBool,
-    worst: &Worst,
+    worst: &MaxLatencies,
 ) -> Result<usize, String> {
     let mut asked = 0;
     let mut intended = Instant::now();
@@ -104,7 +104,7 @@ fn ask(
 /// Runs all phases.
 pub fn run(given: &Arguments) -> Result<String, String> {
     let (groups, members) = (given.count("groups", 1_000)?, given.count("members", 100)?);
-    let healthy = Healthy::begin(given, given.count("healthy", 4)?)?;
+    let healthy = HealthyClients::begin(given, given.count("healthy", 4)?)?;
     thread::sleep(Duration::from_secs(2));
     healthy.enter("groups");
     let begun = Instant::now();

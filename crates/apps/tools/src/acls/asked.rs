@@ -55,13 +55,13 @@ impl fmt::Display for Filter {
 /// ACLs by resource.
 pub(super) type Rules<R> = BTreeMap<R, BTreeSet<AccessControlEntry>>;
 
-pub(super) struct Asked<'a> {
+pub(super) struct AclOptions<'a> {
     options: &'a OptionSet<'a>,
     pattern: PatternType,
     filters: BTreeSet<Filter>,
 }
 
-impl<'a> Asked<'a> {
+impl<'a> AclOptions<'a> {
     pub(super) fn of(options: &'a OptionSet<'a>) -> Result<Self, Stop> {
         let pattern = options.value("resource-pattern-type")?.unwrap_or_default().to_uppercase();
         let pattern = PatternType::ALL.iter().copied().find(|it| it.name() == pattern);

@@ -17,7 +17,7 @@ use crate::format::Format;
 use crate::jopt::{OptionSet, parse};
 use crate::json::Json;
 use crate::table::Table;
-use asked::{Asked, Filter};
+use asked::{AclOptions, Filter};
 
 pub fn main(arguments: &[String], console: &mut Console) -> i32 {
     match run(arguments, console) {
@@ -55,7 +55,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
 }
 
 async fn add(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -> Result<(), Stop> {
-    let asked = Asked::of(options)?;
+    let asked = AclOptions::of(options)?;
     for (pattern, entries) in asked.to_add(console)? {
         let existing = requests::describe(admin, &Filter::of_pattern(&pattern).with(None)).await?;
         let acls = entries.into_iter().map(|entry| AclBinding { pattern: pattern.clone(), entry });
@@ -74,7 +74,7 @@ async fn add(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -> R
 }
 
 async fn remove(admin: &Admin, options: &OptionSet<'_>, console: &mut Console) -> Result<(), Stop> {
-    let asked = Asked::of(options)?;
+    let asked = AclOptions::of(options)?;
     for (filter, entries) in asked.to_remove(console)? {
         let question = if entries.is_empty() {
             format!("Are you sure you want to delete all ACLs for resource filter `{filter}`? (y/n)")
@@ -117,7 +117,7 @@ async fn list(
     format: Format,
     console: &mut Console,
 ) -> Result<(), Stop> {
-    let asked = Asked::of(options)?;
+    let asked = AclOptions::of(options)?;
     let mut acls = Vec::new();
     let filters = match asked.filters() {
         filters if filters.is_empty() => vec![Filter::EVERYTHING.with(None)],

@@ -1,6 +1,6 @@
 //! Formats records of the coordinators' topics as JSON (`CoordinatorRecordMessageFormatter` and its subclasses).
 
-use super::formatter::Shown;
+use super::formatter::RecordFields;
 use crate::console::Thrown;
 use crate::json::Json;
 use crate::records::{Coordinator, read_coordinator_record};
@@ -29,7 +29,7 @@ impl CoordinatorFormatter {
     }
 
     /// Appends a record without a trailing newline, as Kafka does.
-    pub(super) fn write(self, record: &Shown<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
+    pub(super) fn write(self, record: &RecordFields<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
         let Some(key) = record.key else { return Ok(()) };
         let of = match self {
             Self::Transactions => Coordinator::Transaction,

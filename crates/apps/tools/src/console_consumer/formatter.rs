@@ -29,7 +29,7 @@ pub(super) fn is_known(class: &str) -> bool {
 
 /// The record fields that a formatter can print.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Shown<'a> {
+pub(super) struct RecordFields<'a> {
     pub(super) topic: &'a str,
     pub(super) partition: i32,
     pub(super) offset: i64,
@@ -44,7 +44,7 @@ pub(super) struct Shown<'a> {
     pub(super) value: Option<&'a [u8]>,
 }
 
-impl<'a> From<ConsumedRecord<'a>> for Shown<'a> {
+impl<'a> From<ConsumedRecord<'a>> for RecordFields<'a> {
     fn from(record: ConsumedRecord<'a>) -> Self {
         Self {
             topic: record.topic,
@@ -89,7 +89,7 @@ impl Formatter {
     }
 
     /// Appends a record to `out`. On an error, the partial output remains.
-    pub(super) fn write(&self, record: &Shown<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
+    pub(super) fn write(&self, record: &RecordFields<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
         match self {
             Self::Default(formatter) => formatter.write(record, out),
             Self::Nothing => Ok(()),
@@ -159,7 +159,7 @@ impl DefaultFormatter {
         }
     }
 
-    fn write(&self, record: &Shown<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
+    fn write(&self, record: &RecordFields<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
         let columns = [
             (self.timestamp, Column::Timestamp),
             (self.partition, Column::Partition),
@@ -179,7 +179,7 @@ impl DefaultFormatter {
         Ok(())
     }
 
-    fn column(&self, column: Column, record: &Shown<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
+    fn column(&self, column: Column, record: &RecordFields<'_>, out: &mut Vec<u8>) -> Result<(), Thrown> {
         match column {
             Column::Timestamp if record.is_untimed => out.extend_from_slice(b"NO_TIMESTAMP"),
             Column::Timestamp => {
@@ -254,7 +254,7 @@ enum Column {
 mod tests {
     use super::*;
 
-    fn shown(pairs: &[(&str, &str)], record: &Shown<'_>) -> String {
+    fn shown(pairs: &[(&str, &str)], record: &RecordFields<'_>) -> String {
         let properties = pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
         let mut console = Console::new(Box::new(std::io::sink()), Box::new(std::io::sink()));
         let class = "org.apache.kafka.tools.consumer.DefaultMessageFormatter";
@@ -265,14 +265,14 @@ mod tests {
 
     #[test]
     fn columns_and_separators() {
-        let record = Shown {
+        let record = RecordFields {
             topic: "t",
             partition: 2,
             offset: 7,
             timestamp: 5,
             headers: vec![(b"h", Some(b"1")), (b"g", None)],
             key: Some(b"k"),
-            ..Shown::default()
+            ..RecordFields::default()
         };
         assert_eq!(shown(&[], &record), "null\n");
         let all = ["timestamp", "partition", "offset", "delivery", "epoch", "headers", "key"];

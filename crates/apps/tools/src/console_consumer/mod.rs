@@ -29,8 +29,8 @@ use crate::jopt::{OptionSet, parse};
 use crate::output::Output;
 use crate::progress::Progress;
 use formatter::Formatter;
-use options::{Asked, OPTIONS, Start};
-use process::{End, Work};
+use options::{ConsumerOptions, OPTIONS, Start};
+use process::{End, PollLoop};
 
 /// The logger name in Kafka's error lines.
 const LOGGER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
@@ -85,7 +85,7 @@ fn run(
 /// Runs the console consumer, and returns the exit code.
 async fn consume(
     runtime: &Runtime,
-    mut asked: Asked,
+    mut asked: ConsumerOptions,
     options: &OptionSet<'_>,
     formatter: &Formatter,
     console: &mut Console,
@@ -109,7 +109,7 @@ async fn consume(
     let output = Output::open(runtime)?;
     let most = options.integer("max-messages");
     let total = most.as_ref().ok().copied().flatten().and_then(|most| u64::try_from(most).ok());
-    let mut work = Work {
+    let mut work = PollLoop {
         consumer: &consumer,
         formatter,
         output,
@@ -146,7 +146,7 @@ async fn consume(
 }
 
 /// Subscribes to the topics, or assigns the requested partition.
-fn begin(consumer: &Consumer, options: &OptionSet<'_>, asked: &Asked) -> Result<(), Thrown> {
+fn begin(consumer: &Consumer, options: &OptionSet<'_>, asked: &ConsumerOptions) -> Result<(), Thrown> {
     let Some(topic) = options.value("topic")? else {
         let expression = options.value("include")?.unwrap_or_default();
         if expression.is_empty() {

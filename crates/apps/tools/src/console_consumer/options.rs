@@ -49,7 +49,7 @@ pub(super) enum Start {
 
 /// The parsed command line.
 #[derive(Debug)]
-pub(super) struct Asked {
+pub(super) struct ConsumerOptions {
     pub(super) partition: Option<i32>,
     pub(super) start: Start,
     /// Milliseconds without a record after which the tool ends.
@@ -65,7 +65,7 @@ pub(super) fn ask(
     console: &mut Console,
     options: &OptionSet<'_>,
     arguments: &[String],
-) -> Result<Asked, Stop> {
+) -> Result<ConsumerOptions, Stop> {
     let about = "This tool helps to read data from Kafka topics and outputs it to standard output.";
     help_or_version(console, options, arguments, about)?;
     let partition = check_required(console, options)?;
@@ -93,7 +93,7 @@ pub(super) fn ask(
     let start = start(console, options)?;
     let timeout_ms = options.long("timeout-ms")?.and_then(|timeout| u64::try_from(timeout).ok());
     let (formatter_class, formatter) = formatter(console, options)?;
-    Ok(Asked { partition, start, timeout_ms, consumer, formatter_class, formatter })
+    Ok(ConsumerOptions { partition, start, timeout_ms, consumer, formatter_class, formatter })
 }
 
 pub(super) fn together(console: &mut Console, options: &OptionSet<'_>, old: &str, new: &str) -> Stop {

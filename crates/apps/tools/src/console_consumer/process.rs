@@ -10,7 +10,7 @@ use headwater_client::consumer::Consumer;
 use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Runtime, Signal};
 
-use super::formatter::{Formatter, Shown};
+use super::formatter::{Formatter, RecordFields};
 use super::{LOGGER, poll_failure};
 use crate::console::{Console, Thrown};
 use crate::output::Output;
@@ -28,7 +28,7 @@ pub(super) enum End {
 }
 
 /// The state of the poll loop.
-pub(super) struct Work<'a> {
+pub(super) struct PollLoop<'a> {
     pub(super) consumer: &'a Consumer,
     pub(super) formatter: &'a Formatter,
     pub(super) output: Output,
@@ -39,7 +39,7 @@ pub(super) struct Work<'a> {
     pub(super) progress: Progress,
 }
 
-impl Work<'_> {
+impl PollLoop<'_> {
     /// Prints at most `most` records; −1 means no limit. Only formatter errors are returned. Records that were polled but not printed
     /// do not count as consumed.
     pub(super) async fn run(
@@ -112,7 +112,7 @@ impl Work<'_> {
             }
             self.count = self.count.wrapping_add(1);
             *shown += 1;
-            if let Err(thrown) = self.formatter.write(&Shown::from(record), &mut self.output.pending) {
+            if let Err(thrown) = self.formatter.write(&RecordFields::from(record), &mut self.output.pending) {
                 if !self.skip_failures {
                     failure = Some(thrown);
                     break;

@@ -11,7 +11,7 @@ use headwater_client::share::{ShareConsumer, ShareRecord, ShareRecords};
 use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Runtime, Signal};
 
-use super::formatter::{Formatter, Shown};
+use super::formatter::{Formatter, RecordFields};
 use super::options::{formatter, named_group, newest, together};
 use crate::clients::share_consumer_config;
 use crate::cluster::{block_on, load_client_properties};
@@ -240,7 +240,8 @@ impl Printer {
         for record in records.iter().take(usize::try_from(self.max_count - self.count).unwrap_or(usize::MAX))
         {
             self.count += 1;
-            let shown = Shown { delivery_count: Some(record.delivery_count()), ..record.record().into() };
+            let shown =
+                RecordFields { delivery_count: Some(record.delivery_count()), ..record.record().into() };
             match self.formatter.write(&shown, &mut self.output.pending) {
                 Ok(()) => printed.push(record),
                 Err(thrown) if self.reject_on_error => {

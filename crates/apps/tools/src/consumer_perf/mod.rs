@@ -51,7 +51,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     console.flush();
     block_on(async |runtime| {
         let consumer = Consumer::new(&runtime, config);
-        let joins = Rc::new(RefCell::new(Joins::default()));
+        let joins = Rc::new(RefCell::new(RebalanceTimes::default()));
         let outcome = measure(&runtime, &consumer, &options, &joins, console).await;
         // As in Kafka, close the consumer even after an error, so that the records read count as consumed.
         let closed = consumer.close().await;
@@ -62,7 +62,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
 
 /// How long the consumer was without partitions (`ConsumerPerfRebListener`).
 #[derive(Default)]
-struct Joins {
+struct RebalanceTimes {
     began_ms: i64,
     total_ms: i64,
     since_report_ms: i64,
@@ -72,7 +72,7 @@ struct Joins {
 
 struct Listener {
     runtime: Runtime,
-    joins: Rc<RefCell<Joins>>,
+    joins: Rc<RefCell<RebalanceTimes>>,
 }
 
 impl RebalanceListener for Listener {
@@ -105,7 +105,7 @@ async fn measure(
     runtime: &Runtime,
     consumer: &Consumer,
     options: &OptionSet<'_>,
-    joins: &Rc<RefCell<Joins>>,
+    joins: &Rc<RefCell<RebalanceTimes>>,
     console: &mut Console,
 ) -> Result<(), Thrown> {
     let begin_ms = runtime.wall_clock_ms();
@@ -135,7 +135,7 @@ async fn consume(
     runtime: &Runtime,
     consumer: &Consumer,
     options: &OptionSet<'_>,
-    joins: &Rc<RefCell<Joins>>,
+    joins: &Rc<RefCell<RebalanceTimes>>,
     console: &mut Console,
 ) -> Result<(i64, i64), Thrown> {
     let count = if options.has("messages") { "messages" } else { "num-records" };

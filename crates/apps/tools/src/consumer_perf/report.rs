@@ -1,6 +1,6 @@
 //! The output lines of `kafka-consumer-perf-test`.
 
-use super::Joins;
+use super::RebalanceTimes;
 use crate::console::Console;
 use crate::java::{DateFormat, fixed4};
 
@@ -87,7 +87,13 @@ impl Progress {
 }
 
 /// Metrics in the form of `ToolsUtils.printMetrics`.
-pub(super) fn metrics(console: &mut Console, client_id: &str, records: i64, lag: Option<i64>, joins: &Joins) {
+pub(super) fn metrics(
+    console: &mut Console,
+    client_id: &str,
+    records: i64,
+    lag: Option<i64>,
+    joins: &RebalanceTimes,
+) {
     let assigned = joins.assigned.len() as f64;
     let all = [
         ("consumer-coordinator-metrics", "assigned-partitions", assigned),

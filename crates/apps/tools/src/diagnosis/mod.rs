@@ -115,7 +115,7 @@ impl Watchdog {
         if self.config.controllers {
             return self.listener_fault().await;
         }
-        let admin = Closing(Admin::new(&self.runtime, self.config.clone()));
+        let admin = CloseOnDrop(Admin::new(&self.runtime, self.config.clone()));
         let metadata = match admin.0.call(&Target::Any, &self.metadata_request()).await {
             Ok(metadata) => metadata,
             Err(error) if !error.retriable() => return None,
@@ -207,9 +207,9 @@ fn warn(cause: &Cause) {
 }
 
 /// Closes its connections when a diagnosis is cancelled.
-struct Closing(Admin);
+struct CloseOnDrop(Admin);
 
-impl Drop for Closing {
+impl Drop for CloseOnDrop {
     fn drop(&mut self) {
         self.0.close();
     }

@@ -19,7 +19,7 @@ pub(super) enum Decoder {
 }
 
 /// A record's decoded key and value.
-type Shown = (Option<Vec<u8>>, Option<Vec<u8>>);
+type DecodedKeyValue = (Option<Vec<u8>>, Option<Vec<u8>>);
 
 impl Decoder {
     pub(super) fn of(options: &OptionSet<'_>) -> Result<Self, Thrown> {
@@ -52,7 +52,7 @@ impl Decoder {
         matches!(self, Self::Text)
     }
 
-    pub(super) fn decode(&self, record: &Record<'_>) -> Result<Shown, Thrown> {
+    pub(super) fn decode(&self, record: &Record<'_>) -> Result<DecodedKeyValue, Thrown> {
         match self {
             Self::Text => Ok((record.key.map(text), record.value.map(text))),
             Self::Coordinator(of) => coordinator(*of, record),
@@ -121,7 +121,7 @@ fn short(input: &mut Input<'_>, name: &str) -> Result<i16, DecodeError> {
     Ok(number as i16)
 }
 
-fn coordinator(of: Coordinator, record: &Record<'_>) -> Result<Shown, Thrown> {
+fn coordinator(of: Coordinator, record: &Record<'_>) -> Result<DecodedKeyValue, Thrown> {
     let offset = record.offset.0;
     let Some(key) = record.key else {
         return Err(Thrown::new(

@@ -98,9 +98,9 @@ mod tests {
     use super::*;
 
     #[derive(Clone, Default)]
-    struct Kept(Rc<RefCell<Vec<u8>>>);
+    struct CapturedOutput(Rc<RefCell<Vec<u8>>>);
 
-    impl Write for Kept {
+    impl Write for CapturedOutput {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
             self.0.borrow_mut().extend(bytes);
             Ok(bytes.len())
@@ -112,7 +112,7 @@ mod tests {
     }
 
     fn written(format: Format) -> String {
-        let kept = Kept::default();
+        let kept = CapturedOutput::default();
         let mut console = Console::new(Box::new(kept.clone()), Box::new(io::sink()));
         let mut sheet = RowWriter::new(format, "x.log");
         sheet.note("begins".to_owned(), &mut console);

@@ -115,9 +115,9 @@ async fn describe(admin: &Admin, values: &Values, format: Format, console: &mut 
 }
 
 /// A feature, and its level in this cluster.
-type Found = (SupportedFeatureKey, i16);
+type FeatureLevel = (SupportedFeatureKey, i16);
 
-fn list(features: &[Found], epoch: i64, console: &mut Console) {
+fn list(features: &[FeatureLevel], epoch: i64, console: &mut Console) {
     let epoch = if epoch < 0 { "-".to_owned() } else { epoch.to_string() };
     for (feature, finalized) in features {
         let level = |level| shown(&feature.name, level);
@@ -131,8 +131,8 @@ fn list(features: &[Found], epoch: i64, console: &mut Console) {
     }
 }
 
-fn features_json(features: &[Found], epoch: i64) -> Json {
-    let feature = |(feature, finalized): &Found| {
+fn features_json(features: &[FeatureLevel], epoch: i64) -> Json {
+    let feature = |(feature, finalized): &FeatureLevel| {
         Json::object([
             ("feature", Json::text(&feature.name)),
             ("supportedMinVersion", Json::Number(i64::from(feature.min_version))),

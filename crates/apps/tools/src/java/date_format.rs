@@ -45,7 +45,7 @@ impl DateFormat {
     /// Formats a timestamp in milliseconds since 1970.
     pub fn format(&self, ms: i64) -> String {
         let local = self.zone.at(ms.div_euclid(1000));
-        let moment = Moment::new(ms, local);
+        let moment = DateFields::new(ms, local);
         self.parts
             .iter()
             .map(|part| match part {
@@ -93,7 +93,7 @@ fn parts(pattern: &str) -> Result<Vec<Part>, Thrown> {
     Ok(parts)
 }
 
-struct Moment {
+struct DateFields {
     year: i64,
     month: i64,
     day: i64,
@@ -104,12 +104,12 @@ struct Moment {
     local: LocalTime,
 }
 
-impl Moment {
-    fn new(ms: i64, local: LocalTime) -> Moment {
+impl DateFields {
+    fn new(ms: i64, local: LocalTime) -> DateFields {
         let seconds = ms.div_euclid(1000) + local.offset_s;
         let days = seconds.div_euclid(86_400);
         let (year, month, day) = civil(days);
-        Moment {
+        DateFields {
             year,
             month,
             day,
@@ -195,7 +195,7 @@ mod tests {
 
     fn shown(pattern: &str, ms: i64, offset_s: i64) -> String {
         let local = LocalTime { offset_s, name: "XYZ".to_owned() };
-        let moment = Moment::new(ms, local);
+        let moment = DateFields::new(ms, local);
         let part = |part: &Part| match part {
             Part::Text(text) => text.clone(),
             Part::Field(letter, count) => moment.field(*letter, *count),

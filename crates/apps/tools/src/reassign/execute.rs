@@ -18,7 +18,7 @@ use crate::java::hash_order;
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// The options of `--execute`.
-pub(super) struct Asked {
+pub(super) struct ExecuteOptions {
     pub(super) additional: bool,
     pub(super) may_change_factor: bool,
     /// The inter-broker throttle in bytes per second; negative for no limit.
@@ -34,7 +34,7 @@ pub(super) async fn execute(
     runtime: &Runtime,
     admin: &Admin,
     plan: &Plan,
-    asked: &Asked,
+    asked: &ExecuteOptions,
     console: &mut Console,
 ) -> Result<(), Stop> {
     plan.check()?;

@@ -113,7 +113,7 @@ async fn act(
         let preserve = options.has("preserve-throttles");
         return execute::cancel(runtime, admin, &plan, preserve, timeout_ms, console).await;
     }
-    let asked = execute::Asked {
+    let asked = execute::ExecuteOptions {
         additional: options.has("additional"),
         may_change_factor: !options.has("disallow-replication-factor-change"),
         throttle: options.long("throttle")?.unwrap_or(-1),

@@ -55,7 +55,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<i32, Stop> {
         let events = Events::open(&runtime)?;
         let consumer = Consumer::new(&runtime, config);
         consumer.set_listener(Listener(events.clone()));
-        let work = Work {
+        let work = PollLoop {
             consumer: &consumer,
             events: &events,
             most: values.integer("maxMessages").unwrap_or(-1),
@@ -88,7 +88,7 @@ fn failed(console: &mut Console, thrown: &Thrown) {
     console.logged_error("Error during processing, terminating consumer process:", logger, thrown);
 }
 
-struct Work<'a> {
+struct PollLoop<'a> {
     consumer: &'a Consumer,
     events: &'a Events,
     /// The maximum number of records; negative for no limit.
@@ -97,7 +97,7 @@ struct Work<'a> {
     verbose: bool,
 }
 
-impl Work<'_> {
+impl PollLoop<'_> {
     /// Consumes until the record limit, an error or a signal. Returns the signal, if any.
     async fn run(&self, runtime: &Runtime, values: &Values, console: &mut Console) -> Option<Signal> {
         self.events.tell("startup_complete", []);

@@ -19,7 +19,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 
-use super::work::{NEW_MEMBER_JOIN_TIMEOUT_MS, Work, join_refused};
+use super::builder::{DecisionBuilder, NEW_MEMBER_JOIN_TIMEOUT_MS, join_refused};
 use crate::UNKNOWN_MEMBER;
 use crate::caller::Caller;
 use crate::decision::{Context, Decision, Ticket};
@@ -96,7 +96,7 @@ impl Shard {
             }
             None => return refuse(ErrorCode::UnknownMemberId),
         };
-        let mut work = Work::new(context, &self.timers, group);
+        let mut work = DecisionBuilder::new(context, &self.timers, group);
         let joining = Joining { request: &request, caller, ticket, version };
         work.join(&joining);
         if known.is_none() && work.out.records.is_empty() {
@@ -114,7 +114,7 @@ impl Shard {
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     fn join(&mut self, joining: &Joining<'_>) {
         let request = joining.request;
         let member = request.member_id.as_str();

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 
+use super::builder::{DecisionBuilder, join_refused, sync_refused};
 use super::join::Joining;
-use super::work::{Work, join_refused, sync_refused};
 use crate::event::{EventKind, replaced};
 use crate::state::classic::group::ClassicState;
 use crate::state::classic::member::Member;
@@ -17,7 +17,7 @@ use crate::state::classic::member::Member;
 /// The first version whose response can list the members while instructing the leader to skip the assignment (KIP-814).
 const SKIP_ASSIGNMENT_FROM: i16 = 9;
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     pub(super) fn replace_static(&mut self, joining: &Joining<'_>, before: &Arc<str>, id: Arc<str>) {
         let was_leader = self.group.is_leader(before);
         let old_leader = self.group.leader.clone();

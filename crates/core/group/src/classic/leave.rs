@@ -7,7 +7,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_protocol::messages::leave_group_response::{LeaveGroupResponse, MemberResponse};
 
-use super::work::Work;
+use super::builder::DecisionBuilder;
 use crate::UNKNOWN_MEMBER;
 use crate::decision::{Context, Decision, Ticket};
 use crate::event::EventKind;
@@ -37,7 +37,7 @@ impl Shard {
             let answer = LeaveGroupResponse { members: members.collect(), ..LeaveGroupResponse::default() };
             return Decision::answer(ticket, answer);
         };
-        let mut work = Work::new(context, &self.timers, ClassicGroup::clone(group));
+        let mut work = DecisionBuilder::new(context, &self.timers, ClassicGroup::clone(group));
         let members: Vec<MemberResponse> = request.members.iter().map(|member| work.leaves(member)).collect();
         let left: Vec<&str> =
             members.iter().filter(|member| member.error_code == 0).map(|member| &*member.member_id).collect();
@@ -62,7 +62,7 @@ fn respond(identity: &MemberIdentity, error: ErrorCode) -> MemberResponse {
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     fn leaves(&mut self, identity: &MemberIdentity) -> MemberResponse {
         let result = self.find_leaving(identity);
         if let Ok(id) = &result {

@@ -9,15 +9,15 @@
 //!
 //! A "simple" group has no members and no protocol: it stores the offsets of consumers that use manual assignment.
 
+mod builder;
 mod heartbeat;
 mod join;
 mod join_static;
 mod leave;
 mod rebalance;
 mod sync;
-mod work;
 
 pub use crate::state::classic::group::{ClassicGroup, ClassicState};
 pub use crate::state::classic::member::Member;
+pub(crate) use builder::{DecisionBuilder, join_refused, sync_refused};
 pub(crate) use join::MEMBER_ID_REQUIRED_FROM;
-pub(crate) use work::{Work, join_refused, sync_refused};

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 
-use super::work::{NEW_MEMBER_JOIN_TIMEOUT_MS, Work, sync_refused};
+use super::builder::{DecisionBuilder, NEW_MEMBER_JOIN_TIMEOUT_MS, sync_refused};
 use crate::event::{EventKind, Limit};
 use crate::state::classic::group::{ClassicState, InitialWait};
 use crate::timers::{Deadline, TimerKey};
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     /// Starts a rebalance, or tries to complete the join phase of the current one.
     pub(super) fn rebalance_or_complete(&mut self, reason: &str) {
         if self.group.state == ClassicState::PreparingRebalance {
@@ -171,7 +171,7 @@ impl Work<'_> {
         if self.group.pending_joins.remove(id).is_some() {
             let what = "got its id and did not come back with it";
             self.evicted((Limit::FirstJoin, set_ms), id, &deadline, what);
-            return self.complete_join_if_nobody_is_missing();
+            return self.complete_join_if_all_joined();
         }
         let Some(member) = self.group.members.get(id).cloned() else { return };
         let waits_for_first = member.is_new && member.joining.is_some();
@@ -192,13 +192,13 @@ impl Work<'_> {
     pub(super) fn without(&mut self, reason: &str) {
         match self.group.state {
             ClassicState::Stable | ClassicState::CompletingRebalance => self.prepare_rebalance(reason),
-            ClassicState::PreparingRebalance => self.complete_join_if_nobody_is_missing(),
+            ClassicState::PreparingRebalance => self.complete_join_if_all_joined(),
             ClassicState::Empty => {}
         }
     }
 
-    /// Like [`Work::complete_join_if_all_are_there`], but also during the initial rebalance delay, as no member may be left.
-    fn complete_join_if_nobody_is_missing(&mut self) {
+    /// Like [`DecisionBuilder::complete_join_if_all_are_there`], but also during the initial rebalance delay, as no member may be left.
+    fn complete_join_if_all_joined(&mut self) {
         if self.group.state == ClassicState::PreparingRebalance && self.group.all_joined() {
             self.complete_join();
         }

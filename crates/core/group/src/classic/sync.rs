@@ -10,7 +10,7 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
-use super::work::{Work, sync_refused};
+use super::builder::{DecisionBuilder, sync_refused};
 use crate::decision::{Context, Decision, Ticket};
 use crate::event::EventKind;
 use crate::state::classic::group::{ClassicGroup, ClassicState};
@@ -36,7 +36,7 @@ impl Shard {
         if let Err(error) = check(group, &request) {
             return refuse(error);
         }
-        let mut work = Work::new(context, &self.timers, ClassicGroup::clone(group));
+        let mut work = DecisionBuilder::new(context, &self.timers, ClassicGroup::clone(group));
         work.sync(ticket, request);
         work.done()
     }
@@ -63,7 +63,7 @@ fn check(group: &ClassicGroup, request: &SyncGroupRequest) -> Result<(), ErrorCo
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     fn sync(&mut self, ticket: Ticket<SyncGroupResponse>, request: SyncGroupRequest) {
         let id: Arc<str> = Arc::from(request.member_id.as_str());
         self.group.pending_syncs.remove(&id);

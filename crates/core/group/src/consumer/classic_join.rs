@@ -15,10 +15,10 @@ use headwater_protocol::messages::consumer_group_heartbeat_request::TopicPartiti
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 
+use super::builder::{DecisionBuilder, Subscribed};
 use super::downgrade::Downgrade;
 use super::records;
 use super::regex::RegexChange;
-use super::work::{Subscribed, Work};
 use crate::UNKNOWN_MEMBER;
 use crate::caller::Caller;
 use crate::classic::{MEMBER_ID_REQUIRED_FROM, join_refused};
@@ -44,7 +44,7 @@ impl Shard {
         request: &JoinGroupRequest,
         caller: &Caller,
     ) -> Decision {
-        let mut work = Work::new(context, self, Arc::clone(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         let (mut decision, answer) = match work.classic_join(request, caller, version) {
             Ok(answer) => (work.out, answer),
             Err(refusal) => (Decision::default(), join_refused(UNKNOWN_MEMBER, refusal.error)),
@@ -54,7 +54,7 @@ impl Shard {
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     fn classic_join(
         &mut self,
         request: &JoinGroupRequest,

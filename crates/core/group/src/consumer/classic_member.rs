@@ -9,8 +9,8 @@ use headwater_protocol::messages::leave_group_response::{LeaveGroupResponse, Mem
 use headwater_protocol::messages::sync_group_request::SyncGroupRequest;
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
+use super::builder::DecisionBuilder;
 use super::identify::check_not_fenced;
-use super::work::Work;
 use crate::UNKNOWN_MEMBER;
 use crate::classic::sync_refused;
 use crate::decision::{Context, Decision, Ticket};
@@ -53,7 +53,7 @@ impl Shard {
         group: &Arc<ConsumerGroup>,
         request: &SyncGroupRequest,
     ) -> Decision {
-        let mut work = Work::new(context, self, Arc::clone(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         let answer = work.classic_sync(request).unwrap_or_else(sync_refused);
         work.out.replies.push(ticket.reply(answer));
         work.out
@@ -66,7 +66,7 @@ impl Shard {
         group: &Arc<ConsumerGroup>,
         request: &HeartbeatRequest,
     ) -> Decision {
-        let mut work = Work::new(context, self, Arc::clone(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         let answer = work.classic_heartbeat(request).err().unwrap_or(ErrorCode::None);
         work.out.replies.push(ticket.reply(answer));
         work.out
@@ -79,7 +79,7 @@ impl Shard {
         group: &Arc<ConsumerGroup>,
         request: &LeaveGroupRequest,
     ) -> Decision {
-        let mut work = Work::new(context, self, Arc::clone(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         let mut leaving: Vec<Arc<ConsumerMember>> = Vec::new();
         let mut members = Vec::new();
         for identity in &request.members {
@@ -123,7 +123,7 @@ fn find_leaving<'a>(
     Ok(holder)
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     fn classic_sync(&mut self, request: &SyncGroupRequest) -> Result<SyncGroupResponse, ErrorCode> {
         let group = Arc::clone(&self.group);
         let instance = request.group_instance_id.as_deref();

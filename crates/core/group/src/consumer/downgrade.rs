@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use super::builder::DecisionBuilder;
 use super::records::group_tombstones;
-use super::work::Work;
 use crate::classic::{self, ClassicGroup, ClassicState, Member};
 use crate::event::EventKind;
 use crate::state::classic::embedded;
@@ -21,7 +21,7 @@ pub(super) struct Downgrade<'a> {
     pub(super) rebalance: String,
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     /// Downgrades the group if only classic members remain after these leave. Returns whether it did.
     pub(super) fn downgrade_without(&mut self, leaving: &[Arc<ConsumerMember>]) -> bool {
         let group = Arc::clone(&self.group);
@@ -61,7 +61,7 @@ impl Work<'_> {
         let reason = format!("the consumer group becomes a classic group with {members} members");
         self.event(EventKind::Migrated, group.epoch, reason);
         self.out.records.push(classic.record(|member| member.assignment.clone()));
-        let mut work = classic::Work::new(self.context, &self.shard.timers, classic);
+        let mut work = classic::DecisionBuilder::new(self.context, &self.shard.timers, classic);
         let ids: Vec<Arc<str>> = work.group.members.keys().cloned().collect();
         ids.iter().for_each(|id| work.heard(id));
         work.prepare_rebalance(&downgrade.rebalance);

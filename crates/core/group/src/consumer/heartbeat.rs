@@ -19,9 +19,9 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 
+use super::builder::{DecisionBuilder, Subscribed};
 use super::records;
 use super::regex::RegexChange;
-use super::work::{Subscribed, Work};
 use crate::caller::Caller;
 use crate::decision::{Context, Decision, Ticket};
 use crate::refusal::{Refusal, refuse};
@@ -81,19 +81,21 @@ impl Shard {
         &'a self,
         context: &'a Context<'a>,
         request: &ConsumerGroupHeartbeatRequest,
-    ) -> Result<Work<'a>, Refusal> {
+    ) -> Result<DecisionBuilder<'a>, Refusal> {
         let (id, joins) = (request.group_id.as_str(), request.member_epoch == 0);
         match self.groups.get_key_value(id) {
-            None if joins => Ok(Work::new(context, self, Arc::new(ConsumerGroup::new(Arc::from(id))))),
+            None if joins => {
+                Ok(DecisionBuilder::new(context, self, Arc::new(ConsumerGroup::new(Arc::from(id)))))
+            }
             None => refuse(ErrorCode::GroupIdNotFound, format!("Consumer group {id} not found.")),
-            Some((_, Group::Consumer(group))) => Ok(Work::new(context, self, Arc::clone(group))),
+            Some((_, Group::Consumer(group))) => Ok(DecisionBuilder::new(context, self, Arc::clone(group))),
             Some((_, Group::Classic(group))) if joins => self.upgrade(context, group),
             Some(_) => refuse(ErrorCode::GroupIdNotFound, format!("Group {id} is not a consumer group.")),
         }
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     pub(super) fn check_room(&self, member: &str, instance: Option<&str>) -> Result<(), Refusal> {
         let (group, max) = (&self.group, self.context.config.consumer.max_size);
         let replaces = instance.is_some_and(|instance| group.instances.contains_key(instance));

@@ -16,8 +16,8 @@ use headwater_protocol::messages::consumer_group_heartbeat_request::{
     ConsumerGroupHeartbeatRequest, TopicPartitions as Owned,
 };
 
+use super::builder::DecisionBuilder;
 use super::records;
-use super::work::Work;
 use crate::event::{EventKind, replaced};
 use crate::refusal::{Refusal, refuse};
 use crate::state::consumer::assignment::holds;
@@ -52,7 +52,7 @@ pub(super) fn check_not_fenced(holder: &ConsumerMember, member: &str, instance: 
     refuse(ErrorCode::FencedInstanceId, message)
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     /// The member as it is before this heartbeat.
     pub(super) fn find_or_make(
         &mut self,

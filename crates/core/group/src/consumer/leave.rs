@@ -7,9 +7,9 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::consumer_group_heartbeat_request::ConsumerGroupHeartbeatRequest;
 use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGroupHeartbeatResponse;
 
+use super::builder::DecisionBuilder;
 use super::metadata_hash::metadata_hash;
 use super::records;
-use super::work::Work;
 use crate::decision::{Context, Decision};
 use crate::event::EventKind;
 use crate::refusal::{Refusal, refuse};
@@ -39,7 +39,7 @@ impl Shard {
             Some(instance) => group.known_static(&request.member_id, instance)?,
         };
         let is_away = request.instance_id.is_some() && request.member_epoch == AWAY_EPOCH;
-        let mut work = Work::new(context, self, Arc::clone(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         let client = &member.client_id;
         if is_away {
             let reason = format!("static member {} (client {client}) left for a while", member.id);
@@ -66,7 +66,7 @@ fn away(member: &ConsumerMember) -> ConsumerMember {
     ConsumerMember { epoch: AWAY_EPOCH, assigned, revoking: PartitionEpochs::new(), ..member.clone() }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     /// Removes members and bumps the group epoch.
     pub(super) fn fence_members(&mut self, members: &[Arc<ConsumerMember>]) {
         let group = Arc::clone(&self.group);

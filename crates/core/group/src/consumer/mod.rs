@@ -14,6 +14,7 @@
 //!
 //! All group state comes from records: a decision only emits records and sets deadlines.
 
+mod builder;
 mod check;
 mod classic_join;
 mod classic_member;
@@ -30,7 +31,6 @@ mod replay;
 mod target;
 mod timeouts;
 mod upgrade;
-mod work;
 mod xxh3;
 
 pub use crate::state::consumer::assignment::PartitionEpochs;

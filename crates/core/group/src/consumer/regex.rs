@@ -11,9 +11,9 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_metadata::Image;
 
+use super::builder::DecisionBuilder;
 use super::metadata_hash::metadata_hash;
 use super::records;
-use super::work::Work;
 use crate::caller::Caller;
 use crate::decision::{Context, Decision, Soft};
 use crate::event::EventKind;
@@ -89,7 +89,7 @@ impl RegexJob {
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     pub(super) fn update_regexes(
         &mut self,
         old: &ConsumerMember,
@@ -168,7 +168,7 @@ impl Shard {
         let Some(Group::Consumer(group)) = self.groups.get(&result.group) else {
             return Decision { soft: vec![done], ..Decision::default() };
         };
-        let mut work = Work::new(context, self, Arc::clone(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         work.out.soft.push(done);
         let mut subscriptions = group.subscriptions.clone();
         let mut other: Vec<&str> = Vec::new();

@@ -9,7 +9,7 @@
 
 use std::sync::Arc;
 
-use super::work::Work;
+use super::builder::DecisionBuilder;
 use crate::decision::{Context, Decision};
 use crate::event::{Event, Eviction, GroupEvent, Limit};
 use crate::state::Shard;
@@ -24,7 +24,7 @@ pub(crate) fn time_is_up(
     group: &Arc<ConsumerGroup>,
     key: &TimerKey,
 ) -> Decision {
-    let mut work = Work::new(context, shard, Arc::clone(group));
+    let mut work = DecisionBuilder::new(context, shard, Arc::clone(group));
     work.timer(key.clone(), None);
     let member = key.member().and_then(|member| group.members.get(member));
     if let Some(member) = member

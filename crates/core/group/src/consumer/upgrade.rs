@@ -12,9 +12,9 @@ use headwater_protocol::group::consumer_group_member_metadata_value::{
     ClassicMemberMetadata, ClassicProtocol,
 };
 
+use super::builder::DecisionBuilder;
 use super::metadata_hash::metadata_hash;
 use super::records;
-use super::work::Work;
 use crate::assignor::TopicPartitions;
 use crate::classic::{ClassicGroup, ClassicState, join_refused, sync_refused};
 use crate::decision::Context;
@@ -34,11 +34,11 @@ impl Shard {
         &'a self,
         context: &'a Context<'a>,
         classic: &Arc<ClassicGroup>,
-    ) -> Result<Work<'a>, Refusal> {
+    ) -> Result<DecisionBuilder<'a>, Refusal> {
         let id = Arc::clone(&classic.id);
         let tombstone = GroupRecord::group_tombstone(&id);
         if classic.state == ClassicState::Empty {
-            let mut work = Work::new(context, self, Arc::new(ConsumerGroup::new(id)));
+            let mut work = DecisionBuilder::new(context, self, Arc::new(ConsumerGroup::new(id)));
             work.out.records.push(tombstone);
             work.event(
                 EventKind::Migrated,
@@ -49,7 +49,7 @@ impl Shard {
         }
         check(context, classic)?;
         let group = converted(context, classic)?;
-        let mut work = Work::new(context, self, Arc::new(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::new(group));
         for member in classic.members.values() {
             if let Some(ticket) = member.joining {
                 let answer = join_refused(&member.id, ErrorCode::RebalanceInProgress);

@@ -89,13 +89,13 @@ impl Shard {
         context: &Context<'_>,
         request: &TxnOffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
-        let is_nobody = request.generation_id_or_member_epoch < 0
+        let has_no_member = request.generation_id_or_member_epoch < 0
             && request.member_id.is_empty()
             && request.group_instance_id.is_none();
         match self.groups.get(request.group_id.as_str()) {
             None if request.generation_id_or_member_epoch < 0 => Ok(()),
             None | Some(Group::Share(_)) => Err(ErrorCode::GroupIdNotFound),
-            Some(_) if is_nobody => Ok(()),
+            Some(_) if has_no_member => Ok(()),
             Some(Group::Streams(group)) => group.check_transactional_commit(request),
             Some(Group::Classic(group)) => check_member(group, request),
             Some(Group::Consumer(group)) => check_consumer(context, group, request),

@@ -26,7 +26,7 @@ struct Client {
     waits: bool,
 }
 
-struct Game {
+struct RandomScenario {
     world: World,
     clients: BTreeMap<String, Client>,
     /// Highest offset that a commit was acknowledged for, by partition.
@@ -37,7 +37,7 @@ struct Game {
     generations: BTreeMap<i32, BTreeSet<String>>,
 }
 
-impl Game {
+impl RandomScenario {
     fn next(&mut self, below: u64) -> u64 {
         self.seed = self.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.seed >> 33) % below
@@ -188,7 +188,7 @@ impl Game {
 }
 
 fn play(seed: u64) {
-    let mut game = Game {
+    let mut game = RandomScenario {
         world: World::new(),
         clients: BTreeMap::new(),
         committed: BTreeMap::new(),

@@ -61,7 +61,7 @@ impl Client {
     }
 }
 
-struct Game {
+struct RandomScenario {
     world: World,
     clients: BTreeMap<String, Client>,
     seed: u64,
@@ -83,7 +83,7 @@ fn read(image: &Image, assignment: &[u8]) -> Partitions {
     existing.flat_map(|(id, partitions)| partitions.iter().map(move |index| (id, *index))).collect()
 }
 
-impl Game {
+impl RandomScenario {
     fn next(&mut self, below: u64) -> u64 {
         self.seed = self.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.seed >> 33) % below
@@ -449,7 +449,7 @@ impl Game {
 }
 
 fn play(seed: u64) {
-    let mut game = Game {
+    let mut game = RandomScenario {
         world: World::new(),
         clients: BTreeMap::new(),
         seed,

@@ -16,10 +16,10 @@ fn folder() -> PathBuf {
 }
 
 /// A record with its original bytes.
-type Written = (MetadataRecord, Vec<u8>);
+type EncodedRecord = (MetadataRecord, Vec<u8>);
 
 /// The data batches of a file: offsets, epoch, time; records.
-fn read(path: &Path) -> Vec<(Batch, Vec<Written>)> {
+fn read(path: &Path) -> Vec<(Batch, Vec<EncodedRecord>)> {
     let bytes = std::fs::read(path).expect("the fixture can be read");
     let mut read = Vec::new();
     for batch in batches(&bytes) {

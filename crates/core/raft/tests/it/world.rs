@@ -449,7 +449,7 @@ impl World {
             }
             (None, Response::AddRaftVoter(it)) => (it.error_code, it.error_message),
             (None, Response::RemoveRaftVoter(it)) => (it.error_code, it.error_message),
-            (None, other) => panic!("nobody waits for {other:?}"),
+            (None, other) => panic!("no caller waits for {other:?}"),
         };
         self.say(id, || {
             format!("answers {} {}", ErrorCode::from_code(error).name(), message.unwrap_or_default())

@@ -69,13 +69,14 @@ pub fn resolve(
         for (variable, has_provider) in stayed {
             let nothing = || format!("{key}: ${{{variable}}} names nothing that is there or may be read");
             // Without a provider, the variable's text may be part of the secret, so the message omits it.
-            let nobody = || format!("{key} has a variable, and {KEY} names no provider with a class for it");
+            let no_provider =
+                || format!("{key} has a variable, and {KEY} names no provider with a class for it");
             match (is_secret(key), has_provider) {
                 (true, true) => {
                     return Err(ConfigError(format!("{}, and would itself be the secret", nothing())));
                 }
-                (true, false) if !names.trim().is_empty() => return Err(ConfigError(nobody())),
-                (true, false) => unknown.push(format!("{}: the text itself is the secret", nobody())),
+                (true, false) if !names.trim().is_empty() => return Err(ConfigError(no_provider())),
+                (true, false) => unknown.push(format!("{}: the text itself is the secret", no_provider())),
                 (false, true) => unknown.push(format!("{}, and stays as it is", nothing())),
                 (false, false) => {}
             }

@@ -108,7 +108,7 @@ impl Consumer {
         if self.core.is_subscribed() && identity.is_none() {
             return Err(Error::api(ErrorCode::UnknownMemberId, Some(NO_MEMBER.to_owned())));
         }
-        let (generation, member_id, instance_id) = identity.unwrap_or_else(nobody);
+        let (generation, member_id, instance_id) = identity.unwrap_or_else(non_member_identity);
         Ok(GroupMetadata { group, generation, member_id, instance_id })
     }
 }
@@ -201,7 +201,7 @@ impl Core {
                 if by_member && identity.is_none() {
                     return Err(Error::api(ErrorCode::UnknownMemberId, Some(NO_MEMBER.to_owned())));
                 }
-                let (epoch, member_id, instance_id) = identity.unwrap_or_else(nobody);
+                let (epoch, member_id, instance_id) = identity.unwrap_or_else(non_member_identity);
                 sent = epoch;
                 request.generation_id_or_member_epoch = epoch;
                 (request.member_id, request.group_instance_id) = (member_id, instance_id);
@@ -265,7 +265,7 @@ impl Core {
 }
 
 /// The non-member identity, used to commit offsets of manually assigned partitions.
-fn nobody() -> (i32, String, Option<String>) {
+fn non_member_identity() -> (i32, String, Option<String>) {
     (-1, String::new(), None)
 }
 

@@ -31,14 +31,14 @@ const IDLE_TICK: Duration = Duration::from_secs(30);
 
 /// The fetch sessions and the background requests in flight.
 #[derive(Default)]
-pub(super) struct Busy {
+pub(super) struct InFlightRequests {
     sessions: BTreeMap<i32, FetchSession>,
     fetching: BTreeSet<i32>,
     resolving: bool,
     refreshing: bool,
 }
 
-type Shared = Rc<RefCell<Busy>>;
+type Shared = Rc<RefCell<InFlightRequests>>;
 
 /// Fetches until the consumer is closed.
 pub(super) async fn run(core: Rc<Core>) {

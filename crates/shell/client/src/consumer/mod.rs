@@ -48,7 +48,7 @@ use crate::error::{Error, ErrorKind, Result, check};
 use crate::machine::metadata::Topic;
 use crate::net::cluster::{Cluster, Topics};
 use group::{Group, Membership};
-use state::{Hold, Position, State};
+use state::{DeferredWork, Position, State};
 
 /// `ConsumerUtils.DEFAULT_CLOSE_TIMEOUT_MS`.
 const CLOSE_MS: u64 = 30_000;
@@ -292,8 +292,8 @@ impl Consumer {
                     )
                 };
                 let it = state.partitions.get_mut(partition).ok_or_else(unassigned)?;
-                if it.hold == Hold::Everything {
-                    it.hold = Hold::Fetches;
+                if it.hold == DeferredWork::Everything {
+                    it.hold = DeferredWork::Fetches;
                     self.core.wake.notify_one();
                 }
                 if let (Some(position), None) = (it.position, it.reset) {

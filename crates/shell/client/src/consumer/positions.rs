@@ -11,7 +11,7 @@ use headwater_protocol::messages::offset_for_leader_epoch_request::{
 
 use super::Core;
 use super::config::ResetPolicy;
-use super::state::{Continuity, Hold, Position};
+use super::state::{Continuity, DeferredWork, Position};
 use crate::admin::group_offsets::OffsetFetchIdentity;
 use crate::admin::{Each, OffsetSpec};
 use crate::error::{Error, ErrorKind, Result, check};
@@ -34,7 +34,7 @@ pub(super) async fn resolve(core: &Rc<Core>) -> bool {
             }
             match (it.position, it.reset) {
                 (_, Some(spec)) => resets.push((key.clone(), it.version, spec)),
-                (None, None) if it.hold == Hold::Everything => {}
+                (None, None) if it.hold == DeferredWork::Everything => {}
                 (None, None) => {
                     committed.insert(key.clone(), it.version);
                 }

@@ -28,7 +28,7 @@ pub(super) struct Position {
 
 /// The work that is deferred until the next poll, after an event has reported a newly assigned partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Hold {
+pub(super) enum DeferredWork {
     Nothing,
     /// Only fetches are deferred, because the program has requested the position.
     Fetches,
@@ -61,7 +61,7 @@ pub(super) struct Assigned {
     /// A pending offset reset, after a seek to the beginning or end, or an out-of-range position.
     pub(super) reset: Option<OffsetSpec>,
     pub(super) paused: bool,
-    pub(super) hold: Hold,
+    pub(super) hold: DeferredWork,
     pub(super) fetched: VecDeque<Fetched>,
     /// Whether a fetch for the partition is in flight.
     pub(super) in_flight: bool,
@@ -90,7 +90,7 @@ impl Assigned {
             fetch_epoch: -1,
             reset: None,
             paused: false,
-            hold: Hold::Nothing,
+            hold: DeferredWork::Nothing,
             fetched: VecDeque::new(),
             in_flight: false,
             version: 0,
@@ -153,7 +153,8 @@ impl Assigned {
     pub(super) fn fetch_offset(&self, now: Tick) -> Option<i64> {
         let position = self.position.filter(|_| self.continuity == Continuity::Intact)?;
         let idle = !self.paused && !self.in_flight && !self.failed && self.reset.is_none();
-        if !idle || self.hold != Hold::Nothing || self.fetched.len() >= AHEAD || now < self.rest_until {
+        if !idle || self.hold != DeferredWork::Nothing || self.fetched.len() >= AHEAD || now < self.rest_until
+        {
             return None;
         }
         Some(self.fetched.back().map_or(position.offset, Fetched::end))
@@ -215,7 +216,7 @@ impl State {
                 self.next_version += 1 << 32;
                 Assigned { version: self.next_version, ..Assigned::new(&key) }
             });
-            self.partitions.insert(key, Assigned { hold: Hold::Nothing, ..assigned });
+            self.partitions.insert(key, Assigned { hold: DeferredWork::Nothing, ..assigned });
         }
     }
 }

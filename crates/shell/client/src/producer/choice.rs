@@ -32,7 +32,7 @@ pub(super) struct PartitionChooser {
 
 /// A partition that was chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Chosen {
+pub(super) struct PartitionChoice {
     pub(super) partition: i32,
     /// Whether this is the sticky partition (KIP-794), whose appends the caller must report to [`PartitionChooser::placed`].
     pub(super) sticky: bool,
@@ -51,21 +51,21 @@ impl PartitionChooser {
         key: Option<&[u8]>,
         random: u64,
         is_open: impl Fn(i32) -> bool,
-    ) -> Chosen {
+    ) -> PartitionChoice {
         let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
         if let (Partitioner::Default, false, Some(key)) = (self.partitioner, self.ignore_keys, key) {
-            return Chosen { partition: partition_for_key(key, count), sticky: false };
+            return PartitionChoice { partition: partition_for_key(key, count), sticky: false };
         }
         if !self.topics.contains_key(&topic.name) {
             self.topics.insert(topic.name.clone(), TopicState::default());
         }
         let Some(memory) = self.topics.get_mut(&topic.name) else {
-            return Chosen { partition: 0, sticky: false };
+            return PartitionChoice { partition: 0, sticky: false };
         };
         if self.partitioner == Partitioner::RoundRobin {
             let turn = memory.turn & i32::MAX.unsigned_abs();
             memory.turn = memory.turn.wrapping_add(1);
-            return Chosen { partition: pick(topic, u64::from(turn)), sticky: false };
+            return PartitionChoice { partition: pick(topic, u64::from(turn)), sticky: false };
         }
         let full = |(partition, bytes): (i32, usize)| bytes >= self.batch_size && !is_open(partition);
         let partition = match memory.sticky {
@@ -76,7 +76,7 @@ impl PartitionChooser {
                 next
             }
         };
-        Chosen { partition, sticky: true }
+        PartitionChoice { partition, sticky: true }
     }
 
     /// Counts `bytes` appended to the sticky partition; `is_open` is whether its batch is still open. Returns whether to call

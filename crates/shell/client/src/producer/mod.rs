@@ -39,7 +39,7 @@ use crate::machine::metadata::Topic;
 use crate::machine::producer::{ProducerMachine, Settled, Verdict, size_of};
 use crate::net::cluster::{Cluster, Topics};
 use bulk::BulkCompletion;
-use choice::{Chosen, PartitionChooser};
+use choice::{PartitionChoice, PartitionChooser};
 use transaction_state::TransactionState;
 use troubles::LastErrors;
 
@@ -344,7 +344,7 @@ impl Producer {
         let memory = core.reserve(size as u64, deadline).await?;
         core.check_open()?;
         let chosen = match record.partition {
-            Some(partition) => Chosen { partition, sticky: false },
+            Some(partition) => PartitionChoice { partition, sticky: false },
             None => core.choose(record.topic, key)?,
         };
         let timestamp = record.timestamp.unwrap_or_else(|| core.cluster.runtime().wall_clock_ms());
@@ -392,7 +392,7 @@ impl Core {
         Ok(())
     }
 
-    fn choose(&self, topic: &str, key: Option<&[u8]>) -> Result<Chosen> {
+    fn choose(&self, topic: &str, key: Option<&[u8]>) -> Result<PartitionChoice> {
         let metadata = self.cluster.inner.metadata.borrow();
         let unknown = || Error::api(ErrorCode::UnknownTopicOrPartition, None);
         let topic = metadata.topic(topic).ok_or_else(unknown)?;

@@ -30,7 +30,7 @@ const NEW_LEADER_PAUSE_MS: u64 = 20;
 
 /// The sender's connections and background requests in flight.
 #[derive(Default)]
-struct Busy {
+struct InFlightRequests {
     /// The number of in-flight requests per broker.
     requests: BTreeMap<i32, usize>,
     /// Brokers to which a connection is being made.
@@ -49,7 +49,7 @@ struct Latency {
     drained_ms: u64,
 }
 
-type Shared = Rc<RefCell<Busy>>;
+type Shared = Rc<RefCell<InFlightRequests>>;
 
 /// Sends until the producer is closed.
 pub(super) async fn run(core: Rc<Core>) {

@@ -16,7 +16,7 @@ use super::{AdminBuilder, ClientThread};
 use crate::config::ClientConfig;
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::member::custom::{Action, CustomMember, GroupEvent, GroupRequest, GroupResponse};
-use crate::machine::member::rebalance::{MemberSettings, Moment};
+use crate::machine::member::rebalance::{MemberSettings, ResponseContext};
 use crate::net::cluster::Cluster;
 use crate::net::group::GroupTimeouts;
 use crate::net::routing::Target;
@@ -307,7 +307,7 @@ async fn exchange(
     {
         tracing::debug!(group = %shared.group, %error, "no response from the group coordinator");
     }
-    let at = Moment { now_ms: cluster.now().as_millis(), random: cluster.runtime().random_u64() };
+    let at = ResponseContext { now_ms: cluster.now().as_millis(), random: cluster.runtime().random_u64() };
     if shared.update(|machine| machine.handle(number, at, response)) {
         cluster.lost(&Target::Group(shared.group.clone()));
     }

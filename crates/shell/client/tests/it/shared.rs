@@ -125,9 +125,9 @@ fn a_wait_that_is_dropped_loses_nothing() {
     });
 }
 
-struct Told(std::sync::mpsc::Sender<Vec<TopicPartition>>);
+struct ChannelListener(std::sync::mpsc::Sender<Vec<TopicPartition>>);
 
-impl RebalanceListener for Told {
+impl RebalanceListener for ChannelListener {
     fn revoked(&mut self, partitions: &[TopicPartition]) -> Offsets {
         self.0.send(partitions.to_vec()).unwrap();
         Offsets::new()
@@ -142,7 +142,7 @@ fn the_listener_is_called_and_partitions_can_be_assigned_manually() {
         write(&world, &thread, 0..3).await;
         let mut consumer = reader(&world, &thread).build().unwrap();
         let (sender, told) = std::sync::mpsc::channel();
-        consumer.set_listener(Told(sender)).await.unwrap();
+        consumer.set_listener(ChannelListener(sender)).await.unwrap();
         consumer.subscribe(["t"]).await.unwrap();
         assert_eq!(consumer.poll(Duration::from_secs(10)).await.unwrap().len(), 3);
         assert_eq!(consumer.assignment().await.unwrap(), [at("t", 0)]);

@@ -27,9 +27,9 @@ use crate::{Link, LinkConfig, LinkErrorKind, Security};
 const SESSION_MS: i64 = 2_000;
 
 /// The APIs of the requests that the server has handled.
-type Served = Rc<RefCell<Vec<ApiKey>>>;
+type HandledApis = Rc<RefCell<Vec<ApiKey>>>;
 
-async fn serve(stream: Stream, served: Served) {
+async fn serve(stream: Stream, served: HandledApis) {
     let (mut frames, mut buffer, mut is_known) = (Frames::new(1 << 20), [0; 1_000], false);
     while let Ok(count @ 1..) = stream.read(&mut buffer).await {
         frames.buffer().0.extend_from_slice(&buffer[..count]);
@@ -80,12 +80,12 @@ async fn serve(stream: Stream, served: Served) {
     }
 }
 
-fn with_server<F>(test: impl FnOnce(Runtime, HostPort, Served) -> F)
+fn with_server<F>(test: impl FnOnce(Runtime, HostPort, HandledApis) -> F)
 where
     F: Future<Output = ()> + 'static,
 {
     let sim = Sim::new(1);
-    let (node, served) = (sim.add_node("server", 1), Served::default());
+    let (node, served) = (sim.add_node("server", 1), HandledApis::default());
     let (address, all) = (sim.address(node, PORT), Rc::clone(&served));
     sim.start(node, move |runtime| async move {
         let listener = runtime.listen(address, ListenOptions::default()).await.expect("listens");

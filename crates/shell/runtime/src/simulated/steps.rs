@@ -21,7 +21,7 @@ use std::time::Duration;
 
 /// Counts of the interleavings of stepped jobs, across all nodes and restarts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Meetings {
+pub struct InterleavingCounts {
     /// Steps that ran while another job of the same node was paused.
     pub jobs_met: u64,
     /// Writes to a file while a sync of it was under way.
@@ -44,14 +44,14 @@ enum Stop {
     Over(std::thread::Result<()>),
 }
 
-enum Order {
+enum WorkerCommand {
     Begin(Job),
-    GoOn,
+    Resume,
 }
 
 /// A thread for one job at a time.
 pub(crate) struct Worker {
-    orders: Sender<Order>,
+    orders: Sender<WorkerCommand>,
     stops: Receiver<Stop>,
 }
 
@@ -67,7 +67,7 @@ pub(crate) struct Running {
 
 /// A worker's end of the two channels.
 struct WorkerChannels {
-    orders: Receiver<Order>,
+    orders: Receiver<WorkerCommand>,
     stops: Sender<Stop>,
 }
 
@@ -113,7 +113,7 @@ impl Worker {
             let turns = WorkerChannels { orders: of_worker, stops: to_world };
             TURNS.with(|place| {
                 let turns = place.get_or_init(|| turns);
-                while let Ok(Order::Begin(job)) = turns.orders.recv() {
+                while let Ok(WorkerCommand::Begin(job)) = turns.orders.recv() {
                     let ended = catch_unwind(AssertUnwindSafe(job));
                     if turns.stops.send(Stop::Over(ended)).is_err() {
                         return;
@@ -129,8 +129,8 @@ impl Worker {
 
 impl Running {
     /// Lets the job run until it stops again.
-    fn go_on(&mut self) -> Stop {
-        let order = self.job.take().map_or(Order::GoOn, Order::Begin);
+    fn resume(&mut self) -> Stop {
+        let order = self.job.take().map_or(WorkerCommand::Resume, WorkerCommand::Begin);
         self.worker.orders.send(order).expect("a worker lives as long as its handle");
         self.worker.stops.recv().expect("a worker tells of every stop")
     }
@@ -192,7 +192,7 @@ impl Shared {
             world.record(running.node, Kind::JobStep, running.pool, 0, 0);
             world.stopped_jobs().any(|other| other.node == running.node)
         };
-        let stop = running.go_on();
+        let stop = running.resume();
         let mut world = self.world();
         world.meetings.jobs_met += u64::from(met);
         if !matches!(stop, Stop::AtLock { again: true }) {
@@ -249,7 +249,7 @@ impl Shared {
         let mut left = VecDeque::from(stopped);
         let mut in_vain = 0;
         while let Some(mut running) = left.pop_front() {
-            match running.go_on() {
+            match running.resume() {
                 Stop::Over(Ok(())) => {
                     in_vain = 0;
                     self.world().workers.push(running.worker);

@@ -3,7 +3,7 @@
 use super::executor::ReadyQueue;
 use super::io_pool::Pool;
 use super::net::{Network, node_ip};
-use super::steps::{Meetings, Running, Worker};
+use super::steps::{InterleavingCounts, Running, Worker};
 use super::trace::{Kind, Trace};
 use crate::Random;
 use crate::sync::lock;
@@ -115,7 +115,7 @@ impl Shared {
             at_locks: Vec::new(),
             hurried: false,
             syncing: Vec::new(),
-            meetings: Meetings::default(),
+            meetings: InterleavingCounts::default(),
         };
         Shared { world: Mutex::new(world), ready }
     }
@@ -221,7 +221,7 @@ pub(crate) struct World {
     pub(crate) hurried: bool,
     /// Files that are being synced, by their hashes.
     pub(crate) syncing: Vec<u64>,
-    pub(crate) meetings: Meetings,
+    pub(crate) meetings: InterleavingCounts,
 }
 
 impl World {

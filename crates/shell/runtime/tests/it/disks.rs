@@ -219,7 +219,7 @@ fn what_was_dropped_from_the_page_cache_is_cold() {
             let look_at_once = || file.read_cached_at(&mut [0], 4 << 20).map_err(|error| error.kind());
             // The probe starts a read, which may complete before the probe returns.
             let is_cold = |_| real.drop_from_cache() && look_at_once() == Ok(None);
-            assert!((0..10).any(is_cold), "and nobody has waited");
+            assert!((0..10).any(is_cold), "no read has waited");
             assert_eq!(look(4 << 20), Ok(1), "others wait");
             assert_eq!(look_at_once(), Ok(Some(1)));
             assert!(runtime.is_cached(&*file, 4 << 20, 1));

@@ -92,7 +92,7 @@ fn a_lock_held_by_a_paused_job_is_acquired_after_its_release() {
                 let mut inside = lock(&inside);
                 *inside += 1;
                 file.sync_data().unwrap();
-                assert_eq!(*inside % 2, 1, "somebody else was inside");
+                assert_eq!(*inside % 2, 1, "the lock had a second holder");
                 *inside += 1;
             }));
         }

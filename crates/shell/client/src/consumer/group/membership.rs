@@ -10,7 +10,7 @@ use headwater_runtime::sync::Notify;
 use headwater_runtime::{Runtime, Tick};
 
 use super::super::config::{ConsumerConfig, GroupProtocol};
-use super::super::state::Hold;
+use super::super::state::DeferredWork;
 use super::super::subscribe::Subscription;
 use super::super::{ConsumerEvent, Core};
 use super::{LeaveRequest, RebalanceListener, task};
@@ -200,7 +200,11 @@ impl Core {
         let interrupted = self.membership.borrow_mut().interrupted.take();
         match interrupted {
             Some(Interrupted::BeforeFetch) => {
-                self.state.borrow_mut().partitions.values_mut().for_each(|it| it.hold = Hold::Nothing);
+                self.state
+                    .borrow_mut()
+                    .partitions
+                    .values_mut()
+                    .for_each(|it| it.hold = DeferredWork::Nothing);
                 self.wake.notify_one();
             }
             // If the partitions were lost meanwhile, there is nothing left to give up.
@@ -253,7 +257,7 @@ impl Core {
             state.assign(target);
             if reports_events {
                 for key in &added {
-                    state.partitions.entry(key.clone()).and_modify(|it| it.hold = Hold::Everything);
+                    state.partitions.entry(key.clone()).and_modify(|it| it.hold = DeferredWork::Everything);
                 }
                 self.membership.borrow_mut().interrupted = Some(Interrupted::BeforeFetch);
             }

@@ -27,7 +27,7 @@ use headwater_protocol::messages::leave_group_request::LeaveGroupRequest;
 use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGroupRequestAssignment};
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
-use super::rebalance::{MemberSettings, Moment, Phase, Rebalancer};
+use super::rebalance::{MemberSettings, Phase, Rebalancer, ResponseContext};
 use super::{Effect, Todo};
 use crate::error::{Error, ErrorKind, Result};
 use crate::machine::assignor::{Assignor, read_assignment, write_assignment};
@@ -107,7 +107,7 @@ pub enum Due {
 
 /// An assignment that is being applied, or a revocation before a join.
 #[derive(Debug, Default)]
-struct Work {
+struct AssignmentChange {
     number: u64,
     target: Vec<TopicPartition>,
     /// Whether applying the assignment revokes any partition.
@@ -133,7 +133,7 @@ pub struct ClassicMember {
     /// The partition counts that this member used as the leader. `led_names` also includes topics that did not exist.
     led: Option<BTreeMap<String, i32>>,
     led_names: Vec<String>,
-    work: Option<Work>,
+    work: Option<AssignmentChange>,
     last_poll_ms: u64,
 }
 
@@ -259,7 +259,12 @@ impl ClassicMember {
         let number = self.group.next_number();
         self.group.set_needs_rejoin(false);
         self.owned.clone_from(&target);
-        self.work = Some(Work { number, target: target.clone(), is_before_join: true, ..Work::default() });
+        self.work = Some(AssignmentChange {
+            number,
+            target: target.clone(),
+            is_before_join: true,
+            ..AssignmentChange::default()
+        });
         Todo::Revoke(number, target)
     }
 
@@ -356,7 +361,7 @@ impl ClassicMember {
         answer: Result<JoinGroupResponse>,
     ) -> Option<Effect> {
         self.group.end_request(number).then_some(())?;
-        let effect = self.group.handle_join(Moment { now_ms, random }, answer);
+        let effect = self.group.handle_join(ResponseContext { now_ms, random }, answer);
         if self.group.phase() != Phase::Joining {
             self.forget_generation();
         }
@@ -370,7 +375,7 @@ impl ClassicMember {
             return;
         }
         let Some(counts) = counts else {
-            self.group.back_off(Moment { now_ms, random });
+            self.group.back_off(ResponseContext { now_ms, random });
             return;
         };
         let answer = self.group.join_response().filter(|it| !it.skip_assignment);
@@ -394,10 +399,10 @@ impl ClassicMember {
         answer: Result<SyncGroupResponse>,
     ) -> Option<Effect> {
         self.group.end_request(number).then_some(())?;
-        let assignment = self.group.handle_sync(Moment { now_ms, random }, answer);
+        let assignment = self.group.handle_sync(ResponseContext { now_ms, random }, answer);
         let effect = match assignment.map(|bytes| read_assignment(&bytes)) {
             Ok(Some(target)) => {
-                self.work = Some(Work { target, ..Work::default() });
+                self.work = Some(AssignmentChange { target, ..AssignmentChange::default() });
                 None
             }
             Ok(None) => self.group.fail(Error::new(ErrorKind::Protocol, "an assignment that cannot be read")),
@@ -410,7 +415,7 @@ impl ClassicMember {
     /// Handles the result of a heartbeat: the response's error code, or a failure.
     pub fn beaten(&mut self, number: u64, now_ms: u64, random: u64, answer: Result<i16>) -> Option<Effect> {
         self.group.end_request(number).then_some(())?;
-        let effect = self.group.handle_heartbeat(Moment { now_ms, random }, answer);
+        let effect = self.group.handle_heartbeat(ResponseContext { now_ms, random }, answer);
         self.note_loss();
         effect
     }

@@ -96,7 +96,7 @@ pub enum Due {
 
 /// A reconciliation under way.
 #[derive(Debug)]
-struct Work {
+struct Reconciliation {
     number: u64,
     local: LocalAssignment,
     partitions: Vec<TopicPartition>,
@@ -117,7 +117,7 @@ pub struct ConsumerMember {
     target: LocalAssignment,
     current: LocalAssignment,
     sent: Sent,
-    work: Option<Work>,
+    work: Option<Reconciliation>,
     /// Incremented for each membership and reconciliation, so that results of earlier ones are ignored.
     number: u64,
     asked: Option<u64>,
@@ -242,7 +242,7 @@ impl ConsumerMember {
         partitions.sort();
         self.number += 1;
         let number = self.number;
-        self.work = Some(Work { number, local, partitions: partitions.clone(), revoked: false });
+        self.work = Some(Reconciliation { number, local, partitions: partitions.clone(), revoked: false });
         Todo::Revoke(number, partitions)
     }
 

@@ -23,7 +23,7 @@ use headwater_protocol::messages::sync_group_request::{SyncGroupRequest, SyncGro
 use headwater_protocol::messages::sync_group_response::SyncGroupResponse;
 
 use super::Effect;
-use super::rebalance::{MemberSettings, Moment, Phase, Rebalancer};
+use super::rebalance::{MemberSettings, Phase, Rebalancer, ResponseContext};
 use crate::error::{Error, ErrorKind, Result};
 
 /// A membership event.
@@ -229,7 +229,7 @@ impl CustomMember {
     }
 
     /// Handles a response. Returns whether the coordinator has to be looked up again.
-    pub(crate) fn handle(&mut self, number: u64, at: Moment, response: GroupResponse) -> bool {
+    pub(crate) fn handle(&mut self, number: u64, at: ResponseContext, response: GroupResponse) -> bool {
         if !self.group.end_request(number) {
             return false;
         }
@@ -258,7 +258,7 @@ impl CustomMember {
         false
     }
 
-    fn handle_join(&mut self, at: Moment, outcome: Result<JoinGroupResponse>) -> Option<Effect> {
+    fn handle_join(&mut self, at: ResponseContext, outcome: Result<JoinGroupResponse>) -> Option<Effect> {
         let effect = self.group.handle_join(at, outcome);
         if matches!(self.group.phase(), Phase::Leading | Phase::Syncing) {
             self.extend_session(at.now_ms);
@@ -276,7 +276,7 @@ impl CustomMember {
         effect
     }
 
-    fn handle_sync(&mut self, at: Moment, outcome: Result<SyncGroupResponse>) -> Option<Effect> {
+    fn handle_sync(&mut self, at: ResponseContext, outcome: Result<SyncGroupResponse>) -> Option<Effect> {
         let generation = self.group.join_response().map(generation)?;
         let is_confirmed =
             matches!(&outcome, Ok(response) if response.error_code == ErrorCode::RebalanceInProgress.code());

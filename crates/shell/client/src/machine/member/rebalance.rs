@@ -53,7 +53,7 @@ pub(super) enum Phase {
 
 /// The time at which a response is handled, and a random number for the back-off.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Moment {
+pub(crate) struct ResponseContext {
     pub(crate) now_ms: u64,
     pub(crate) random: u64,
 }
@@ -265,7 +265,11 @@ impl Rebalancer {
 
 /// Handling of the group coordinator's responses.
 impl Rebalancer {
-    pub(super) fn handle_join(&mut self, at: Moment, outcome: Result<JoinGroupResponse>) -> Option<Effect> {
+    pub(super) fn handle_join(
+        &mut self,
+        at: ResponseContext,
+        outcome: Result<JoinGroupResponse>,
+    ) -> Option<Effect> {
         let response = match outcome {
             Ok(response) => response,
             Err(error) => return self.handle_failure(at, error),
@@ -293,7 +297,7 @@ impl Rebalancer {
     /// Returns the member's assignment, or the effect of the failure.
     pub(super) fn handle_sync(
         &mut self,
-        at: Moment,
+        at: ResponseContext,
         outcome: Result<SyncGroupResponse>,
     ) -> std::result::Result<Vec<u8>, Option<Effect>> {
         self.assignments.clear();
@@ -310,7 +314,7 @@ impl Rebalancer {
         Ok(response.assignment)
     }
 
-    pub(super) fn handle_heartbeat(&mut self, at: Moment, outcome: Result<i16>) -> Option<Effect> {
+    pub(super) fn handle_heartbeat(&mut self, at: ResponseContext, outcome: Result<i16>) -> Option<Effect> {
         match outcome.map(ErrorCode::from_code) {
             Ok(ErrorCode::None) => self.reset_backoff(),
             // While the leader computes assignments, REBALANCE_IN_PROGRESS may refer to the current rebalance. SyncGroup reports a
@@ -322,7 +326,7 @@ impl Rebalancer {
         None
     }
 
-    fn handle_error_code(&mut self, at: Moment, code: ErrorCode) -> Option<Effect> {
+    fn handle_error_code(&mut self, at: ResponseContext, code: ErrorCode) -> Option<Effect> {
         match code {
             ErrorCode::UnknownMemberId => self.lose(false),
             ErrorCode::IllegalGeneration => self.lose(true),
@@ -350,7 +354,7 @@ impl Rebalancer {
     }
 
     /// Handles a request that got no response.
-    fn handle_failure(&mut self, at: Moment, error: Error) -> Option<Effect> {
+    fn handle_failure(&mut self, at: ResponseContext, error: Error) -> Option<Effect> {
         if !error.retriable() {
             return self.fail(error);
         }
@@ -358,7 +362,7 @@ impl Rebalancer {
         Some(Effect::FindCoordinator)
     }
 
-    pub(super) fn back_off(&mut self, at: Moment) {
+    pub(super) fn back_off(&mut self, at: ResponseContext) {
         self.failures = self.failures.saturating_add(1);
         self.backoff_until_ms = at.now_ms + self.settings.backoff.after(self.failures, at.random);
     }

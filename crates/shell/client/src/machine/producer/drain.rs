@@ -32,7 +32,7 @@ pub struct Sent {
 
 /// The inputs of a queue's readiness check.
 #[derive(Clone, Copy)]
-struct Moment {
+struct ReadinessInputs {
     now_ms: u64,
     flush_before: u64,
     /// A send is waiting for buffer memory, so `linger.ms` is ignored.
@@ -43,7 +43,7 @@ struct Moment {
 
 impl<T> Queue<T> {
     /// Whether a batch is ready to send. Call [`Queue::settle_numbers`] first.
-    fn is_ready(&self, moment: &Moment) -> bool {
+    fn is_ready(&self, moment: &ReadinessInputs) -> bool {
         let limit = if moment.limits.idempotent { moment.limits.max_in_flight.min(5) } else { usize::MAX };
         let unknown = moment.limits.idempotent && !self.known;
         // A broker deduplicates only the last five batches, so five newer ones must not overtake a retry.
@@ -76,7 +76,7 @@ impl<T> Queue<T> {
     }
 
     /// Whether a batch may be assigned a sequence number.
-    fn may_number(&self, moment: &Moment) -> bool {
+    fn may_number(&self, moment: &ReadinessInputs) -> bool {
         if !moment.limits.idempotent {
             return true;
         }
@@ -114,7 +114,7 @@ impl<T> Queue<T> {
     }
 
     /// Takes the first batch and puts it in flight.
-    fn send(&mut self, topic: &str, partition: i32, moment: &Moment) -> Option<Sent> {
+    fn send(&mut self, topic: &str, partition: i32, moment: &ReadinessInputs) -> Option<Sent> {
         let mut batch = self.waiting.remove(self.first()).or_else(|| self.open.take())?;
         batch.seal();
         let Content::Sealed(bytes) = &mut batch.content else { return None };
@@ -138,8 +138,8 @@ impl<T> Queue<T> {
 }
 
 impl<T> ProducerMachine<T> {
-    fn moment(&self, now_ms: u64, hurry: bool) -> Moment {
-        Moment {
+    fn moment(&self, now_ms: u64, hurry: bool) -> ReadinessInputs {
+        ReadinessInputs {
             now_ms,
             flush_before: self.flush_before,
             hurry,

@@ -39,9 +39,12 @@ fn keys_go_where_the_reference_sends_them() {
     let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     let chosen = choice.partition(&topic, Some(b"21"), 5, |_| false);
     // The value of `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100` in the Java client.
-    assert_eq!(chosen, Chosen { partition: (-973932308 & i32::MAX) % 100, sticky: false });
+    assert_eq!(chosen, PartitionChoice { partition: (-973932308 & i32::MAX) % 100, sticky: false });
     let mut deaf = PartitionChooser::new(Partitioner::Default, true, 100);
-    assert_eq!(deaf.partition(&topic, Some(b"21"), 5, |_| false), Chosen { partition: 5, sticky: true });
+    assert_eq!(
+        deaf.partition(&topic, Some(b"21"), 5, |_| false),
+        PartitionChoice { partition: 5, sticky: true }
+    );
 }
 
 #[test]

@@ -110,8 +110,8 @@ fn only_the_standard_authorizer_is_accepted() {
     let full = read("super.users= User:admin;;User:CN=a:b,O=c ;\nallow.everyone.if.no.acl.found= TRUE");
     let super_users = [user("admin"), user("CN=a:b,O=c")].into();
     assert_eq!(full, Ok(AuthorizerConfig { super_users, allow_everyone_if_no_acl_found: true }));
-    let nobody = read("super.users=admin").expect_err("no type");
-    assert_eq!(nobody.0, "expected a string in format principalType:principalName but got admin");
+    let error = read("super.users=admin").expect_err("no type");
+    assert_eq!(error.0, "expected a string in format principalType:principalName but got admin");
     let other = combined("authorizer.class.name=org.example.Own").expect_err("another class");
     assert!(other.0.starts_with("authorizer.class.name: org.example.Own cannot be loaded"), "{other}");
     let (config, warnings) = combined("super.users=User:admin").expect("no authorizer");

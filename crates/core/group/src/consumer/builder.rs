@@ -37,7 +37,7 @@ pub(super) struct Target {
 }
 
 /// Builds a decision. The group is read-only: it changes when the resulting records are applied.
-pub(super) struct Work<'a> {
+pub(super) struct DecisionBuilder<'a> {
     pub(super) context: &'a Context<'a>,
     pub(super) shard: &'a Shard,
     pub(super) group: Arc<ConsumerGroup>,
@@ -46,7 +46,7 @@ pub(super) struct Work<'a> {
     pub(super) out: Decision,
 }
 
-impl<'a> Work<'a> {
+impl<'a> DecisionBuilder<'a> {
     pub(super) fn new(context: &'a Context<'a>, shard: &'a Shard, group: Arc<ConsumerGroup>) -> Self {
         let epoch = group.epoch;
         Self { context, shard, group, epoch, out: Decision::default() }

@@ -16,14 +16,14 @@ use crate::timers::{Deadline, TimerKey, Timers};
 /// How long a member that is new may wait for its first generation (`CLASSIC_GROUP_NEW_MEMBER_JOIN_TIMEOUT_MS`).
 pub(crate) const NEW_MEMBER_JOIN_TIMEOUT_MS: i64 = 5 * 60 * 1_000;
 
-pub(crate) struct Work<'a> {
+pub(crate) struct DecisionBuilder<'a> {
     pub(crate) context: &'a Context<'a>,
     pub(crate) timers: &'a Timers,
     pub(crate) group: ClassicGroup,
     pub(crate) out: Decision,
 }
 
-impl<'a> Work<'a> {
+impl<'a> DecisionBuilder<'a> {
     pub(crate) fn new(context: &'a Context<'a>, timers: &'a Timers, group: ClassicGroup) -> Self {
         Self { context, timers, group, out: Decision::default() }
     }
