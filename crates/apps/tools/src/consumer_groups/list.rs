@@ -63,12 +63,12 @@ pub(super) async fn consumer_groups(admin: &Admin) -> Result<Vec<String>, Thrown
 }
 
 /// Parses comma-separated names. Each must be in `valid`, ignoring case.
-fn names(text: &str, valid: &[&str], what: &str) -> Result<Vec<String>, Thrown> {
+fn names(text: &str, valid: &[&str], what: &str, plural: &str) -> Result<Vec<String>, Thrown> {
     let mut found: Vec<String> = Vec::new();
     for part in text.split(',') {
         let Some(name) = valid.iter().find(|name| name.eq_ignore_ascii_case(part.trim())) else {
-            let message = format!("Invalid {what} list '{text}'. Valid {what} are: {}", valid.join(", "));
-            return Err(Thrown::illegal_argument(message.replace("Valid state are", "Valid states are")));
+            let message = format!("Invalid {what} list '{text}'. Valid {plural} are: {}", valid.join(", "));
+            return Err(Thrown::illegal_argument(message));
         };
         if !found.iter().any(|it| it == name) {
             found.push((*name).to_owned());
@@ -89,9 +89,9 @@ pub(super) async fn list(
         return Ok(());
     }
     let types = given(options, "type")?.unwrap_or_default();
-    let types = if types.is_empty() { Vec::new() } else { names(&types, &TYPES, "types")? };
+    let types = if types.is_empty() { Vec::new() } else { names(&types, &TYPES, "types", "types")? };
     let states = given(options, "state")?.unwrap_or_default();
-    let states = if states.is_empty() { Vec::new() } else { names(&states, &STATES, "state")? };
+    let states = if states.is_empty() { Vec::new() } else { names(&states, &STATES, "state", "states")? };
     let groups = list_groups(admin, &states, &types)
         .await
         .map_err(|thrown| thrown.wrapped("java.util.concurrent.ExecutionException"))?;
