@@ -293,6 +293,7 @@ impl<L: RaftLog> Raft<L> {
                 self.high_watermark
             )));
         }
+        debug_assert!(self.syncing.is_none() || self.has_planted_bug(), "a truncation during a sync");
         self.log.truncate_to(offset, self.now.wall_ms)?;
         let end = self.log.end().offset;
         self.durable_end_offset = self.durable_end_offset.min(end);

@@ -7,7 +7,7 @@ use headwater_base::{NodeId, Offset, planted};
 use super::fetch::ParkedFetch;
 use super::replicas::Replicas;
 use super::voter_change::VoterChange;
-use super::{Action, NEVER, Now, Raft, State};
+use super::{Action, NEVER, Now, Raft, Role, State};
 use crate::control;
 use crate::history::Membership;
 use crate::log::{LogFailure, RaftLog};
@@ -137,6 +137,11 @@ impl<L: RaftLog> Raft<L> {
     }
 
     pub(super) fn append(&mut self, batch: Vec<u8>, sets: Option<Membership>) -> Result<(), LogFailure> {
+        debug_assert_eq!(self.role(), Role::Leader, "only the leader appends new batches");
+        debug_assert!(
+            self.log.end().epoch <= self.election.epoch || self.has_planted_bug(),
+            "the log has a later epoch than its leader"
+        );
         if let Err(failure) = self.log.append_as_leader(batch, self.election.epoch, self.now.wall_ms) {
             if !failure.is_passing {
                 self.actions.push_back(Action::Fail(failure.why.clone()));
@@ -183,6 +188,10 @@ impl<L: RaftLog> Raft<L> {
             false => leader.replicas.of(voter.key).map_or(Offset::ZERO, |replica| replica.log_end_offset),
         };
         let Some(majority) = self.voters().reached_by_majority(on_disk) else { return };
+        debug_assert!(
+            majority <= self.log.end().offset || self.has_planted_bug(),
+            "a majority is at offset {majority}, after the leader's log end offset"
+        );
         planted!(self.config.planted, CommitsEarlierEpoch, {
             self.high_watermark = self.high_watermark.max(majority);
             return;

@@ -28,6 +28,7 @@ mod fetch;
 mod fetch_position;
 mod fetch_snapshot;
 mod fetcher;
+mod invariants;
 mod leader;
 mod remove_voter;
 mod replicas;
@@ -41,7 +42,7 @@ mod voter_change;
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_base::config::host_port::HostPort;
-use headwater_base::{ErrorCode, NodeId, Offset, PlantedBug, planted};
+use headwater_base::{ErrorCode, NodeId, Offset, planted};
 
 use crate::election_state::ElectionState;
 use crate::history::{Membership, VoterHistory};
@@ -112,6 +113,7 @@ impl<L: RaftLog> Raft<L> {
     pub fn step(&mut self, now: Now, event: Event) {
         self.now = now;
         let first_action = self.actions.len();
+        let high_watermark = self.high_watermark;
         match event {
             Event::Time => self.on_time(),
             Event::Request { ticket, listener, request } => self.on_request(ticket, &listener, request),
@@ -120,11 +122,15 @@ impl<L: RaftLog> Raft<L> {
             Event::Synced => {
                 self.durable_end_offset =
                     self.syncing.take().expect("acknowledges a sync that was under way");
+                debug_assert!(
+                    self.durable_end_offset <= self.log.end().offset || self.has_planted_bug(),
+                    "the log was truncated during a sync"
+                );
             }
             Event::SnapshotInstalled(header) => self.on_snapshot_installed(header),
             Event::Shutdown => self.on_shutdown(),
         }
-        self.assert_invariants();
+        self.assert_invariants(high_watermark);
         if self.election == self.persisted {
             self.proceed();
         } else {
@@ -135,25 +141,6 @@ impl<L: RaftLog> Raft<L> {
             });
             self.actions.insert(first_action, Action::PersistElectionState(self.election));
         }
-    }
-
-    /// Compares the state after an event with the election state before it. A planted bug is left to the simulation's own checks.
-    fn assert_invariants(&self) {
-        if self.config.planted != PlantedBug::Nothing {
-            return;
-        }
-        let Self { persisted: before, election: after, .. } = self;
-        debug_assert!(after.epoch >= before.epoch, "the epoch decreased from {before:?} to {after:?}");
-        debug_assert!(
-            after.epoch > before.epoch
-                || (after.voted.is_none() && after.leader_id.is_some())
-                || before.voted.is_none_or(|it| after.voted.is_some_and(|vote| vote.node_id == it.node_id)),
-            "the vote changed from {before:?} to {after:?}"
-        );
-        debug_assert!(
-            self.leader().is_none() || after.leader_id == Some(self.local_id()),
-            "leader in {after:?}"
-        );
     }
 
     /// The next action for the driver to execute.

@@ -104,6 +104,7 @@ impl<L: RaftLog> Raft<L> {
     }
 
     pub(super) fn enter_epoch(&mut self, epoch: LeaderEpoch) {
+        debug_assert!(epoch > self.election.epoch, "entering {epoch:?} would erase {:?}", self.election);
         self.election = ElectionState::of(epoch);
         self.leader_endpoints.clear();
         self.enter(State::Unattached);
