@@ -1,9 +1,10 @@
 //! `cargo xtask tidy`: checks the project's coding rules. It also runs as an ordinary test.
 //!
 //! It reports calls that are banned in a layer, overlong files and functions, files outside the module tree, markers of unfinished
-//! work, machine-specific paths, and mismatches between `docs/development/failures.md` and the tests. Each exemption is a row in
-//! `ALLOWED` with its reason; an unused exemption is also an error.
+//! work, machine-specific paths, private copies of shared mechanisms, and mismatches between `docs/development/failures.md` and the
+//! tests. Each exemption is a row in `ALLOWED` with its reason; an unused exemption is also an error.
 
+mod copies;
 mod dead;
 mod failures;
 mod planted;
@@ -143,6 +144,7 @@ fn check(root: &Path, sources: &[Source]) -> Result<Vec<Finding>, String> {
     for source in sources {
         rules::check(source, &mut findings);
         portability::check(source, &mut findings);
+        copies::check(source, &mut findings);
         sizes::check(source, &mut findings);
         planted::check(source, &mut findings);
     }
