@@ -4,50 +4,16 @@ use std::collections::VecDeque;
 use std::fs;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use crate::arguments::Arguments;
 use crate::batch::{self, Codec, Shape};
 use crate::driver::Driver;
 use crate::feeder::Feeder;
 use crate::latency::Latencies;
+use crate::plan::Plan;
 use crate::usage::Usage;
 use crate::wire::{Connection, produce_request, produced};
-
-/// Several requests of up to this size fit into a socket buffer; see [`Plan::is_light`].
-const LIGHT: usize = 4 << 10;
-
-/// The requests to send and their pacing.
-pub struct Plan {
-    /// Prepared requests, one partition after the other.
-    frames: Vec<Vec<u8>>,
-    /// The number of brokers. Partition leaders and connections are spread over them round-robin.
-    brokers: usize,
-    connections: usize,
-    /// In-flight requests per connection in a closed loop.
-    pub in_flight: usize,
-    /// The total number of requests.
-    pub requests: usize,
-    acks: i16,
-    rate: Option<usize>,
-}
-
-impl Plan {
-    /// The requests of connection `index`, shared out evenly.
-    pub fn share(&self, index: usize) -> usize {
-        self.requests / self.connections + usize::from(index < self.requests % self.connections)
-    }
-
-    /// Request `number` of connection `index`.
-    pub fn frame(&self, index: usize, number: usize) -> &[u8] {
-        &self.frames[(index + number * self.brokers) % self.frames.len()]
-    }
-
-    /// Whether requests fit into the socket buffer and get responses, so that one thread can serve all connections.
-    fn is_light(&self) -> bool {
-        self.frames[0].len() <= LIGHT && self.acks != 0
-    }
-}
 
 /// Runs the load and prints its figures.
 pub fn run(given: &Arguments) -> Result<String, String> {
@@ -107,8 +73,7 @@ pub fn run(given: &Arguments) -> Result<String, String> {
 /// Returns the plan and the size of a batch in bytes.
 fn plan(given: &Arguments, shape: &Shape) -> Result<(Plan, usize), String> {
     let acks = i16::try_from(given.number("acks", -1)?).map_err(|_| "--acks")?;
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|error| error.to_string())?.as_millis();
-    let now_ms = i64::try_from(now_ms).map_err(|_| "the clock")?;
+    let now_ms = batch::now_ms();
     let partitions = given.count("partitions", 1)?;
     let batches: Vec<_> = (1..=given.count("variants", 1)? as u64)
         .map(|seed| batch::build(&Shape { seed, ..*shape }, now_ms))

@@ -3,7 +3,7 @@
 mod options;
 mod update;
 
-use headwater_client::{Admin, Target};
+use headwater_client::{Admin, ErrorReason, Target};
 use headwater_protocol::messages::api_versions_response::SupportedFeatureKey;
 
 use crate::argparse::{Values, parse};
@@ -115,9 +115,9 @@ async fn describe(admin: &Admin, values: &Values, format: Format, console: &mut 
 }
 
 /// A feature, and its level in this cluster.
-type Found = (SupportedFeatureKey, i16);
+type FeatureLevel = (SupportedFeatureKey, i16);
 
-fn list(features: &[Found], epoch: i64, console: &mut Console) {
+fn list(features: &[FeatureLevel], epoch: i64, console: &mut Console) {
     let epoch = if epoch < 0 { "-".to_owned() } else { epoch.to_string() };
     for (feature, finalized) in features {
         let level = |level| shown(&feature.name, level);
@@ -131,8 +131,8 @@ fn list(features: &[Found], epoch: i64, console: &mut Console) {
     }
 }
 
-fn features_json(features: &[Found], epoch: i64) -> Json {
-    let feature = |(feature, finalized): &Found| {
+fn features_json(features: &[FeatureLevel], epoch: i64) -> Json {
+    let feature = |(feature, finalized): &FeatureLevel| {
         Json::object([
             ("feature", Json::text(&feature.name)),
             ("supportedMinVersion", Json::Number(i64::from(feature.min_version))),
@@ -145,12 +145,16 @@ fn features_json(features: &[Found], epoch: i64) -> Json {
 }
 
 fn failed(error: headwater_client::Error) -> Thrown {
+    let timed_out = matches!(
+        error.reason(),
+        Some(ErrorReason::CallTimedOut(call) | ErrorReason::NoNodeForCall(call)) if call == "apiVersions"
+    );
     let error = Thrown::from(error);
-    let text = if error.text().starts_with("Call apiVersions timed out") {
-        // Kafka's client waits for an unknown node until it times out.
-        "Timed out waiting for a node assignment. Call: describeFeatures".to_owned()
+    // Kafka's client waits for an unknown node until it times out.
+    let text = if timed_out {
+        "Timed out waiting for a node assignment. Call: describeFeatures"
     } else {
-        error.text().replace("Call: apiVersions", "Call: describeFeatures")
+        error.text()
     };
     Thrown::new(&error.class, text).wrapped("java.util.concurrent.ExecutionException")
 }

@@ -19,12 +19,13 @@ use headwater_base::error_code::ErrorCode;
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 
-use super::group::{ClassicGroup, ClassicState};
-use super::member::Member;
-use super::work::{NEW_MEMBER_JOIN_TIMEOUT_MS, Work, join_refused};
+use super::builder::{DecisionBuilder, NEW_MEMBER_JOIN_TIMEOUT_MS, join_refused};
 use crate::UNKNOWN_MEMBER;
-use crate::decide::{Caller, Context, Decision, Ticket};
+use crate::caller::Caller;
+use crate::decision::{Context, Decision, Ticket};
 use crate::event::{Event, EventKind, Eviction, GroupEvent, Limit};
+use crate::state::classic::group::{ClassicGroup, ClassicState};
+use crate::state::classic::member::Member;
 use crate::state::{Group, Shard};
 
 /// The first version in which a member without an id gets MEMBER_ID_REQUIRED and must rejoin (KIP-394).
@@ -95,7 +96,7 @@ impl Shard {
             }
             None => return refuse(ErrorCode::UnknownMemberId),
         };
-        let mut work = Work::new(context, &self.timers, group);
+        let mut work = DecisionBuilder::new(context, &self.timers, group);
         let joining = Joining { request: &request, caller, ticket, version };
         work.join(&joining);
         if known.is_none() && work.out.records.is_empty() {
@@ -113,7 +114,7 @@ impl Shard {
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     fn join(&mut self, joining: &Joining<'_>) {
         let request = joining.request;
         let member = request.member_id.as_str();

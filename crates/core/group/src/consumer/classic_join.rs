@@ -15,17 +15,21 @@ use headwater_protocol::messages::consumer_group_heartbeat_request::TopicPartiti
 use headwater_protocol::messages::join_group_request::JoinGroupRequest;
 use headwater_protocol::messages::join_group_response::JoinGroupResponse;
 
+use super::builder::{DecisionBuilder, Subscribed};
 use super::downgrade::Downgrade;
-use super::group::ConsumerGroup;
-use super::member::ConsumerMember;
 use super::records;
 use super::regex::RegexChange;
-use super::work::{Refusal, Subscribed, Work, refuse};
 use crate::UNKNOWN_MEMBER;
-use crate::classic::{CONSUMER, MEMBER_ID_REQUIRED_FROM, embedded, join_refused};
+use crate::caller::Caller;
+use crate::classic::{MEMBER_ID_REQUIRED_FROM, join_refused};
 use crate::config::MigrationPolicy;
-use crate::decide::{Caller, Context, Decision, Ticket};
+use crate::decision::{Context, Decision, Ticket};
+use crate::refusal::{Refusal, refuse};
 use crate::state::Shard;
+use crate::state::classic::embedded;
+use crate::state::classic::group::CONSUMER;
+use crate::state::consumer::group::ConsumerGroup;
+use crate::state::consumer::member::ConsumerMember;
 use crate::timers::TimerKey;
 
 /// The rebalance timeout of a request that does not set one.
@@ -40,7 +44,7 @@ impl Shard {
         request: &JoinGroupRequest,
         caller: &Caller,
     ) -> Decision {
-        let mut work = Work::new(context, self, Arc::clone(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         let (mut decision, answer) = match work.classic_join(request, caller, version) {
             Ok(answer) => (work.out, answer),
             Err(refusal) => (Decision::default(), join_refused(UNKNOWN_MEMBER, refusal.error)),
@@ -50,7 +54,7 @@ impl Shard {
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     fn classic_join(
         &mut self,
         request: &JoinGroupRequest,

@@ -11,14 +11,16 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_metadata::Image;
 
-use super::group::{ConsumerGroup, ResolvedRegex};
-use super::member::ConsumerMember;
+use super::builder::DecisionBuilder;
 use super::metadata_hash::metadata_hash;
 use super::records;
-use super::work::{Refusal, Work, refuse};
-use crate::decide::{Caller, Context, Decision, Soft};
+use crate::caller::Caller;
+use crate::decision::{Context, Decision, Soft};
 use crate::event::EventKind;
+use crate::refusal::{Refusal, refuse};
 use crate::regex::Pattern;
+use crate::state::consumer::group::{ConsumerGroup, ResolvedRegex};
+use crate::state::consumer::member::ConsumerMember;
 use crate::state::{Group, Shard};
 
 /// The minimum interval between resolutions of a group's expressions.
@@ -87,7 +89,7 @@ impl RegexJob {
     }
 }
 
-impl Work<'_> {
+impl DecisionBuilder<'_> {
     pub(super) fn update_regexes(
         &mut self,
         old: &ConsumerMember,
@@ -166,7 +168,7 @@ impl Shard {
         let Some(Group::Consumer(group)) = self.groups.get(&result.group) else {
             return Decision { soft: vec![done], ..Decision::default() };
         };
-        let mut work = Work::new(context, self, Arc::clone(group));
+        let mut work = DecisionBuilder::new(context, self, Arc::clone(group));
         work.out.soft.push(done);
         let mut subscriptions = group.subscriptions.clone();
         let mut other: Vec<&str> = Vec::new();

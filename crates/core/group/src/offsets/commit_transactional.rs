@@ -17,13 +17,22 @@ use headwater_protocol::messages_4_4::txn_offset_commit_response::{
 use super::commit::check_length;
 use crate::classic::{ClassicGroup, ClassicState};
 use crate::consumer::ConsumerGroup;
-use crate::decide::{CommitTransactionalOffsets, Context, Decision, Ticket};
+use crate::decision::{Context, Decision, Ticket};
 use crate::event::Event;
 use crate::record::GroupRecord;
 use crate::state::{Group, Shard};
 
 /// The first version whose clients know GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH (KIP-1319).
 const PRECISE_ERRORS_FROM: i16 = 6;
+
+/// A TxnOffsetCommit request and its version.
+#[derive(Clone, Debug)]
+pub struct CommitTransactionalOffsets {
+    /// The request, with topic ids resolved to names.
+    pub request: TxnOffsetCommitRequest,
+    /// The request's version.
+    pub version: i16,
+}
 
 impl Shard {
     pub(crate) fn commit_transactional_offsets(
@@ -80,13 +89,13 @@ impl Shard {
         context: &Context<'_>,
         request: &TxnOffsetCommitRequest,
     ) -> Result<(), ErrorCode> {
-        let is_nobody = request.generation_id_or_member_epoch < 0
+        let has_no_member = request.generation_id_or_member_epoch < 0
             && request.member_id.is_empty()
             && request.group_instance_id.is_none();
         match self.groups.get(request.group_id.as_str()) {
             None if request.generation_id_or_member_epoch < 0 => Ok(()),
             None | Some(Group::Share(_)) => Err(ErrorCode::GroupIdNotFound),
-            Some(_) if is_nobody => Ok(()),
+            Some(_) if has_no_member => Ok(()),
             Some(Group::Streams(group)) => group.check_transactional_commit(request),
             Some(Group::Classic(group)) => check_member(group, request),
             Some(Group::Consumer(group)) => check_consumer(context, group, request),

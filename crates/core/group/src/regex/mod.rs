@@ -9,8 +9,6 @@
 mod class;
 mod translate;
 
-use std::fmt;
-
 use regex::{Regex, RegexBuilder};
 
 /// The maximum nesting depth of parentheses in a regular expression.
@@ -21,40 +19,42 @@ pub const MAX_PROGRAM_BYTES: usize = 2 << 20;
 const MAX_CACHE_BYTES: usize = 1 << 20;
 
 /// An error in an expression, displayed with RE2/J's message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SyntaxError {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum SyntaxError {
+    #[error("missing closing ]")]
     MissingBracket,
+    #[error("missing closing )")]
     MissingParen,
+    #[error("regexp/syntax: internal error")]
     UnexpectedParen,
+    #[error("invalid character class range")]
     Range,
+    #[error("invalid escape sequence")]
     Escape,
+    #[error("trailing backslash at end of expression")]
     TrailingBackslash,
+    #[error("missing argument to repetition operator")]
     Repeat,
+    #[error("invalid nested repetition operator")]
     NestedRepeat,
+    #[error("invalid repeat count")]
     RepeatCount,
+    #[error("invalid or unsupported Perl syntax")]
     Perl,
+    #[error("invalid named capture")]
     NamedCapture,
+    #[error("duplicate capture group name")]
     DuplicateName,
+    #[error("expression too large")]
     TooLarge,
 }
 
-impl fmt::Display for SyntaxError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            SyntaxError::MissingBracket => "missing closing ]",
-            SyntaxError::MissingParen => "missing closing )",
-            SyntaxError::UnexpectedParen => "regexp/syntax: internal error",
-            SyntaxError::Range => "invalid character class range",
-            SyntaxError::Escape => "invalid escape sequence",
-            SyntaxError::TrailingBackslash => "trailing backslash at end of expression",
-            SyntaxError::Repeat => "missing argument to repetition operator",
-            SyntaxError::NestedRepeat => "invalid nested repetition operator",
-            SyntaxError::RepeatCount => "invalid repeat count",
-            SyntaxError::Perl => "invalid or unsupported Perl syntax",
-            SyntaxError::NamedCapture => "invalid named capture",
-            SyntaxError::DuplicateName => "duplicate capture group name",
-            SyntaxError::TooLarge => "expression too large",
-        })
+impl SyntaxError {
+    /// The message that goes with INVALID_REGULAR_EXPRESSION (`Utils.throwIfRegularExpressionIsInvalid`).
+    #[must_use]
+    pub fn message(self, expression: &str) -> String {
+        format!("SubscribedTopicRegex `{expression}` is not a valid regular expression: {self}.")
     }
 }
 
@@ -66,11 +66,17 @@ impl Pattern {
     /// Compiles an expression.
     ///
     /// # Errors
-    /// The message that goes with INVALID_REGULAR_EXPRESSION (`Utils.throwIfRegularExpressionIsInvalid`).
+    /// The first syntax error, or an exceeded limit.
+    pub fn new(text: &str) -> Result<Self, SyntaxError> {
+        build(text).map(Self)
+    }
+
+    /// As [`Pattern::new`].
+    ///
+    /// # Errors
+    /// The [`SyntaxError::message`] for the client.
     pub fn compile(text: &str) -> Result<Self, String> {
-        build(text).map(Self).map_err(|fault| {
-            format!("SubscribedTopicRegex `{text}` is not a valid regular expression: {fault}.")
-        })
+        Self::new(text).map_err(|error| error.message(text))
     }
 
     /// Whether the whole topic name matches.

@@ -69,13 +69,14 @@ pub fn resolve(
         for (variable, has_provider) in stayed {
             let nothing = || format!("{key}: ${{{variable}}} names nothing that is there or may be read");
             // Without a provider, the variable's text may be part of the secret, so the message omits it.
-            let nobody = || format!("{key} has a variable, and {KEY} names no provider with a class for it");
+            let no_provider =
+                || format!("{key} has a variable, and {KEY} names no provider with a class for it");
             match (is_secret(key), has_provider) {
                 (true, true) => {
                     return Err(ConfigError(format!("{}, and would itself be the secret", nothing())));
                 }
-                (true, false) if !names.trim().is_empty() => return Err(ConfigError(nobody())),
-                (true, false) => unknown.push(format!("{}: the text itself is the secret", nobody())),
+                (true, false) if !names.trim().is_empty() => return Err(ConfigError(no_provider())),
+                (true, false) => unknown.push(format!("{}: the text itself is the secret", no_provider())),
                 (false, true) => unknown.push(format!("{}, and stays as it is", nothing())),
                 (false, false) => {}
             }
@@ -264,7 +265,7 @@ mod tests {
 
     #[test]
     fn providers_resolve_variables() {
-        let root = std::env::temp_dir().join(format!("headwater-providers-{}", std::process::id()));
+        let root = headwater_testkit::TempDir::new("providers");
         fs::create_dir_all(root.join("mounted/below")).expect("a folder");
         fs::write(root.join("secrets"), "store=s3cret\nother=${env:PATH}\n").expect("a file");
         fs::write(root.join("mounted/password"), "mounted secret").expect("a file");
@@ -302,6 +303,5 @@ mod tests {
         ] {
             assert!(resolved(&root, &[(key, value)]).is_err_and(|failure| failure.0.contains(why)), "{why}");
         }
-        fs::remove_dir_all(root).expect("it is there");
     }
 }

@@ -22,7 +22,7 @@ use headwater_protocol::messages::consumer_group_heartbeat_response::ConsumerGro
 
 use super::heartbeat::{Identity, LocalAssignment, Partitions, Sent};
 use super::{Effect, Todo};
-use crate::error::{Error, ErrorKind};
+use crate::error::{Error, ErrorKind, ErrorReason};
 use crate::machine::backoff::Backoff;
 
 const NO_PROTOCOL: &str = "The cluster does not support the new CONSUMER group protocol. Set group.protocol=classic on the \
@@ -96,7 +96,7 @@ pub enum Due {
 
 /// A reconciliation under way.
 #[derive(Debug)]
-struct Work {
+struct Reconciliation {
     number: u64,
     local: LocalAssignment,
     partitions: Vec<TopicPartition>,
@@ -117,7 +117,7 @@ pub struct ConsumerMember {
     target: LocalAssignment,
     current: LocalAssignment,
     sent: Sent,
-    work: Option<Work>,
+    work: Option<Reconciliation>,
     /// Incremented for each membership and reconciliation, so that results of earlier ones are ignored.
     number: u64,
     asked: Option<u64>,
@@ -242,7 +242,7 @@ impl ConsumerMember {
         partitions.sort();
         self.number += 1;
         let number = self.number;
-        self.work = Some(Work { number, local, partitions: partitions.clone(), revoked: false });
+        self.work = Some(Reconciliation { number, local, partitions: partitions.clone(), revoked: false });
         Todo::Revoke(number, partitions)
     }
 
@@ -424,7 +424,7 @@ impl ConsumerMember {
         self.sent = Sent::default();
         if error.kind() == ErrorKind::UnsupportedVersion {
             let told = match &self.interest.pattern {
-                Some(_) if error.message().contains("regular expression") => error,
+                Some(_) if error.reason() == Some(&ErrorReason::PatternUnsupported) => error,
                 _ => Error::new(ErrorKind::UnsupportedVersion, NO_PROTOCOL),
             };
             return Some(self.give_up(told));

@@ -39,9 +39,12 @@ fn keys_go_where_the_reference_sends_them() {
     let mut choice = PartitionChooser::new(Partitioner::Default, false, 100);
     let chosen = choice.partition(&topic, Some(b"21"), 5, |_| false);
     // The value of `Utils.toPositive(Utils.murmur2("21".getBytes())) % 100` in the Java client.
-    assert_eq!(chosen, Chosen { partition: (-973932308 & i32::MAX) % 100, sticky: false });
+    assert_eq!(chosen, PartitionChoice { partition: (-973932308 & i32::MAX) % 100, sticky: false });
     let mut deaf = PartitionChooser::new(Partitioner::Default, true, 100);
-    assert_eq!(deaf.partition(&topic, Some(b"21"), 5, |_| false), Chosen { partition: 5, sticky: true });
+    assert_eq!(
+        deaf.partition(&topic, Some(b"21"), 5, |_| false),
+        PartitionChoice { partition: 5, sticky: true }
+    );
 }
 
 #[test]
@@ -114,11 +117,11 @@ fn ask(questions: &str) -> Option<Vec<String>> {
         return None;
     };
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/Choices.java");
-    let folder = std::env::temp_dir().join(format!("headwater-choices-{}", std::process::id()));
+    let folder = headwater_testkit::TempDir::new("choices");
     // Compiled and loaded with Kafka's classes, so that it can override package-private methods.
     let classes = jars.join("*");
     let compiled =
-        Command::new("javac").arg("-d").arg(&folder).arg("-cp").arg(&classes).arg(program).output();
+        Command::new("javac").arg("-d").arg(&*folder).arg("-cp").arg(&classes).arg(program).output();
     let compiled = compiled.expect("javac runs");
     assert!(compiled.status.success(), "{}", String::from_utf8_lossy(&compiled.stderr));
     let class_path = format!("{}:{}", folder.display(), classes.display());
@@ -134,7 +137,6 @@ fn ask(questions: &str) -> Option<Vec<String>> {
     let writer = std::thread::spawn(move || input.write_all(questions.as_bytes()).unwrap());
     let output = child.wait_with_output().unwrap();
     writer.join().unwrap();
-    std::fs::remove_dir_all(&folder).unwrap();
     assert!(output.status.success());
     Some(String::from_utf8(output.stdout).unwrap().lines().map(str::to_owned).collect())
 }

@@ -1,0 +1,60 @@
+//! Tasks, their roles, and their lists in messages and records.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// One partition of a subtopology.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct TaskId {
+    /// The subtopology's id.
+    pub subtopology: Arc<str>,
+    /// The partition of the subtopology's source topics.
+    pub partition: i32,
+}
+
+/// The role in which a member runs a task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Role {
+    /// The member processes the task's records.
+    Active,
+    /// The member keeps a copy of the task's state.
+    Standby,
+    /// The member restores the task's state before running it as active. Records can carry this role, but no assignor uses it.
+    Warmup,
+}
+
+/// Tasks with their roles.
+pub type Tasks = BTreeSet<(Role, TaskId)>;
+
+/// The sum of a task's changelog offsets, by task.
+pub type TaskOffsets = BTreeMap<TaskId, i64>;
+
+/// The tasks of a member. An active task has the member epoch in which it was assigned, the others have 0.
+pub(crate) type TaskEpochs = BTreeMap<(Role, TaskId), i32>;
+
+/// Expands a subtopology and its partitions into tasks.
+pub(crate) fn expand(
+    role: Role,
+    subtopology: &str,
+    partitions: &[i32],
+) -> impl Iterator<Item = (Role, TaskId)> {
+    let subtopology: Arc<str> = Arc::from(subtopology);
+    partitions
+        .iter()
+        .map(move |&partition| (role, TaskId { subtopology: Arc::clone(&subtopology), partition }))
+}
+
+/// The sorted `tasks` of one role as a list with one entry per subtopology.
+pub(crate) fn by_subtopology<'a, Entry>(
+    tasks: impl IntoIterator<Item = &'a (Role, TaskId)>,
+    role: Role,
+    entry: impl Fn(String, Vec<i32>) -> Entry,
+) -> Vec<Entry> {
+    let tasks: Vec<&TaskId> = tasks.into_iter().filter(|(of, _)| *of == role).map(|(_, task)| task).collect();
+    tasks
+        .chunk_by(|a, b| a.subtopology == b.subtopology)
+        .map(|tasks| {
+            entry(tasks[0].subtopology.to_string(), tasks.iter().map(|task| task.partition).collect())
+        })
+        .collect()
+}
