@@ -37,13 +37,13 @@ pub struct Plugin<T: ?Sized> {
     /// The Java class name, such as `org.apache.kafka.connect.transforms.Cast$Value`.
     pub class: &'static str,
     pub config_def: fn() -> ConfigDef,
-    pub(crate) create: fn(&crate::Config) -> Result<Box<T>>,
+    pub(crate) create: fn(&Properties) -> Result<Box<T>>,
 }
 
 impl<T: ?Sized> Plugin<T> {
     /// Creates an instance from its settings, without their prefix.
     pub fn create(&self, settings: &Properties) -> Result<Box<T>> {
-        (self.create)(&(self.config_def)().parse(settings)?)
+        (self.create)(settings)
     }
 
     /// Finds a plugin by its class name or by an alias: the name without its package, with or without `suffix`.

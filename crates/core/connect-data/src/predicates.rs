@@ -1,7 +1,8 @@
 //! The predicates that Kafka ships.
 
-use crate::java::full_match_regex;
-use crate::{ConfigDef, ConnectError, Plugin, Predicate, Record, Setting, Validator};
+use regex::Regex;
+
+use crate::{ConfigDef, Plugin, Predicate, Record, settings};
 
 impl<F: Fn(&Record) -> bool + Send> Predicate for F {
     fn test(&self, record: &Record) -> bool {
@@ -9,19 +10,26 @@ impl<F: Fn(&Record) -> bool + Send> Predicate for F {
     }
 }
 
+settings! {
+    struct HeaderConfig {
+        /// The name of the header.
+        name: String = string("name").required().non_empty();
+    }
+}
+
+settings! {
+    struct TopicConfig {
+        /// A regular expression for the whole topic name.
+        pattern: Regex = string("pattern").required();
+    }
+}
+
 pub const ALL: &[Plugin<dyn Predicate>] = &[
     Plugin {
         class: "org.apache.kafka.connect.transforms.predicates.HasHeaderKey",
-        config_def: || {
-            ConfigDef::new().define(
-                Setting::string("name")
-                    .required()
-                    .validator(Validator::NonEmpty)
-                    .doc("The name of the header."),
-            )
-        },
-        create: |config| {
-            let name = config.string("name").to_owned();
+        config_def: || HeaderConfig::declaration().config_def(),
+        create: |properties| {
+            let HeaderConfig { name } = HeaderConfig::declaration().parse(properties)?;
             Ok(Box::new(move |record: &Record| record.header(&name).is_some()))
         },
     },
@@ -32,16 +40,9 @@ pub const ALL: &[Plugin<dyn Predicate>] = &[
     },
     Plugin {
         class: "org.apache.kafka.connect.transforms.predicates.TopicNameMatches",
-        config_def: || {
-            ConfigDef::new().define(
-                Setting::string("pattern")
-                    .required()
-                    .validator(Validator::Regex)
-                    .doc("A regular expression for the whole topic name."),
-            )
-        },
-        create: |config| {
-            let pattern = full_match_regex(config.string("pattern")).map_err(ConnectError::config)?;
+        config_def: || TopicConfig::declaration().config_def(),
+        create: |properties| {
+            let TopicConfig { pattern } = TopicConfig::declaration().parse(properties)?;
             Ok(Box::new(move |record: &Record| pattern.is_match(&record.topic)))
         },
     },

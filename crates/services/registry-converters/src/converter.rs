@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, Weak};
 
 use headwater_connect_data::{
-    Config, ConnectError, Result, Schema, SchemaAndValue, SchemaCache, Written, json,
+    ConnectError, Properties, Result, Schema, SchemaAndValue, SchemaCache, Written, json,
 };
 use headwater_serdes::{
     Frame, Part, RecordCodec, RecordError, RegistryClient, ResolvedSchema, SchemaId, SchemaText, SchemaType,
@@ -60,19 +60,20 @@ fn failure(error: headwater_serdes::Error) -> ConnectError {
         _ if error.is_bad_data() => ConnectError::data(message),
         _ => ConnectError::fatal(message),
     }
+    .with_source(error)
 }
 
 fn bad_record(error: RecordError) -> ConnectError {
-    ConnectError::data(error.to_string())
+    ConnectError::data(error.to_string()).with_source(error)
 }
 
 impl RegistryConverter {
-    pub(crate) fn new(format: SchemaType, config: &Config, is_key: bool) -> Result<Self> {
+    pub(crate) fn new(format: SchemaType, properties: &Properties, is_key: bool) -> Result<Self> {
         Ok(Self {
             format,
             is_key,
-            options: Options::new(config, is_key),
-            client: RegistryClient::from_properties(config.originals()).map_err(failure)?,
+            options: Options::parse(format, properties, is_key)?,
+            client: RegistryClient::from_properties(properties).map_err(failure)?,
             targets: SchemaCache::default(),
             targets_by_text: HashMap::new(),
             readers: HashMap::new(),

@@ -52,6 +52,6 @@ impl RegistryPlugin {
 
     /// Reads the TLS stores that the settings name, and makes no request.
     pub fn create(&self, settings: &Properties, is_key: bool) -> Result<RegistryConverter> {
-        RegistryConverter::new(self.format, &self.config_def().parse(settings)?, is_key)
+        RegistryConverter::new(self.format, settings, is_key)
     }
 }

@@ -1,17 +1,20 @@
 //! Confluent's settings.
 
-use headwater_connect_data::{Config, ConfigDef, Setting, Validator, json};
+use headwater_connect_data::json::{self, DecimalFormat};
+use headwater_connect_data::{ConfigDef, ConfigProblem, Properties, Secret, Setting, choices, settings};
 use headwater_serdes::{SchemaType, SubjectNameStrategy};
 
-const STRATEGIES: &[&str] = &[
-    "io.confluent.kafka.serializers.subject.TopicNameStrategy",
-    "io.confluent.kafka.serializers.subject.RecordNameStrategy",
-    "io.confluent.kafka.serializers.subject.TopicRecordNameStrategy",
-];
 const PREFIX_SERIALIZER: &str = "io.confluent.kafka.serializers.schema.id.PrefixSchemaIdSerializer";
+const NO_CONTEXT: &str = "io.confluent.kafka.serializers.context.NullContextNameStrategy";
+const ENHANCED_AVRO: &str = "enhanced.avro.schema.support";
+const ENHANCED_PROTOBUF: &str = "enhanced.protobuf.schema.support";
 
-fn flag(name: &str, default: bool, doc: &str) -> Setting {
-    Setting::boolean(name).default(default).low().doc(doc)
+choices! {
+    enum StrategyClass in "io.confluent.kafka.serializers.subject." {
+        Topic = "TopicNameStrategy",
+        Record = "RecordNameStrategy",
+        TopicRecord = "TopicRecordNameStrategy",
+    }
 }
 
 fn only(name: &str, default: impl ToString) -> Setting {
@@ -19,187 +22,157 @@ fn only(name: &str, default: impl ToString) -> Setting {
     Setting::string(name).refused(format!("only {default} is implemented")).default(default)
 }
 
-fn connection_settings() -> ConfigDef {
-    let store = |name: &str| format!("schema.registry.ssl.{name}");
-    ConfigDef::new()
-        .define(
-            Setting::list("schema.registry.url")
-                .required()
-                .validator(Validator::NonEmpty)
-                .doc("The URLs of the registry."),
-        )
-        .define(
-            Setting::string("basic.auth.credentials.source")
-                .one_of(&["URL", "USER_INFO", "SASL_INHERIT"])
-                .low()
-                .doc("Where user name and password are."),
-        )
-        .define(Setting::password("basic.auth.user.info").doc("USER:PASSWORD for the registry."))
-        .define(Setting::password("bearer.auth.token").low().doc("A bearer token for the registry."))
-        .define(
-            Setting::string(store("truststore.location"))
-                .low()
-                .doc("The CAs that the registry's certificate is checked against."),
-        )
-        .define(Setting::password(store("truststore.password")).low().doc("The password of the trust store."))
-        .define(Setting::string(store("keystore.location")).low().doc("The client's certificate and key."))
-        .define(Setting::password(store("keystore.password")).low().doc("The password of the key store."))
+fn scrub_setting() -> Setting {
+    Setting::boolean("scrub.invalid.names")
+        .default(false)
+        .low()
+        .doc("Whether characters that are invalid in names become underscores.")
 }
 
-fn common_settings() -> ConfigDef {
-    let strategy = |part: &str| {
-        Setting::class(format!("{part}.subject.name.strategy"))
-            .default(STRATEGIES[0])
-            .one_of(STRATEGIES)
-            .low()
-            .doc(format!("How the subjects of {part}s are named."))
-    };
-    connection_settings()
-        .define(flag("auto.register.schemas", true, "Whether new schemas are registered."))
-        .define(flag(
-            "normalize.schemas",
-            false,
-            "Whether schemas are normalized when they are registered or looked up.",
-        ))
-        .define(flag(
-            "use.latest.version",
-            false,
-            "Without auto.register.schemas: write with the subject's latest version.",
-        ))
-        .define(flag(
-            "latest.compatibility.strict",
-            true,
-            "Whether that version must be able to read the record's own schema.",
-        ))
-        .define(
-            Setting::int("use.schema.id")
-                .default(-1)
-                .low()
-                .doc("Without auto.register.schemas: write with this schema."),
-        )
-        .define(flag(
-            "id.compatibility.strict",
-            true,
-            "Whether that schema must be able to read the record's own schema.",
-        ))
-        .define(strategy("key"))
-        .define(strategy("value"))
-        .define(flag(
-            "ignore.default.for.nullables",
-            false,
-            "Whether a null stays null although its field has a default value.",
-        ))
-        .define(only("generalized.sum.type.support", false))
-        .define(only("key.schema.id.serializer", PREFIX_SERIALIZER))
-        .define(only("value.schema.id.serializer", PREFIX_SERIALIZER))
-        .refuse(&["use.schema.guid", "use.latest.with.metadata"], "use use.schema.id or use.latest.version")
-        .refuse(
-            &["rule.executors", "rule.executors.*", "rule.actions", "rule.actions.*"],
-            "data contract rules are not run",
-        )
-        .define(only(
-            "context.name.strategy",
-            "io.confluent.kafka.serializers.context.NullContextNameStrategy",
-        ))
-        .ignore(&["schemas.enable", "schemas.cache.*", "max.schemas.per.subject", "latest.cache.*"])
-}
-
-pub(crate) fn config_def(format: SchemaType) -> ConfigDef {
-    let common = common_settings();
-    let scrub = flag(
-        "scrub.invalid.names",
-        false,
-        "Whether characters that are invalid in names become underscores.",
-    );
-    match format {
-        SchemaType::Avro => common
-            .define(flag(
-                "connect.meta.data",
-                true,
-                "Whether Connect's names, versions and parameters are kept in the schema.",
-            ))
-            .define(flag(
-                "enhanced.avro.schema.support",
-                false,
-                "Whether the fields for a union's named types have their full names.",
-            ))
-            .define(scrub)
-            .define(only("flatten.singleton.unions", true))
-            .define(only("discard.type.doc.default", false)),
-        SchemaType::Protobuf => common
-            .define(flag(
-                "optional.for.nullables",
-                false,
-                "Whether optional fields get the label optional, so that null is kept.",
-            ))
-            .define(flag(
-                "wrapper.for.nullables",
-                false,
-                "Whether optional fields use Google's wrapper types, so that null is kept.",
-            ))
-            .define(flag("int.for.enums", false, "Whether enums are read as numbers."))
-            .define(flag(
-                "flatten.unions",
-                false,
-                "Whether the members of a oneof are read as ordinary fields.",
-            ))
-            .define(flag(
-                "generate.index.for.unions",
-                true,
-                "Whether the field for a oneof has its index in its name.",
-            ))
-            .define(flag(
-                "enhanced.protobuf.schema.support",
-                false,
-                "Whether schemas are named with their package.",
-            ))
-            .define(scrub)
-            .define(only("wrapper.for.raw.primitives", true))
-            .define(only("optional.for.proto2", true))
-            .define(only("generate.struct.for.nulls", false)),
-        SchemaType::Json => with_json_settings(common),
+settings! {
+    /// Defined for validation and forms. The registry client parses these settings itself.
+    struct ClientConfig {
+        /// The URLs of the registry.
+        _urls: Vec<String> = list("schema.registry.url").required().non_empty();
+        /// Where user name and password are.
+        _credentials_source: String = string("basic.auth.credentials.source")
+            .one_of(&["URL", "USER_INFO", "SASL_INHERIT"])
+            .low();
+        /// USER:PASSWORD for the registry.
+        _user_info: Secret = password("basic.auth.user.info");
+        /// A bearer token for the registry.
+        _token: Secret = password("bearer.auth.token").low();
+        /// The CAs that the registry's certificate is checked against.
+        _trust_store: String = string("schema.registry.ssl.truststore.location").low();
+        /// The password of the trust store.
+        _trust_store_password: Secret = password("schema.registry.ssl.truststore.password").low();
+        /// The client's certificate and key.
+        _key_store: String = string("schema.registry.ssl.keystore.location").low();
+        /// The password of the key store.
+        _key_store_password: Secret = password("schema.registry.ssl.keystore.password").low();
     }
 }
 
-fn with_json_settings(common: ConfigDef) -> ConfigDef {
-    common
-        .define(
-            Setting::string("decimal.format")
-                .default("BASE64")
-                .one_of(&["BASE64", "NUMERIC"])
-                .low()
-                .doc("How decimals are written."),
-        )
-        .define(flag(
-            "object.additional.properties",
-            true,
-            "Whether the schemas of objects allow other properties.",
-        ))
-        .define(flag(
-            "use.optional.for.nonrequired",
-            false,
-            "Whether every property that is not required is read as optional.",
-        ))
-        .define(flag(
-            "json.fail.invalid.schema",
-            false,
-            "Whether each record is validated against its JSON Schema.",
-        ))
-        .define(only("flatten.singleton.unions", true))
-        .define(only("preserve.additional.properties", false))
+settings! {
+    struct ConverterConfig(format: SchemaType) {
+        _client: ClientConfig = ClientConfig::declaration();
+        /// Whether new schemas are registered.
+        registers: bool = boolean("auto.register.schemas").default(true).low();
+        /// Whether schemas are normalized when they are registered or looked up.
+        normalizes: bool = boolean("normalize.schemas").default(false).low();
+        /// Without auto.register.schemas: write with the subject's latest version.
+        uses_latest: bool = boolean("use.latest.version").default(false).low();
+        /// Whether that version must be able to read the record's own schema.
+        is_latest_strict: bool = boolean("latest.compatibility.strict").default(true).low();
+        /// Without auto.register.schemas: write with this schema.
+        schema_id: i32 = int("use.schema.id").default(-1).low();
+        /// Whether that schema must be able to read the record's own schema.
+        is_id_strict: bool = boolean("id.compatibility.strict").default(true).low();
+        /// How the subjects of keys are named.
+        key_strategy: StrategyClass = class("key.subject.name.strategy").default(StrategyClass::Topic).low();
+        /// How the subjects of values are named.
+        value_strategy: StrategyClass = class("value.subject.name.strategy")
+            .default(StrategyClass::Topic)
+            .low();
+        /// Whether a null stays null although its field has a default value.
+        keeps_nulls: bool = boolean("ignore.default.for.nullables").default(false).low();
+        .define(only("generalized.sum.type.support", false));
+        .define(only("key.schema.id.serializer", PREFIX_SERIALIZER));
+        .define(only("value.schema.id.serializer", PREFIX_SERIALIZER));
+        .refuse(&["use.schema.guid", "use.latest.with.metadata"], "use use.schema.id or use.latest.version");
+        .refuse(
+            &["rule.executors", "rule.executors.*", "rule.actions", "rule.actions.*"],
+            "data contract rules are not run"
+        );
+        .define(only("context.name.strategy", NO_CONTEXT));
+        .ignore(&["schemas.enable", "schemas.cache.*", "max.schemas.per.subject", "latest.cache.*"]);
+        avro: Option<AvroConfig> = AvroConfig::declaration().only_if(format == SchemaType::Avro);
+        protobuf: Option<ProtobufConfig> = ProtobufConfig::declaration()
+            .only_if(format == SchemaType::Protobuf);
+        json: Option<JsonConfig> = JsonConfig::declaration().only_if(format == SchemaType::Json);
+    }
+}
+
+settings! {
+    #[derive(Default)]
+    struct AvroConfig {
+        /// Whether Connect's names, versions and parameters are kept in the schema.
+        has_connect_metadata: bool = boolean("connect.meta.data").default(true).low();
+        /// Whether the fields for a union's named types have their full names.
+        uses_full_names: bool = boolean(ENHANCED_AVRO).default(false).low();
+        /// The setting of the Protobuf converter has the same effect.
+        full_names_alias: bool = external(ENHANCED_PROTOBUF).map(is_true);
+        scrubs_names: bool = scrub_setting();
+        .define(only("flatten.singleton.unions", true));
+        .define(only("discard.type.doc.default", false));
+    }
+}
+
+settings! {
+    #[derive(Default)]
+    struct ProtobufConfig {
+        /// Whether optional fields get the label optional, so that null is kept.
+        labels_optional: bool = boolean("optional.for.nullables").default(false).low();
+        /// Whether optional fields use Google's wrapper types, so that null is kept.
+        wraps_optional: bool = boolean("wrapper.for.nullables").default(false).low();
+        /// Whether enums are read as numbers.
+        enums_as_numbers: bool = boolean("int.for.enums").default(false).low();
+        /// Whether the members of a oneof are read as ordinary fields.
+        flattens_oneofs: bool = boolean("flatten.unions").default(false).low();
+        /// Whether the field for a oneof has its index in its name.
+        indexes_oneofs: bool = boolean("generate.index.for.unions").default(true).low();
+        /// Whether schemas are named with their package.
+        uses_full_names: bool = boolean(ENHANCED_PROTOBUF).default(false).low();
+        /// The setting of the Avro converter has the same effect.
+        full_names_alias: bool = external(ENHANCED_AVRO).map(is_true);
+        scrubs_names: bool = scrub_setting();
+        .define(only("wrapper.for.raw.primitives", true));
+        .define(only("optional.for.proto2", true));
+        .define(only("generate.struct.for.nulls", false));
+    }
+}
+
+settings! {
+    #[derive(Default)]
+    struct JsonConfig {
+        /// How decimals are written.
+        decimal_format: Option<DecimalFormat> = string("decimal.format").default("BASE64").low();
+        /// Whether the schemas of objects allow other properties.
+        allows_other_properties: bool = boolean("object.additional.properties").default(true).low();
+        /// Whether every property that is not required is read as optional.
+        nonrequired_is_optional: bool = boolean("use.optional.for.nonrequired").default(false).low();
+        /// Whether each record is validated against its JSON Schema.
+        validates: bool = boolean("json.fail.invalid.schema").default(false).low();
+        .define(only("flatten.singleton.unions", true));
+        .define(only("preserve.additional.properties", false));
+    }
+}
+
+fn is_true(text: String) -> bool {
+    text.eq_ignore_ascii_case("true")
+}
+
+pub(crate) fn config_def(format: SchemaType) -> ConfigDef {
+    ConverterConfig::declaration(format).config_def()
 }
 
 /// Which registered schema a record is written with.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(crate) enum Selection {
+    #[default]
     Register,
     Lookup,
-    Latest { is_strict: bool },
-    Id { id: i32, is_strict: bool },
+    Latest {
+        is_strict: bool,
+    },
+    Id {
+        id: i32,
+        is_strict: bool,
+    },
 }
 
 /// The settings of all three formats; those of another format are false.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(crate) struct Options {
     pub selection: Selection,
     pub strategy: SubjectNameStrategy,
@@ -219,42 +192,42 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    pub fn new(config: &Config, is_key: bool) -> Self {
-        let formats = [SchemaType::Avro, SchemaType::Protobuf, SchemaType::Json].map(config_def);
-        let names = Vec::from_iter(formats.iter().flat_map(ConfigDef::settings).map(|it| it.name.as_str()));
-        let config = config.clone().allow_undefined(&names);
-        let selection = match config.int("use.schema.id") {
-            _ if config.boolean("auto.register.schemas") => Selection::Register,
-            id @ 0.. => Selection::Id { id, is_strict: config.boolean("id.compatibility.strict") },
-            _ if config.boolean("use.latest.version") => {
-                Selection::Latest { is_strict: config.boolean("latest.compatibility.strict") }
-            }
-            _ => Selection::Lookup,
-        };
-        let strategy =
-            config.string(if is_key { "key.subject.name.strategy" } else { "value.subject.name.strategy" });
-        let strategies =
-            [SubjectNameStrategy::Topic, SubjectNameStrategy::Record, SubjectNameStrategy::TopicRecord];
-        Self {
-            selection,
-            strategy: strategies[STRATEGIES.iter().position(|known| *known == strategy).unwrap_or_default()],
-            normalizes: config.boolean("normalize.schemas"),
-            json: json::Options {
-                replace_null_with_default: !config.boolean("ignore.default.for.nullables"),
-                numeric_decimals: config.string("decimal.format") == "NUMERIC",
+    pub fn parse(format: SchemaType, properties: &Properties, is_key: bool) -> Result<Self, ConfigProblem> {
+        let config = ConverterConfig::declaration(format).parse(properties)?;
+        let avro = config.avro.unwrap_or_default();
+        let protobuf = config.protobuf.unwrap_or_default();
+        let json = config.json.unwrap_or_default();
+        Ok(Self {
+            selection: match config.schema_id {
+                _ if config.registers => Selection::Register,
+                id @ 0.. => Selection::Id { id, is_strict: config.is_id_strict },
+                _ if config.uses_latest => Selection::Latest { is_strict: config.is_latest_strict },
+                _ => Selection::Lookup,
             },
-            scrubs_names: config.boolean("scrub.invalid.names"),
-            uses_full_names: config.boolean("enhanced.avro.schema.support")
-                || config.boolean("enhanced.protobuf.schema.support"),
-            has_connect_metadata: config.boolean("connect.meta.data"),
-            labels_optional: config.boolean("optional.for.nullables"),
-            wraps_optional: config.boolean("wrapper.for.nullables"),
-            enums_as_numbers: config.boolean("int.for.enums"),
-            flattens_oneofs: config.boolean("flatten.unions"),
-            indexes_oneofs: config.boolean("generate.index.for.unions"),
-            allows_other_properties: config.boolean("object.additional.properties"),
-            nonrequired_is_optional: config.boolean("use.optional.for.nonrequired"),
-            validates_json: config.boolean("json.fail.invalid.schema"),
-        }
+            strategy: match if is_key { config.key_strategy } else { config.value_strategy } {
+                StrategyClass::Topic => SubjectNameStrategy::Topic,
+                StrategyClass::Record => SubjectNameStrategy::Record,
+                StrategyClass::TopicRecord => SubjectNameStrategy::TopicRecord,
+            },
+            normalizes: config.normalizes,
+            json: json::Options {
+                replace_null_with_default: !config.keeps_nulls,
+                numeric_decimals: json.decimal_format == Some(DecimalFormat::Numeric),
+            },
+            scrubs_names: avro.scrubs_names || protobuf.scrubs_names,
+            uses_full_names: avro.uses_full_names
+                || avro.full_names_alias
+                || protobuf.uses_full_names
+                || protobuf.full_names_alias,
+            has_connect_metadata: avro.has_connect_metadata,
+            labels_optional: protobuf.labels_optional,
+            wraps_optional: protobuf.wraps_optional,
+            enums_as_numbers: protobuf.enums_as_numbers,
+            flattens_oneofs: protobuf.flattens_oneofs,
+            indexes_oneofs: protobuf.indexes_oneofs,
+            allows_other_properties: json.allows_other_properties,
+            nonrequired_is_optional: json.nonrequired_is_optional,
+            validates_json: json.validates,
+        })
     }
 }

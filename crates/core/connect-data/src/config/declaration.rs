@@ -29,6 +29,7 @@ use super::{Config, ConfigDef, ConfigProblem, Properties, Setting, SettingType, 
 ///
 /// - A field's comment is the text that users see, and its type implements [`FromSetting`].
 /// - After `=` is a [`Setting`], made by a function of [`declare`], or the [`Declaration`] of a nested struct.
+/// - A setting with `*` in its name has the type [`Properties`]: the settings that start with the text before the `*`, without it.
 /// - A line that starts with a dot calls that method of the [`ConfigDef`].
 /// - The optional parameters after the struct's name become those of `declaration`.
 #[macro_export]
@@ -103,6 +104,11 @@ impl<T: 'static> Declaration<T> {
         }
     }
 
+    /// The same settings, converted after they are read.
+    pub fn map<U: 'static>(self, convert: fn(T) -> U) -> Declaration<U> {
+        Declaration::new(self.definition, move |config, prefix| (self.reader)(config, prefix).map(convert))
+    }
+
     pub fn config_def(self) -> ConfigDef {
         self.definition
     }
@@ -140,6 +146,11 @@ pub mod declare {
         })
     }
 
+    /// All settings as the user wrote them, to pass on to a client or a driver.
+    pub fn originals() -> Declaration<Properties> {
+        Declaration::new(ConfigDef::new(), |config, _| Ok(config.originals().clone()))
+    }
+
     /// All settings, for code that computes their names.
     pub fn untyped() -> Declaration<Config> {
         Declaration::new(ConfigDef::new(), |config, _| Ok(config.clone()))
@@ -159,18 +170,32 @@ pub mod declare {
 
     impl<T: FromSetting> FieldSource<T> for Setting {
         fn add_to(mut self, definition: &mut ConfigDef, doc: &str) -> Reader<T> {
-            let name = self.name.clone();
             self.validator = self.validator.or(T::VALIDATOR);
-            debug_assert!(fits::<T>(&self), "the type of the field does not fit the setting {name}");
-            let setting = if doc.is_empty() { self } else { self.doc(doc.trim()) };
-            *definition = std::mem::take(definition).define(setting);
-            Box::new(move |config, prefix| {
-                let name = &format!("{prefix}{name}");
-                let original = config.originals().get(name).map(String::as_str);
-                T::parse(RawValue { name, text: config.string(name), original })
-            })
+            debug_assert!(fits::<T>(&self), "the type of the field does not fit the setting {}", self.name);
+            let name = add_setting(definition, self, doc);
+            Box::new(move |config, prefix| T::parse(raw_value(config, &[prefix, &name].concat())))
         }
     }
+
+    impl FieldSource<Properties> for Setting {
+        fn add_to(self, definition: &mut ConfigDef, doc: &str) -> Reader<Properties> {
+            let mut start = add_setting(definition, self, doc);
+            start.truncate(start.find('*').expect("only a name with a wildcard has several values"));
+            Box::new(move |config, prefix| Ok(config.with_prefix(&[prefix, &start].concat())))
+        }
+    }
+}
+
+/// Adds a setting with the comment of its field, and returns its name.
+fn add_setting(definition: &mut ConfigDef, setting: Setting, doc: &str) -> String {
+    let name = setting.name.clone();
+    let setting = if doc.is_empty() { setting } else { setting.doc(doc.trim()) };
+    *definition = std::mem::take(definition).define(setting);
+    name
+}
+
+fn raw_value<'a>(config: &'a Config, name: &'a str) -> RawValue<'a> {
+    RawValue { name, text: config.string(name), original: config.originals().get(name).map(String::as_str) }
 }
 
 /// Whether `T` suits the setting: it must hide a password, and parse every allowed value and the default.

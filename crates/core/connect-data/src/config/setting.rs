@@ -182,6 +182,11 @@ impl Setting {
         self.validator(Validator::OneOfIgnoreCase(values))
     }
 
+    /// Accepts these values, in this case only.
+    pub fn one_of_exactly(self, values: &'static [&'static str]) -> Self {
+        self.validator(Validator::OneOf(values))
+    }
+
     pub fn at_least(self, min: i64) -> Self {
         self.validator(Validator::AtLeast(min))
     }

@@ -9,6 +9,7 @@ use regex::Regex;
 
 use super::setting::split_list;
 use super::{ConfigProblem, Validator};
+use crate::java::SimpleDateFormat;
 
 /// The text of one setting.
 #[derive(Clone, Copy)]
@@ -135,7 +136,7 @@ impl fmt::Debug for Secret {
 }
 
 /// A value with the name of its setting, for messages and for settings that have two names.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Named<T> {
     pub name: String,
     pub value: T,
@@ -179,6 +180,23 @@ impl<T: FromSetting> FromSetting for Named<T> {
         Ok(Self { name: value.name.to_owned(), value: T::parse(value)?, is_set: value.original.is_some() })
     }
 }
+
+/// Implements [`FromSetting`] with a `fn(&str) -> Result<Type, String>`, which also validates the setting.
+#[macro_export]
+macro_rules! parsed_by {
+    ($type:ty, $parse:path) => {
+        impl $crate::FromSetting for $type {
+            const VALIDATOR: Option<$crate::Validator> =
+                Some($crate::Validator::Custom(|text| $parse(text).map(drop)));
+
+            fn parse(value: $crate::RawValue<'_>) -> ::std::result::Result<Self, $crate::ConfigProblem> {
+                $parse(value.text).map_err(|reason| value.invalid(reason))
+            }
+        }
+    };
+}
+
+parsed_by!(SimpleDateFormat, SimpleDateFormat::new);
 
 /// Declares an enum whose variants are the values of a setting, in any case.
 ///

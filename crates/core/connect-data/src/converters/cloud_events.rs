@@ -2,10 +2,11 @@
 
 use jiff::Timestamp;
 
+use super::json::JsonConfig;
 use crate::json::{self, Members, Options};
 use crate::{
-    Config, ConfigDef, ConnectError, Converter, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache,
-    Setting, Struct, Value, Written,
+    ConfigDef, ConnectError, Converter, Properties, Result, Schema, SchemaAndValue, SchemaBuilder,
+    SchemaCache, Struct, Value, Written, settings,
 };
 
 /// The mapping of one connector's change events to CloudEvents.
@@ -32,34 +33,34 @@ const ORIGINS: &[Origin] = &[
     },
 ];
 
-pub(super) fn config_def() -> ConfigDef {
-    const AVRO: &str = "CloudEvents in Avro need the Java worker.";
-    const HEADERS: &str = "attributes from headers need the Java worker.";
-    const METADATA: &str = "value,id:generate,type:generate,traceparent:header,dataSchemaName:generate";
-    ConfigDef::new()
-        .define(
-            Setting::boolean("extension.attributes.enable")
-                .default(true)
-                .doc("Whether an event has the iodebezium attributes."),
-        )
-        .define(Setting::string("serializer.type").default("json").refused(AVRO))
-        .define(Setting::string("data.serializer.type").default("json").refused(AVRO))
-        .define(Setting::list("metadata.source").default(METADATA).refused(HEADERS))
-        .define(Setting::boolean("opentelemetry.tracing.attributes.enable").default(false).refused(HEADERS))
-        .ignore(&[
-            "schema.name.adjustment.mode",
-            "schema.cloudevents.name",
-            "schema.data.name.source.header.enable",
-            "avro.*",
-        ])
-        .embed("json.", super::json::config_def())
+const AVRO: &str = "CloudEvents in Avro need the Java worker.";
+const HEADERS: &str = "attributes from headers need the Java worker.";
+const METADATA: &str = "value,id:generate,type:generate,traceparent:header,dataSchemaName:generate";
+
+settings! {
+    struct CloudEventsConfig {
+        /// Whether an event has the iodebezium attributes.
+        has_extensions: bool = boolean("extension.attributes.enable").default(true);
+        .only("serializer.type", "json", AVRO);
+        .only("data.serializer.type", "json", AVRO);
+        .define(list("metadata.source").default(METADATA).refused(HEADERS));
+        .define(boolean("opentelemetry.tracing.attributes.enable").default(false).refused(HEADERS));
+        .ignore(&["schema.name.adjustment.mode", "schema.cloudevents.name"]);
+        .ignore(&["schema.data.name.source.header.enable", "avro.*"]);
+        data: JsonConfig = JsonConfig::declaration().prefixed("json.");
+    }
 }
 
-pub(super) fn create(config: &Config) -> Result<Box<dyn Converter>> {
+pub(super) fn config_def() -> ConfigDef {
+    CloudEventsConfig::declaration().config_def()
+}
+
+pub(super) fn create(properties: &Properties) -> Result<Box<dyn Converter>> {
+    let config = CloudEventsConfig::declaration().parse(properties)?;
     Ok(Box::new(CloudEventsConverter {
-        data: super::json::create(&super::json::config_def().parse(&config.with_prefix("json."))?)?,
+        data: config.data.converter()?,
         data_schemas: SchemaCache::default(),
-        has_extensions: config.boolean("extension.attributes.enable"),
+        has_extensions: config.has_extensions,
     }))
 }
 

@@ -2,63 +2,60 @@
 
 use std::collections::BTreeMap;
 
-use crate::json::{self, Members, Options};
+use crate::json::{self, DecimalFormat, Members, Options};
 use crate::{
-    Config, ConfigDef, ConnectError, Converter, Result, Schema, SchemaAndValue, SchemaCache, Setting, Written,
+    ConfigDef, ConnectError, Converter, Properties, Result, Schema, SchemaAndValue, SchemaCache, Written,
+    settings,
 };
 
 /// A full cache of parsed schemas is emptied.
 const MAX_CACHED_SCHEMA_BYTES: usize = 4 << 20;
 
-pub(super) fn config_def() -> ConfigDef {
-    ConfigDef::new()
-        .group("Schemas")
-        .define(
-            Setting::boolean("schemas.enable")
-                .default(true)
-                .high()
-                .doc("Whether each key or value is an object with its schema and its payload."),
-        )
-        .define(Setting::int("schemas.cache.size").default(1000).ignored())
-        .define(
-            Setting::string("schema.content").doc(
-                "For sinks with schemas.enable: the schema of all records, which then have no envelope.",
-            ),
-        )
-        .group("Serialization")
-        .define(
-            Setting::string("decimal.format")
-                .default("BASE64")
-                .one_of(&["BASE64", "NUMERIC"])
-                .low()
-                .doc("How decimals are written. Both formats are read."),
-        )
-        .define(
-            Setting::boolean("replace.null.with.default")
-                .default(true)
-                .low()
-                .doc("Whether a null becomes the default value of its field."),
-        )
+settings! {
+    pub(super) struct JsonConfig {
+        .group("Schemas");
+        /// Whether each key or value is an object with its schema and its payload.
+        has_schemas: bool = boolean("schemas.enable").default(true).high();
+        .define(int("schemas.cache.size").default(1000).ignored());
+        /// For sinks with schemas.enable: the schema of all records, which then have no envelope.
+        fixed_schema: Option<String> = string("schema.content");
+        .group("Serialization");
+        /// How decimals are written. Both formats are read.
+        decimal_format: DecimalFormat = string("decimal.format").default("BASE64").low();
+        /// Whether a null becomes the default value of its field.
+        replaces_null: bool = boolean("replace.null.with.default").default(true).low();
+    }
 }
 
-pub(super) fn create(config: &Config) -> Result<Box<dyn Converter>> {
-    let options = Options {
-        replace_null_with_default: config.boolean("replace.null.with.default"),
-        numeric_decimals: config.string("decimal.format") == "NUMERIC",
-    };
-    let fixed_schema = json::read_schema(config.optional_string("schema.content").unwrap_or("null"), options)
-        .map_err(|error| {
-            ConnectError::config(format!("Invalid value for configuration schema.content: {error}"))
-        })?;
-    Ok(Box::new(JsonConverter {
-        options,
-        has_schemas: config.boolean("schemas.enable"),
-        fixed_schema,
-        written: SchemaCache::default(),
-        parsed: BTreeMap::new(),
-        parsed_bytes: 0,
-        last: None,
-    }))
+pub(super) fn config_def() -> ConfigDef {
+    JsonConfig::declaration().config_def()
+}
+
+pub(super) fn create(properties: &Properties) -> Result<Box<dyn Converter>> {
+    let config = JsonConfig::declaration().parse(properties)?;
+    config.converter()
+}
+
+impl JsonConfig {
+    pub(super) fn converter(&self) -> Result<Box<dyn Converter>> {
+        let options = Options {
+            replace_null_with_default: self.replaces_null,
+            numeric_decimals: self.decimal_format == DecimalFormat::Numeric,
+        };
+        let fixed_schema = json::read_schema(self.fixed_schema.as_deref().unwrap_or("null"), options)
+            .map_err(|error| {
+                ConnectError::config(format!("Invalid value for configuration schema.content: {error}"))
+            })?;
+        Ok(Box::new(JsonConverter {
+            options,
+            has_schemas: self.has_schemas,
+            fixed_schema,
+            written: SchemaCache::default(),
+            parsed: BTreeMap::new(),
+            parsed_bytes: 0,
+            last: None,
+        }))
+    }
 }
 
 struct JsonConverter {

@@ -4,26 +4,24 @@ use std::borrow::Cow;
 
 use crate::java::{literal_text, parse_literal};
 use crate::{
-    Config, ConfigDef, Converter, Result, Schema, SchemaAndValue, SchemaType, Setting, Validator, Value,
-    Written,
+    ConfigDef, Converter, Properties, Result, Schema, SchemaAndValue, SchemaType, Value, Written, parsed_by,
+    settings,
 };
 
-const ENCODING: &str = "converter.encoding";
-
-pub(super) fn config_def() -> ConfigDef {
-    ConfigDef::new().define(
-        Setting::string(ENCODING)
-            .default("UTF-8")
-            .validator(Validator::Custom(|name| Charset::named(name).map(drop)))
-            .high()
-            .doc("The character set of the text."),
-    )
+settings! {
+    struct StringConfig {
+        /// The character set of the text.
+        charset: Charset = string("converter.encoding").default("UTF-8").high();
+    }
 }
 
-pub(super) fn create(config: &Config) -> Result<Box<dyn Converter>> {
-    Ok(Box::new(StringConverter(
-        Charset::named(config.string(ENCODING)).map_err(crate::ConnectError::config)?,
-    )))
+pub(super) fn config_def() -> ConfigDef {
+    StringConfig::declaration().config_def()
+}
+
+pub(super) fn create(properties: &Properties) -> Result<Box<dyn Converter>> {
+    let config = StringConfig::declaration().parse(properties)?;
+    Ok(Box::new(StringConverter(config.charset)))
 }
 
 /// The character sets that every Java runtime has.
@@ -39,6 +37,8 @@ enum Charset {
     Utf16Be,
     Utf16Le,
 }
+
+parsed_by!(Charset, Charset::named);
 
 impl Charset {
     fn named(name: &str) -> Result<Self, String> {

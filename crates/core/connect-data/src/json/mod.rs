@@ -22,3 +22,11 @@ impl Default for Options {
         Self { replace_null_with_default: true, numeric_decimals: false }
     }
 }
+
+crate::choices! {
+    /// A converter's `decimal.format`.
+    pub enum DecimalFormat {
+        Base64 = "BASE64",
+        Numeric = "NUMERIC",
+    }
+}

@@ -6,8 +6,8 @@ use super::fields::{Defaults, require_map, require_struct, struct_like};
 use super::{Configurable, PartTransform};
 use crate::java::{decimal_text, literal_text, parse_float, truncate_decimal};
 use crate::{
-    Config, ConfigDef, ConnectError, Field, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
-    SchemaCache, SchemaType, Setting, Struct, Validator, Value,
+    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
+    SchemaCache, SchemaType, Struct, Value, parsed_by, settings,
 };
 
 const PURPOSE: &str = "cast types";
@@ -75,18 +75,24 @@ impl Spec {
     }
 }
 
+parsed_by!(Spec, Spec::parse);
+
+settings! {
+    struct CastConfig {
+        /// Fields and their new types, such as id:int64,price:float64, or one type for the entire value.
+        spec: Spec = list("spec").required();
+        defaults: Defaults = Defaults::setting();
+    }
+}
+
 impl Configurable for Cast {
     fn config_def() -> ConfigDef {
-        let spec =
-            Setting::list("spec").required().validator(Validator::Custom(|text| Spec::parse(text).map(drop)));
-        ConfigDef::new()
-            .define(spec.doc("Fields and their new types, such as id:int64,price:float64, or one type for the entire value."))
-            .define(Defaults::setting())
+        CastConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let spec = Spec::parse(config.string("spec")).map_err(ConnectError::config)?;
-        Ok(Self { spec, defaults: Defaults::new(config), schemas: SchemaCache::default() })
+    fn new(properties: &Properties) -> Result<Self> {
+        let CastConfig { spec, defaults } = CastConfig::declaration().parse(properties)?;
+        Ok(Self { spec, defaults, schemas: SchemaCache::default() })
     }
 }
 

@@ -1,8 +1,8 @@
 //! The transforms of one connector, with their predicates.
 
 use crate::{
-    Config, ConfigDef, ConfigProblem, ConnectError, Plugin, Predicate, Properties, Record, Result, Setting,
-    Transform, Validator, predicates,
+    Config, ConfigDef, ConfigProblem, ConnectError, Named, Plugin, Predicate, Properties, Record, Result,
+    Transform, parsed_by, predicates, settings,
 };
 
 /// The transforms and predicates configured by a connector's `transforms` and `predicates` settings.
@@ -16,6 +16,26 @@ struct Stage {
     transform: Box<dyn Transform>,
     predicate: Option<Box<dyn Predicate>>,
     negate: bool,
+}
+
+settings! {
+    /// The settings under `transforms.ALIAS.` that every transform has.
+    struct StageConfig {
+        /// The class name.
+        plugin: TransformPlugin = class("type").required();
+        /// The alias of a predicate that selects the records to transform.
+        predicate: Named<Option<String>> = string("predicate");
+        /// Whether the predicate selects the records not to transform.
+        negate: Named<bool> = boolean("negate").default(false);
+    }
+}
+
+settings! {
+    /// The settings under `predicates.ALIAS.` that every predicate has.
+    struct PredicateConfig {
+        /// The class name.
+        plugin: PredicatePlugin = class("type").required();
+    }
 }
 
 impl TransformChain {
@@ -34,25 +54,16 @@ impl TransformChain {
         for alias in aliases(properties, "transforms") {
             let prefix = format!("transforms.{alias}.");
             let class = properties.get(&format!("{prefix}type"));
-            let settings = ConfigDef::new()
-                .define(class_setting(|name| known(super::ALL, super::find(name), name)))
-                .define(
-                    Setting::string("predicate")
-                        .doc("The alias of a predicate that selects the records to transform."),
-                )
-                .define(
-                    Setting::boolean("negate")
-                        .default(false)
-                        .doc("Whether the predicate selects the records not to transform."),
-                )
+            let settings = StageConfig::declaration()
+                .config_def()
                 .embed("", plugin_settings(class.and_then(|class| super::find(class))));
             def = def.group(format!("Transforms: {alias}")).embed(&prefix, settings);
         }
         for alias in aliases(properties, "predicates") {
             let prefix = format!("predicates.{alias}.");
             let class = properties.get(&format!("{prefix}type"));
-            let settings = ConfigDef::new()
-                .define(class_setting(|name| known(predicates::ALL, predicates::find(name), name)))
+            let settings = PredicateConfig::declaration()
+                .config_def()
                 .embed("", plugin_settings(class.and_then(|class| predicates::find(class))));
             def = def.group(format!("Predicates: {alias}")).embed(&prefix, settings);
         }
@@ -92,29 +103,32 @@ impl TransformChain {
 }
 
 impl Stage {
-    /// `config` has been validated, so the classes exist.
     fn new(config: &Config, alias: &str) -> Result<Self> {
         let prefix = format!("transforms.{alias}.");
-        let plugin = super::find(config.string(&format!("{prefix}type"))).expect("a validated class");
-        let negate = format!("{prefix}negate");
-        let predicate = match config.optional_string(&format!("{prefix}predicate")) {
+        let StageConfig { plugin, predicate, negate } =
+            StageConfig::declaration().prefixed(&prefix).read(config)?;
+        let predicate = match predicate.as_deref() {
             Some(name) if aliases(config.originals(), "predicates").all(|alias| alias != name) => {
                 return Err(ConnectError::config(format!(
                     "The predicate {name} is not listed in the setting predicates"
                 )));
             }
             Some(name) => {
-                let plugin = predicates::find(config.string(&format!("predicates.{name}.type")))
-                    .expect("a validated class");
-                Some(plugin.create(&config.with_prefix(&format!("predicates.{name}.")))?)
+                let prefix = format!("predicates.{name}.");
+                let PredicateConfig { plugin } =
+                    PredicateConfig::declaration().prefixed(&prefix).read(config)?;
+                Some(plugin.create(&config.with_prefix(&prefix))?)
             }
-            None if config.boolean(&negate) => {
-                return Err(ConnectError::config(format!("{negate} is set, but {prefix}predicate is not")));
+            None if *negate => {
+                return Err(ConnectError::config(format!(
+                    "{} is set, but {} is not",
+                    negate.name, predicate.name
+                )));
             }
             None => None,
         };
         let transform = plugin.create(&config.with_prefix(&prefix))?;
-        Ok(Self { class: plugin.class, transform, predicate, negate: config.boolean(&negate) })
+        Ok(Self { class: plugin.class, transform, predicate, negate: *negate })
     }
 }
 
@@ -127,17 +141,31 @@ fn aliases<'a>(properties: &'a Properties, setting: &str) -> impl Iterator<Item 
         .filter(|alias| !alias.is_empty())
 }
 
-fn class_setting(check: fn(&str) -> Result<(), String>) -> Setting {
-    Setting::class("type").required().validator(Validator::Custom(check)).doc("The class name.")
+type TransformPlugin = &'static Plugin<dyn Transform>;
+type PredicatePlugin = &'static Plugin<dyn Predicate>;
+
+parsed_by!(TransformPlugin, transform_plugin);
+parsed_by!(PredicatePlugin, predicate_plugin);
+
+fn transform_plugin(name: &str) -> Result<TransformPlugin, String> {
+    known(super::ALL, super::find(name), name)
+}
+
+fn predicate_plugin(name: &str) -> Result<PredicatePlugin, String> {
+    known(predicates::ALL, predicates::find(name), name)
 }
 
 fn plugin_settings<T: ?Sized>(plugin: Option<&Plugin<T>>) -> ConfigDef {
     plugin.map_or_else(ConfigDef::new, |plugin| (plugin.config_def)())
 }
 
-fn known<T: ?Sized>(all: &[Plugin<T>], found: Option<&Plugin<T>>, name: &str) -> Result<(), String> {
+fn known<'a, T: ?Sized>(
+    all: &[Plugin<T>],
+    found: Option<&'a Plugin<T>>,
+    name: &str,
+) -> Result<&'a Plugin<T>, String> {
     match found {
-        Some(_) => Ok(()),
+        Some(plugin) => Ok(plugin),
         None if all.iter().any(|plugin| plugin.class.ends_with(&format!("{name}$Key"))) => {
             Err(format!("This class is abstract. Did you mean {name}$Key or {name}$Value?"))
         }

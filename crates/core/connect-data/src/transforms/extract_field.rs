@@ -2,7 +2,7 @@
 
 use super::fields::{Defaults, require_map, require_struct, unknown_field};
 use super::{Configurable, PartTransform};
-use crate::{Config, ConfigDef, ConnectError, Record, Result, SchemaAndValue, Setting, Value};
+use crate::{ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, Value, choices, settings};
 
 const PURPOSE: &str = "field extraction";
 
@@ -11,27 +11,36 @@ pub(super) struct ExtractField {
     defaults: Defaults,
 }
 
+choices! {
+    enum FieldSyntax {
+        V1 = "V1",
+        V2 = "V2",
+    }
+}
+
+settings! {
+    struct ExtractFieldConfig {
+        /// The field to extract.
+        field: String = string("field").required();
+        defaults: Defaults = Defaults::setting();
+        /// With V2, dots select nested fields, and backticks enclose a name that contains dots.
+        syntax: FieldSyntax = string("field.syntax.version").default("V1");
+    }
+}
+
 impl Configurable for ExtractField {
     fn config_def() -> ConfigDef {
-        let syntax = Setting::string("field.syntax.version").default("V1").one_of(&["V1", "V2"]);
-        ConfigDef::new()
-            .define(Setting::string("field").required().doc("The field to extract."))
-            .define(Defaults::setting())
-            .define(
-                syntax.doc(
-                    "With V2, dots select nested fields, and backticks enclose a name that contains dots.",
-                ),
-            )
+        ExtractFieldConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let field = config.string("field");
-        let path = if config.string("field.syntax.version") == "V2" {
-            parse_path(field)?
-        } else {
-            vec![field.to_owned()]
+    fn new(properties: &Properties) -> Result<Self> {
+        let ExtractFieldConfig { field, defaults, syntax } =
+            ExtractFieldConfig::declaration().parse(properties)?;
+        let path = match syntax {
+            FieldSyntax::V1 => vec![field],
+            FieldSyntax::V2 => parse_path(&field)?,
         };
-        Ok(Self { path, defaults: Defaults::new(config) })
+        Ok(Self { path, defaults })
     }
 }
 

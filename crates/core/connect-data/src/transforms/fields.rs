@@ -2,23 +2,34 @@
 
 use std::sync::Arc;
 
-use crate::{Config, ConnectError, Result, Schema, SchemaBuilder, Setting, Struct, Validator, Value};
+use crate::{
+    ConfigProblem, ConnectError, FromSetting, RawValue, Result, Schema, SchemaBuilder, Setting, Struct,
+    Value, choices,
+};
 
-const REPLACE_NULL: &str = "replace.null.with.default";
+choices! {
+    /// Whether a transform between fields and headers removes the original.
+    pub(super) enum Operation {
+        Move = "move",
+        Copy = "copy",
+    }
+}
 
 /// Whether a null field is read as its default value.
 #[derive(Clone, Copy)]
 pub(super) struct Defaults(pub bool);
 
+impl FromSetting for Defaults {
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        bool::parse(value).map(Self)
+    }
+}
+
 impl Defaults {
     pub fn setting() -> Setting {
-        Setting::boolean(REPLACE_NULL)
+        Setting::boolean("replace.null.with.default")
             .default(true)
             .doc("Whether a null becomes the default value of its field.")
-    }
-
-    pub fn new(config: &Config) -> Self {
-        Self(config.boolean(REPLACE_NULL))
     }
 
     pub fn apply(self, value: Value, schema: &Schema) -> Value {
@@ -47,15 +58,6 @@ impl Defaults {
 
 pub(super) fn unknown_field(name: &str) -> ConnectError {
     ConnectError::data(format!("Unknown field: {name}"))
-}
-
-/// A required list that is not empty.
-pub(super) fn names_setting(name: &str, doc: &str) -> Setting {
-    Setting::list(name).required().validator(Validator::NonEmpty).doc(doc)
-}
-
-pub(super) fn names(config: &Config, setting: &str) -> Vec<Arc<str>> {
-    config.list(setting).into_iter().map(Arc::from).collect()
 }
 
 /// A struct without fields that has the name, version, documentation and parameters of `schema`.

@@ -3,8 +3,8 @@
 use super::fields::{Defaults, require_map, require_struct, struct_like};
 use super::{Configurable, PartTransform};
 use crate::{
-    Config, ConfigDef, ConnectError, Field, Record, Result, Schema, SchemaAndValue, SchemaCache, SchemaType,
-    Setting, Struct, Value,
+    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue, SchemaCache,
+    SchemaType, Struct, Value, settings,
 };
 
 const PURPOSE: &str = "flattening";
@@ -16,18 +16,21 @@ pub(super) struct Flatten {
 
 struct Delimiter(String);
 
+settings! {
+    struct FlattenConfig {
+        /// The text between the names of the levels.
+        delimiter: String = string("delimiter").default(".");
+    }
+}
+
 impl Configurable for Flatten {
     fn config_def() -> ConfigDef {
-        ConfigDef::new().define(
-            Setting::string("delimiter").default(".").doc("The text between the names of the levels."),
-        )
+        FlattenConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        Ok(Self {
-            delimiter: Delimiter(config.string("delimiter").to_owned()),
-            schemas: SchemaCache::default(),
-        })
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = FlattenConfig::declaration().parse(properties)?;
+        Ok(Self { delimiter: Delimiter(config.delimiter), schemas: SchemaCache::default() })
     }
 }
 

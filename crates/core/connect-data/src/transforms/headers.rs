@@ -2,25 +2,33 @@
 
 use std::sync::Arc;
 
-use super::fields::{Defaults, Projection, names, names_setting, not_a_map, require_map, require_struct};
+use super::fields::{Defaults, Operation, Projection, not_a_map, require_map, require_struct};
 use super::{Configurable, PartTransform};
 use crate::java::parse_literal;
 use crate::{
-    Config, ConfigDef, ConnectError, Header, Record, Result, SchemaAndValue, SchemaCache, Setting, Transform,
-    Validator, Value,
+    ConfigDef, ConnectError, Header, Properties, Record, Result, SchemaAndValue, SchemaCache, Transform,
+    Value, settings,
 };
 
 pub(super) struct InsertHeader(Header);
 
+settings! {
+    struct InsertHeaderConfig {
+        /// The name of the header.
+        name: String = string("header").required();
+        /// The value of the header.
+        literal: String = string("value.literal").required();
+    }
+}
+
 impl Configurable for InsertHeader {
     fn config_def() -> ConfigDef {
-        ConfigDef::new()
-            .define(Setting::string("header").required().doc("The name of the header."))
-            .define(Setting::string("value.literal").required().doc("The value of the header."))
+        InsertHeaderConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        Ok(Self(Header::new(config.string("header"), parse_literal(config.string("value.literal")))))
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = InsertHeaderConfig::declaration().parse(properties)?;
+        Ok(Self(Header::new(config.name, parse_literal(&config.literal))))
     }
 }
 
@@ -33,13 +41,21 @@ impl Transform for InsertHeader {
 
 pub(super) struct DropHeaders(Vec<Arc<str>>);
 
+settings! {
+    struct DropHeadersConfig {
+        /// The names of the headers to remove.
+        headers: Vec<Arc<str>> = list("headers").required().non_empty();
+    }
+}
+
 impl Configurable for DropHeaders {
     fn config_def() -> ConfigDef {
-        ConfigDef::new().define(names_setting("headers", "The names of the headers to remove."))
+        DropHeadersConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        Ok(Self(names(config, "headers")))
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = DropHeadersConfig::declaration().parse(properties)?;
+        Ok(Self(config.headers))
     }
 }
 
@@ -58,32 +74,33 @@ pub(super) struct HeaderFrom {
     remaining: SchemaCache<Projection>,
 }
 
+settings! {
+    struct HeaderFromConfig {
+        /// The fields that become headers.
+        fields: Vec<Arc<str>> = list("fields").required().non_empty();
+        /// The names of the headers, in the order of the fields.
+        headers: Vec<Arc<str>> = list("headers").required().non_empty();
+        /// With move, the fields are removed.
+        operation: Operation = string("operation").required().one_of_exactly(Operation::NAMES);
+        defaults: Defaults = Defaults::setting();
+    }
+}
+
 impl Configurable for HeaderFrom {
     fn config_def() -> ConfigDef {
-        let operation =
-            Setting::string("operation").required().validator(Validator::OneOf(&["move", "copy"]));
-        ConfigDef::new()
-            .define(names_setting("fields", "The fields that become headers."))
-            .define(names_setting("headers", "The names of the headers, in the order of the fields."))
-            .define(operation.doc("With move, the fields are removed."))
-            .define(Defaults::setting())
+        HeaderFromConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let (fields, headers) = (names(config, "fields"), names(config, "headers"));
+    fn new(properties: &Properties) -> Result<Self> {
+        let HeaderFromConfig { fields, headers, operation, defaults } =
+            HeaderFromConfig::declaration().parse(properties)?;
         if fields.len() != headers.len() {
             return Err(ConnectError::config(
                 "'fields' config must have the same number of elements as 'headers' config.",
             ));
         }
-        let moves = config.string("operation") == "move";
-        Ok(Self {
-            fields,
-            headers,
-            moves,
-            defaults: Defaults::new(config),
-            remaining: SchemaCache::default(),
-        })
+        let moves = operation == Operation::Move;
+        Ok(Self { fields, headers, moves, defaults, remaining: SchemaCache::default() })
     }
 }
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::{Configurable, PartTransform};
 use crate::{
-    Config, ConfigDef, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Setting, Struct,
-    Value,
+    ConfigDef, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache, Struct, Value,
+    settings,
 };
 
 pub(super) struct HoistField {
@@ -13,13 +13,21 @@ pub(super) struct HoistField {
     schemas: SchemaCache<Schema>,
 }
 
+settings! {
+    struct HoistFieldConfig {
+        /// The name of the field.
+        field: Arc<str> = string("field").required();
+    }
+}
+
 impl Configurable for HoistField {
     fn config_def() -> ConfigDef {
-        ConfigDef::new().define(Setting::string("field").required().doc("The name of the field."))
+        HoistFieldConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        Ok(Self { field: config.string("field").into(), schemas: SchemaCache::default() })
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = HoistFieldConfig::declaration().parse(properties)?;
+        Ok(Self { field: config.field, schemas: SchemaCache::default() })
     }
 }
 

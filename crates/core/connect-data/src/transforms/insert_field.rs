@@ -3,8 +3,8 @@
 use super::fields::{Defaults, require_map, require_struct, struct_like};
 use super::{Configurable, PartTransform};
 use crate::{
-    Config, ConfigDef, ConnectError, Field, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
-    SchemaCache, SchemaType, Setting, Struct, Value,
+    ConfigDef, ConnectError, Field, Named, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
+    SchemaCache, SchemaType, Struct, Value, settings,
 };
 
 const PURPOSE: &str = "field insertion";
@@ -18,15 +18,6 @@ enum Source {
     Static,
 }
 
-/// The insertable values and their settings, in the order in which the fields are added.
-const SOURCES: [(Source, &str, &str); 5] = [
-    (Source::Topic, "topic.field", "the topic"),
-    (Source::Partition, "partition.field", "the partition"),
-    (Source::Offset, "offset.field", "the offset, in sinks only"),
-    (Source::Timestamp, "timestamp.field", "the timestamp"),
-    (Source::Static, "static.field", "static.value"),
-];
-
 pub(super) struct InsertField {
     fields: Vec<(Source, Field)>,
     static_value: Value,
@@ -34,21 +25,41 @@ pub(super) struct InsertField {
     schemas: SchemaCache<Schema>,
 }
 
+settings! {
+    struct InsertFieldConfig {
+        /// The field for the topic. A final ! makes it required.
+        topic_field: Option<String> = string("topic.field");
+        /// The field for the partition. A final ! makes it required.
+        partition_field: Option<String> = string("partition.field");
+        /// The field for the offset, in sinks only. A final ! makes it required.
+        offset_field: Option<String> = string("offset.field");
+        /// The field for the timestamp. A final ! makes it required.
+        timestamp_field: Option<String> = string("timestamp.field");
+        /// The field for static.value. A final ! makes it required.
+        static_field: Option<String> = string("static.field");
+        /// The value of static.field.
+        static_value: Named<String> = string("static.value");
+        defaults: Defaults = Defaults::setting();
+    }
+}
+
 impl Configurable for InsertField {
     fn config_def() -> ConfigDef {
-        let fields = SOURCES.iter().fold(ConfigDef::new(), |def, (_, name, content)| {
-            def.define(
-                Setting::string(*name).doc(format!("The field for {content}. A final ! makes it required.")),
-            )
-        });
-        fields
-            .define(Setting::string("static.value").doc("The value of static.field."))
-            .define(Defaults::setting())
+        InsertFieldConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let field = |(source, setting, _): &(Source, &str, &str)| {
-            let spec = config.optional_string(setting)?;
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = InsertFieldConfig::declaration().parse(properties)?;
+        // The fields are added in this order.
+        let sources = [
+            (Source::Topic, &config.topic_field),
+            (Source::Partition, &config.partition_field),
+            (Source::Offset, &config.offset_field),
+            (Source::Timestamp, &config.timestamp_field),
+            (Source::Static, &config.static_field),
+        ];
+        let field = |(source, spec): (Source, &Option<String>)| {
+            let spec = spec.as_deref()?;
             let builder = match source {
                 Source::Topic | Source::Static => SchemaBuilder::new(SchemaType::String),
                 Source::Partition => SchemaBuilder::new(SchemaType::Int32),
@@ -56,17 +67,17 @@ impl Configurable for InsertField {
                 Source::Timestamp => SchemaBuilder::timestamp(),
             };
             let name = spec.strip_suffix(['!', '?']).unwrap_or(spec).into();
-            Some((*source, Field { name, schema: builder.optional_if(!spec.ends_with('!')).build() }))
+            Some((source, Field { name, schema: builder.optional_if(!spec.ends_with('!')).build() }))
         };
-        let fields: Vec<_> = SOURCES.iter().filter_map(field).collect();
+        let fields: Vec<_> = sources.into_iter().filter_map(field).collect();
         if fields.is_empty() {
             return Err(ConnectError::config("No field insertion configured"));
         }
-        if config.optional_string("static.field").is_some() && !config.is_set("static.value") {
+        if config.static_field.is_some() && !config.static_value.is_set {
             return Err(ConnectError::config("static.field is set, but static.value is not"));
         }
-        let static_value = config.string("static.value").into();
-        Ok(Self { fields, static_value, defaults: Defaults::new(config), schemas: SchemaCache::default() })
+        let static_value = config.static_value.value.into();
+        Ok(Self { fields, static_value, defaults: config.defaults, schemas: SchemaCache::default() })
     }
 }
 

@@ -4,12 +4,10 @@ use std::sync::Arc;
 
 use bigdecimal::BigDecimal;
 
-use super::fields::{Defaults, names, names_setting, require_map, require_struct};
+use super::fields::{Defaults, require_map, require_struct};
 use super::{Configurable, PartTransform};
 use crate::java::{parse_decimal, truncate_decimal};
-use crate::{
-    Config, ConfigDef, ConnectError, Record, Result, SchemaAndValue, Setting, Struct, Validator, Value,
-};
+use crate::{ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, Struct, Value, settings};
 
 const PURPOSE: &str = "mask fields";
 
@@ -19,20 +17,25 @@ pub(super) struct MaskField {
     defaults: Defaults,
 }
 
+settings! {
+    struct MaskFieldConfig {
+        /// The fields to mask.
+        fields: Vec<Arc<str>> = list("fields").required().non_empty();
+        /// The new value of all these fields, which must then be numbers or strings.
+        replacement: Option<Arc<str>> = string("replacement").non_empty().low();
+        defaults: Defaults = Defaults::setting();
+    }
+}
+
 impl Configurable for MaskField {
     fn config_def() -> ConfigDef {
-        let replacement = Setting::string("replacement").validator(Validator::NonEmpty).low();
-        ConfigDef::new()
-            .define(names_setting("fields", "The fields to mask."))
-            .define(
-                replacement.doc("The new value of all these fields, which must then be numbers or strings."),
-            )
-            .define(Defaults::setting())
+        MaskFieldConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let replacement = config.optional_string("replacement").map(Arc::from);
-        Ok(Self { fields: names(config, "fields"), replacement, defaults: Defaults::new(config) })
+    fn new(properties: &Properties) -> Result<Self> {
+        let MaskFieldConfig { fields, replacement, defaults } =
+            MaskFieldConfig::declaration().parse(properties)?;
+        Ok(Self { fields, replacement, defaults })
     }
 }
 

@@ -19,13 +19,13 @@ mod value_to_key;
 pub use chain::TransformChain;
 pub use debezium::Adjustment;
 
-use crate::{Config, ConfigDef, Plugin, Record, Result, SchemaAndValue, Transform};
+use crate::{ConfigDef, Plugin, Properties, Record, Result, SchemaAndValue, Transform};
 
 /// A transform's settings and constructor.
 trait Configurable: Sized + Send + 'static {
     fn config_def() -> ConfigDef;
 
-    fn new(config: &Config) -> Result<Self>;
+    fn new(properties: &Properties) -> Result<Self>;
 }
 
 /// A transform with the two classes `$Key` and `$Value`.
@@ -49,14 +49,16 @@ impl<T: PartTransform> Transform for OnPart<T> {
 }
 
 const fn on_record<T: Configurable + Transform>(class: &'static str) -> Plugin<dyn Transform> {
-    Plugin { class, config_def: T::config_def, create: |config| Ok(Box::new(T::new(config)?)) }
+    Plugin { class, config_def: T::config_def, create: |properties| Ok(Box::new(T::new(properties)?)) }
 }
 
 const fn on_key<T: PartTransform>(class: &'static str) -> Plugin<dyn Transform> {
     Plugin {
         class,
         config_def: T::config_def,
-        create: |config| Ok(Box::new(OnPart { transform: T::new(config)?, part: |record| &mut record.key })),
+        create: |properties| {
+            Ok(Box::new(OnPart { transform: T::new(properties)?, part: |record| &mut record.key }))
+        },
     }
 }
 
@@ -64,8 +66,8 @@ const fn on_value<T: PartTransform>(class: &'static str) -> Plugin<dyn Transform
     Plugin {
         class,
         config_def: T::config_def,
-        create: |config| {
-            Ok(Box::new(OnPart { transform: T::new(config)?, part: |record| &mut record.value }))
+        create: |properties| {
+            Ok(Box::new(OnPart { transform: T::new(properties)?, part: |record| &mut record.value }))
         },
     }
 }
@@ -78,7 +80,7 @@ impl Configurable for Filter {
         ConfigDef::new()
     }
 
-    fn new(_: &Config) -> Result<Self> {
+    fn new(_: &Properties) -> Result<Self> {
         Ok(Self)
     }
 }

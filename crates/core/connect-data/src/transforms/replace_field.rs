@@ -3,11 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::fields::{Defaults, Projection, names, require_map, require_struct};
+use super::fields::{Defaults, Projection, require_map, require_struct};
 use super::{Configurable, PartTransform};
-use crate::{
-    Config, ConfigDef, ConnectError, Record, Result, SchemaAndValue, SchemaCache, Setting, Validator, Value,
-};
+use crate::{ConfigDef, Properties, Record, Result, SchemaAndValue, SchemaCache, Value, parsed_by, settings};
 
 const PURPOSE: &str = "field replacement";
 
@@ -20,7 +18,7 @@ pub(super) struct ReplaceField {
 struct Selection {
     exclude: Vec<Arc<str>>,
     include: Vec<Arc<str>>,
-    renames: BTreeMap<String, Arc<str>>,
+    renames: Renames,
 }
 
 impl Selection {
@@ -28,48 +26,52 @@ impl Selection {
     fn new_name(&self, name: &Arc<str>) -> Option<Arc<str>> {
         let is_kept =
             !self.exclude.contains(name) && (self.include.is_empty() || self.include.contains(name));
-        is_kept.then(|| self.renames.get(&**name).unwrap_or(name).clone())
+        is_kept.then(|| self.renames.0.get(&**name).unwrap_or(name).clone())
     }
 }
 
-fn parse_renames(text: &str) -> Result<BTreeMap<String, Arc<str>>, String> {
+/// The new names of fields, by their old names.
+struct Renames(BTreeMap<String, Arc<str>>);
+
+parsed_by!(Renames, parse_renames);
+
+fn parse_renames(text: &str) -> Result<Renames, String> {
     let rename = |pair: &str| match pair.trim().split(':').collect::<Vec<_>>()[..] {
         [old, new] if !new.is_empty() => Ok((old.to_owned(), new.into())),
         _ => Err(format!("Invalid rename mapping: {pair}")),
     };
-    text.split(',').filter(|_| !text.is_empty()).map(rename).collect()
+    text.split(',').filter(|_| !text.is_empty()).map(rename).collect::<Result<_, _>>().map(Renames)
+}
+
+settings! {
+    struct ReplaceFieldConfig {
+        /// The fields to remove, even if they are included.
+        exclude: Vec<Arc<str>> = list("exclude").default("");
+        /// If not empty, the only fields to keep.
+        include: Vec<Arc<str>> = list("include").default("");
+        /// Old and new names, such as foo:bar,abc:xyz.
+        renames: Renames = list("renames").default("");
+        defaults: Defaults = Defaults::setting();
+        /// The former name of exclude. The fields of both are removed.
+        blacklist: Vec<Arc<str>> = list("blacklist").low();
+        /// The former name of include. It applies if that is empty.
+        whitelist: Vec<Arc<str>> = list("whitelist").low();
+    }
 }
 
 impl Configurable for ReplaceField {
     fn config_def() -> ConfigDef {
-        let renames = Setting::list("renames")
-            .default("")
-            .validator(Validator::Custom(|text| parse_renames(text).map(drop)));
-        ConfigDef::new()
-            .define(
-                Setting::list("exclude").default("").doc("The fields to remove, even if they are included."),
-            )
-            .define(Setting::list("include").default("").doc("If not empty, the only fields to keep."))
-            .define(renames.doc("Old and new names, such as foo:bar,abc:xyz."))
-            .define(Defaults::setting())
-            .define(
-                Setting::list("blacklist")
-                    .low()
-                    .doc("The former name of exclude. The fields of both are removed."),
-            )
-            .define(
-                Setting::list("whitelist")
-                    .low()
-                    .doc("The former name of include. It applies if that is empty."),
-            )
+        ReplaceFieldConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let renames = parse_renames(config.string("renames")).map_err(ConnectError::config)?;
-        let exclude = [names(config, "exclude"), names(config, "blacklist")].concat();
-        let include = names(config, if config.list("include").is_empty() { "whitelist" } else { "include" });
-        let selection = Selection { exclude, include, renames };
-        Ok(Self { selection, defaults: Defaults::new(config), projections: SchemaCache::default() })
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = ReplaceFieldConfig::declaration().parse(properties)?;
+        let selection = Selection {
+            exclude: [config.exclude, config.blacklist].concat(),
+            include: if config.include.is_empty() { config.whitelist } else { config.include },
+            renames: config.renames,
+        };
+        Ok(Self { selection, defaults: config.defaults, projections: SchemaCache::default() })
     }
 }
 

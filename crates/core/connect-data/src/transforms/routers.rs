@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::Configurable;
 use crate::java::{Replacement, SimpleDateFormat};
-use crate::{Config, ConfigDef, ConnectError, Record, Result, Setting, Transform, Validator};
+use crate::{ConfigDef, ConnectError, Properties, Record, Result, Transform, Validator, settings};
 
 pub(super) struct RegexRouter {
     replacement: Replacement,
@@ -32,24 +32,23 @@ impl RegexRouter {
     }
 }
 
+settings! {
+    struct RegexRouterConfig {
+        /// A regular expression for the whole topic name.
+        regex: String = string("regex").required().validator(Validator::Regex);
+        /// The new name, in which $1 is the first group.
+        replacement: String = string("replacement").required();
+    }
+}
+
 impl Configurable for RegexRouter {
     fn config_def() -> ConfigDef {
-        ConfigDef::new()
-            .define(
-                Setting::string("regex")
-                    .required()
-                    .validator(Validator::Regex)
-                    .doc("A regular expression for the whole topic name."),
-            )
-            .define(
-                Setting::string("replacement")
-                    .required()
-                    .doc("The new name, in which $1 is the first group."),
-            )
+        RegexRouterConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        Self::with(config.string("regex"), config.string("replacement"))
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = RegexRouterConfig::declaration().parse(properties)?;
+        Self::with(&config.regex, &config.replacement)
     }
 }
 
@@ -64,29 +63,23 @@ pub(super) struct TimestampRouter {
     timestamp_format: SimpleDateFormat,
 }
 
+settings! {
+    struct TimestampRouterConfig {
+        /// The new name, with ${topic} and ${timestamp}.
+        topic_format: String = string("topic.format").default("${topic}-${timestamp}").high();
+        /// A SimpleDateFormat pattern, in UTC.
+        timestamp_format: SimpleDateFormat = string("timestamp.format").default("yyyyMMdd").high();
+    }
+}
+
 impl Configurable for TimestampRouter {
     fn config_def() -> ConfigDef {
-        let is_format = Validator::Custom(|pattern| SimpleDateFormat::new(pattern).map(drop));
-        ConfigDef::new()
-            .define(
-                Setting::string("topic.format")
-                    .default("${topic}-${timestamp}")
-                    .high()
-                    .doc("The new name, with ${topic} and ${timestamp}."),
-            )
-            .define(
-                Setting::string("timestamp.format")
-                    .default("yyyyMMdd")
-                    .validator(is_format)
-                    .high()
-                    .doc("A SimpleDateFormat pattern, in UTC."),
-            )
+        TimestampRouterConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let timestamp_format =
-            SimpleDateFormat::new(config.string("timestamp.format")).map_err(ConnectError::config)?;
-        Ok(Self { topic_format: config.string("topic.format").to_owned(), timestamp_format })
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = TimestampRouterConfig::declaration().parse(properties)?;
+        Ok(Self { topic_format: config.topic_format, timestamp_format: config.timestamp_format })
     }
 }
 

@@ -3,8 +3,8 @@
 use super::fields::Defaults;
 use super::{Configurable, PartTransform};
 use crate::{
-    Config, ConfigDef, ConnectError, Record, Result, Schema, SchemaAndValue, SchemaCache, Setting, Struct,
-    Value,
+    ConfigDef, ConnectError, Properties, Record, Result, Schema, SchemaAndValue, SchemaCache, Struct, Value,
+    settings,
 };
 
 pub(super) struct SetSchemaMetadata {
@@ -14,21 +14,28 @@ pub(super) struct SetSchemaMetadata {
     schemas: SchemaCache<Schema>,
 }
 
+settings! {
+    struct SetSchemaMetadataConfig {
+        /// The new name.
+        name: Option<String> = string("schema.name").high();
+        /// The new version.
+        version: Option<i32> = int("schema.version").high();
+        defaults: Defaults = Defaults::setting();
+    }
+}
+
 impl Configurable for SetSchemaMetadata {
     fn config_def() -> ConfigDef {
-        ConfigDef::new()
-            .define(Setting::string("schema.name").high().doc("The new name."))
-            .define(Setting::int("schema.version").high().doc("The new version."))
-            .define(Defaults::setting())
+        SetSchemaMetadataConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let name = config.optional_string("schema.name").map(str::to_owned);
-        let version = config.is_set("schema.version").then(|| config.int("schema.version"));
+    fn new(properties: &Properties) -> Result<Self> {
+        let SetSchemaMetadataConfig { name, version, defaults } =
+            SetSchemaMetadataConfig::declaration().parse(properties)?;
         if name.is_none() && version.is_none() {
             return Err(ConnectError::config("Neither schema name nor version configured"));
         }
-        Ok(Self { name, version, defaults: Defaults::new(config), schemas: SchemaCache::default() })
+        Ok(Self { name, version, defaults, schemas: SchemaCache::default() })
     }
 }
 

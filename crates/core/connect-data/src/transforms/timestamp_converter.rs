@@ -7,8 +7,8 @@ use super::{Configurable, PartTransform};
 use crate::java::SimpleDateFormat;
 use crate::value::DAY_MS;
 use crate::{
-    Config, ConfigDef, ConnectError, Field, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
-    SchemaCache, SchemaType, Setting, Struct, Validator, Value,
+    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
+    SchemaCache, SchemaType, Struct, Value, choices, settings,
 };
 
 const PURPOSE: &str = "converting timestamp formats";
@@ -21,13 +21,23 @@ pub(super) struct TimestampConverter {
     schemas: SchemaCache<Schema>,
 }
 
-#[derive(Clone, Copy, PartialEq)]
-enum Target {
-    String,
-    Unix,
-    Date,
-    Time,
-    Timestamp,
+choices! {
+    enum Target {
+        String = "string",
+        Unix = "unix",
+        Date = "Date",
+        Time = "Time",
+        Timestamp = "Timestamp",
+    }
+}
+
+choices! {
+    enum UnixPrecision {
+        Nanoseconds = "nanoseconds",
+        Microseconds = "microseconds",
+        Milliseconds = "milliseconds",
+        Seconds = "seconds",
+    }
 }
 
 struct Conversion {
@@ -36,63 +46,44 @@ struct Conversion {
     unix_unit_ns: i128,
 }
 
+settings! {
+    struct TimestampConverterConfig {
+        /// The field to convert; empty for the entire value.
+        field: Option<Arc<str>> = string("field").default("").high();
+        /// The new representation.
+        target: Target = string("target.type").required().one_of_exactly(Target::NAMES);
+        /// A SimpleDateFormat pattern in UTC, to read or write strings.
+        format: Option<SimpleDateFormat> = string("format").default("");
+        /// The unit of Unix time, read or written.
+        precision: UnixPrecision = string("unix.precision")
+            .default("milliseconds")
+            .low()
+            .one_of_exactly(UnixPrecision::NAMES);
+        defaults: Defaults = Defaults::setting();
+    }
+}
+
 impl Configurable for TimestampConverter {
     fn config_def() -> ConfigDef {
-        let targets = Validator::OneOf(&["string", "unix", "Date", "Time", "Timestamp"]);
-        let units = Validator::OneOf(&["nanoseconds", "microseconds", "milliseconds", "seconds"]);
-        let is_format = Validator::Custom(|pattern| SimpleDateFormat::new(pattern).map(drop));
-        ConfigDef::new()
-            .define(
-                Setting::string("field")
-                    .default("")
-                    .high()
-                    .doc("The field to convert; empty for the entire value."),
-            )
-            .define(
-                Setting::string("target.type").required().validator(targets).doc("The new representation."),
-            )
-            .define(
-                Setting::string("format")
-                    .default("")
-                    .validator(is_format)
-                    .doc("A SimpleDateFormat pattern in UTC, to read or write strings."),
-            )
-            .define(
-                Setting::string("unix.precision")
-                    .default("milliseconds")
-                    .validator(units)
-                    .low()
-                    .doc("The unit of Unix time, read or written."),
-            )
-            .define(Defaults::setting())
+        TimestampConverterConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let target = match config.string("target.type") {
-            "string" => Target::String,
-            "unix" => Target::Unix,
-            "Date" => Target::Date,
-            "Time" => Target::Time,
-            _ => Target::Timestamp,
+    fn new(properties: &Properties) -> Result<Self> {
+        let TimestampConverterConfig { field, target, format, precision, defaults } =
+            TimestampConverterConfig::declaration().parse(properties)?;
+        let unix_unit_ns = match precision {
+            UnixPrecision::Nanoseconds => 1,
+            UnixPrecision::Microseconds => 1000,
+            UnixPrecision::Milliseconds => 1_000_000,
+            UnixPrecision::Seconds => 1_000_000_000,
         };
-        let unix_unit_ns = match config.string("unix.precision") {
-            "nanoseconds" => 1,
-            "microseconds" => 1000,
-            "milliseconds" => 1_000_000,
-            _ => 1_000_000_000,
-        };
-        let format = config
-            .optional_string("format")
-            .map(SimpleDateFormat::new)
-            .transpose()
-            .map_err(ConnectError::config)?;
         if target == Target::String && format.is_none() {
             return Err(ConnectError::config(NO_FORMAT));
         }
         Ok(Self {
-            field: config.optional_string("field").map(Arc::from),
+            field,
             conversion: Conversion { target, format, unix_unit_ns },
-            defaults: Defaults::new(config),
+            defaults,
             schemas: SchemaCache::default(),
         })
     }

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::Configurable;
-use super::fields::{Defaults, names, names_setting, not_a_map, not_a_struct, unknown_field};
+use super::fields::{Defaults, not_a_map, not_a_struct, unknown_field};
 use crate::{
-    Config, ConfigDef, ConnectError, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache,
-    Struct, Transform, Value,
+    ConfigDef, ConnectError, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaCache,
+    Struct, Transform, Value, settings,
 };
 
 const PURPOSE: &str = "copying fields from value to key";
@@ -17,17 +17,22 @@ pub(super) struct ValueToKey {
     schemas: SchemaCache<Schema>,
 }
 
+settings! {
+    struct ValueToKeyConfig {
+        /// The fields of the key.
+        fields: Vec<Arc<str>> = list("fields").required().non_empty();
+        defaults: Defaults = Defaults::setting();
+    }
+}
+
 impl Configurable for ValueToKey {
     fn config_def() -> ConfigDef {
-        ConfigDef::new().define(names_setting("fields", "The fields of the key.")).define(Defaults::setting())
+        ValueToKeyConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        Ok(Self {
-            fields: names(config, "fields"),
-            defaults: Defaults::new(config),
-            schemas: SchemaCache::default(),
-        })
+    fn new(properties: &Properties) -> Result<Self> {
+        let ValueToKeyConfig { fields, defaults } = ValueToKeyConfig::declaration().parse(properties)?;
+        Ok(Self { fields, defaults, schemas: SchemaCache::default() })
     }
 }
 

@@ -1,20 +1,19 @@
 //! Avro's binary encoding without a registry, for container files. Unlike in a Kafka record, top-level bytes have a length.
 
-use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result, Schema, SchemaAndValue, Value};
+use headwater_connect_data::{ConnectError, Result, Schema, SchemaAndValue, Value, json};
 use headwater_schema::SchemaType;
 
 use super::{Reader, write};
 use crate::settings::Options;
 
 /// Invalid names are scrubbed, and a null is not replaced by its field's default.
-fn options(has_connect_metadata: bool) -> Result<Options> {
-    let settings = [
-        ("connect.meta.data", has_connect_metadata),
-        ("scrub.invalid.names", true),
-        ("ignore.default.for.nullables", true),
-    ];
-    let properties = Properties::from(settings.map(|(name, value)| (name.to_owned(), value.to_string())));
-    Ok(Options::new(&ConfigDef::new().parse(&properties)?, false))
+fn options(has_connect_metadata: bool) -> Options {
+    Options {
+        has_connect_metadata,
+        scrubs_names: true,
+        json: json::Options { replace_null_with_default: false, numeric_decimals: false },
+        ..Options::default()
+    }
 }
 
 /// Writes the values of one Connect schema, or values without a schema.
@@ -27,7 +26,7 @@ pub struct AvroDatumWriter {
 impl AvroDatumWriter {
     /// `has_connect_metadata` is the converter's `connect.meta.data`.
     pub fn new(schema: Option<&Schema>, has_connect_metadata: bool) -> Result<Self> {
-        let options = options(has_connect_metadata)?;
+        let options = options(has_connect_metadata);
         Ok(Self { schema: schema.cloned(), schema_text: write::schema_text(schema, &options)?, options })
     }
 
@@ -52,7 +51,7 @@ impl AvroDatumReader {
     pub fn new(schema_text: &str) -> Result<Self> {
         let schema = headwater_schema::Schema::parse(SchemaType::Avro, schema_text, &[])
             .map_err(|error| ConnectError::data(error.to_string()))?;
-        Reader::new(&schema, &options(true)?).map(Self)
+        Reader::new(&schema, &options(true)).map(Self)
     }
 
     /// Reads the first value of `rest`, and advances past it.

@@ -2,24 +2,20 @@
 
 use std::fmt::Write as _;
 
-/// How names are made valid for Avro.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Adjustment {
-    None,
-    Avro,
-    AvroUnicode,
+use crate::choices;
+
+choices! {
+    /// How names are made valid for Avro.
+    #[derive(Default)]
+    pub enum Adjustment {
+        #[default]
+        None = "none",
+        Avro = "avro",
+        AvroUnicode = "avro_unicode",
+    }
 }
 
 impl Adjustment {
-    /// Parses a value of `schema.name.adjustment.mode` or `field.name.adjustment.mode`.
-    pub fn named(mode: &str) -> Self {
-        match mode {
-            "avro" => Self::Avro,
-            "avro_unicode" => Self::AvroUnicode,
-            _ => Self::None,
-        }
-    }
-
     pub fn schema_name(self, name: &str) -> String {
         self.adjust(name, true)
     }

@@ -5,33 +5,38 @@ use std::sync::Arc;
 use super::envelope;
 use crate::transforms::Configurable;
 use crate::{
-    Config, ConfigDef, Header, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Setting,
-    Transform, Value,
+    ConfigDef, Header, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType,
+    Transform, Value, settings,
 };
-
-const CHANGED: &str = "header.changed.name";
-const UNCHANGED: &str = "header.unchanged.name";
 
 pub(in crate::transforms) struct ExtractChangedRecordState {
     /// The names and schemas of the headers for changed and for unchanged fields.
     headers: [Option<(Arc<str>, Schema)>; 2],
 }
 
+settings! {
+    struct ExtractChangedRecordStateConfig {
+        /// The header that lists the changed fields.
+        changed: Option<String> = string("header.changed.name");
+        /// The header that lists the other fields.
+        unchanged: Option<String> = string("header.unchanged.name");
+    }
+}
+
 impl Configurable for ExtractChangedRecordState {
     fn config_def() -> ConfigDef {
-        ConfigDef::new()
-            .define(Setting::string(CHANGED).doc("The header that lists the changed fields."))
-            .define(Setting::string(UNCHANGED).doc("The header that lists the other fields."))
+        ExtractChangedRecordStateConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = ExtractChangedRecordStateConfig::declaration().parse(properties)?;
         let header = |name: &str| {
             (
                 name.into(),
                 SchemaBuilder::array(Schema::optional(SchemaType::String)).optional().name(name).build(),
             )
         };
-        Ok(Self { headers: [CHANGED, UNCHANGED].map(|setting| config.optional_string(setting).map(header)) })
+        Ok(Self { headers: [config.changed, config.unchanged].map(|name| name.as_deref().map(header)) })
     }
 }
 

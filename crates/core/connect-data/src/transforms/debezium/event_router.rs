@@ -8,8 +8,8 @@ use crate::transforms::Configurable;
 use crate::transforms::fields::{Defaults, not_a_struct, unknown_field};
 use crate::transforms::routers::RegexRouter;
 use crate::{
-    Config, ConfigDef, ConnectError, Header, Record, Result, Schema, SchemaAndValue, SchemaBuilder, Setting,
-    Struct, Transform, Validator, Value,
+    ConfigDef, ConnectError, Header, Properties, Record, Result, Schema, SchemaAndValue, SchemaBuilder,
+    Struct, Transform, Validator, Value, choices, parsed_by, settings,
 };
 
 pub(in crate::transforms) struct EventRouter {
@@ -42,7 +42,11 @@ enum Placement {
     Partition,
 }
 
-fn parse_additional_fields(text: &str) -> Result<Vec<AdditionalField>, String> {
+struct AdditionalFields(Vec<AdditionalField>);
+
+parsed_by!(AdditionalFields, parse_additional_fields);
+
+fn parse_additional_fields(text: &str) -> Result<AdditionalFields, String> {
     let parse = |entry: &str| {
         let parts: Vec<&str> = entry.split(':').map(str::trim).collect();
         let placement = match parts.get(1).map(|placement| placement.to_ascii_lowercase()).as_deref() {
@@ -61,125 +65,106 @@ fn parse_additional_fields(text: &str) -> Result<Vec<AdditionalField>, String> {
             alias: (*parts.get(2).unwrap_or(&parts[0])).into(),
         })
     };
-    text.split(',').filter(|_| !text.is_empty()).map(parse).collect()
+    text.split(',').filter(|_| !text.is_empty()).map(parse).collect::<Result<_, _>>().map(AdditionalFields)
 }
 
-/// The settings that describe the outbox table.
-fn table_settings() -> ConfigDef {
-    let choice = |name: &str, values: &'static [&'static str], doc: &str| {
-        Setting::string(name).default(values[0]).one_of(values).low().doc(doc)
-    };
-    let placements = Validator::Custom(|text| parse_additional_fields(text).map(drop));
-    ConfigDef::new()
-        .define(Setting::string("table.field.event.id").default("id").doc("The column for the header id."))
-        .define(
-            Setting::string("table.field.event.key").default("aggregateid").doc("The column for the key."),
-        )
-        .define(
-            Setting::string("table.field.event.payload").default("payload").doc("The column for the value."),
-        )
-        .define(Setting::string("table.field.event.timestamp").doc("The column for the timestamp."))
-        .define(
-            Setting::string("table.field.event.schema.version")
-                .low()
-                .doc("The column for the version of the value's schema."),
-        )
-        .define(
-            Setting::list("table.fields.additional.placement")
-                .validator(placements)
-                .doc("Other columns, such as type:header:eventType,tenant:envelope."),
-        )
-        .define(choice(
-            "table.field.additional.missing",
-            &["error", "ignore"],
-            "What happens if the table lacks such a column.",
-        ))
-        .define(
-            Setting::boolean("table.fields.additional.error.on.missing")
-                .default(true)
-                .low()
-                .doc("If false, a missing column is ignored."),
-        )
-        .define(choice(
-            "table.op.invalid.behavior",
-            &["warn", "error", "fatal"],
-            "An update of the table is skipped, or with fatal is an error.",
-        ))
-        .define(
-            Setting::boolean("table.expand.json.payload")
-                .default(false)
-                .doc("Whether a JSON object in the payload becomes a struct."),
-        )
-        .define(choice(
-            "table.json.payload.null.behavior",
-            &["ignore", "optional_bytes"],
-            "What a null in that object becomes.",
-        ))
-        .define(choice(
-            "table.json.payload.empty.array.behavior",
-            &["ignore", "optional_string"],
-            "What an empty array becomes.",
-        ))
+choices! {
+    enum OnMissingField {
+        Error = "error",
+        Ignore = "ignore",
+    }
+}
+
+choices! {
+    enum OnUpdate {
+        Warn = "warn",
+        Error = "error",
+        Fatal = "fatal",
+    }
+}
+
+choices! {
+    enum OnNull {
+        Ignore = "ignore",
+        OptionalBytes = "optional_bytes",
+    }
+}
+
+choices! {
+    enum OnEmptyArray {
+        Ignore = "ignore",
+        OptionalString = "optional_string",
+    }
+}
+
+settings! {
+    struct EventRouterConfig {
+        /// The column for the header id.
+        id_field: String = string("table.field.event.id").default("id");
+        /// The column for the key.
+        key_field: String = string("table.field.event.key").default("aggregateid");
+        /// The column for the value.
+        payload_field: String = string("table.field.event.payload").default("payload");
+        /// The column for the timestamp.
+        timestamp_field: Option<String> = string("table.field.event.timestamp");
+        /// The column for the version of the value's schema.
+        version_field: Option<String> = string("table.field.event.schema.version").low();
+        /// Other columns, such as type:header:eventType,tenant:envelope.
+        additional_fields: AdditionalFields = list("table.fields.additional.placement");
+        /// What happens if the table lacks such a column.
+        on_missing_field: OnMissingField = string("table.field.additional.missing").default("error").low();
+        /// If false, a missing column is ignored.
+        fails_on_missing_field: bool = boolean("table.fields.additional.error.on.missing").default(true).low();
+        /// An update of the table is skipped, or with fatal is an error.
+        on_update: OnUpdate = string("table.op.invalid.behavior").default("warn").low();
+        /// Whether a JSON object in the payload becomes a struct.
+        expands_json: bool = boolean("table.expand.json.payload").default(false);
+        /// What a null in that object becomes.
+        on_null: OnNull = string("table.json.payload.null.behavior").default("ignore").low();
+        /// What an empty array becomes.
+        on_empty_array: OnEmptyArray = string("table.json.payload.empty.array.behavior")
+            .default("ignore")
+            .low();
+        /// The column that selects the topic.
+        route_field: String = string("route.by.field").default("aggregatetype");
+        /// A regular expression for its value.
+        topic_regex: String = string("route.topic.regex")
+            .default("(?<routedByValue>.*)")
+            .validator(Validator::Regex)
+            .low();
+        /// The topic, with the groups of that expression.
+        topic_replacement: String = string("route.topic.replacement").default("outbox.event.${routedByValue}");
+        /// Whether an empty payload becomes a tombstone.
+        tombstone_on_empty_payload: bool = boolean("route.tombstone.on.empty.payload").default(false).low();
+        .only("field.name.adjustment.mode", "none", "the names in a payload are not changed");
+        .ignore(&["table.field.event.type", "tracing.*"]);
+    }
 }
 
 impl Configurable for EventRouter {
     fn config_def() -> ConfigDef {
-        table_settings()
-            .define(
-                Setting::string("route.by.field")
-                    .default("aggregatetype")
-                    .doc("The column that selects the topic."),
-            )
-            .define(
-                Setting::string("route.topic.regex")
-                    .default("(?<routedByValue>.*)")
-                    .validator(Validator::Regex)
-                    .low()
-                    .doc("A regular expression for its value."),
-            )
-            .define(
-                Setting::string("route.topic.replacement")
-                    .default("outbox.event.${routedByValue}")
-                    .doc("The topic, with the groups of that expression."),
-            )
-            .define(
-                Setting::boolean("route.tombstone.on.empty.payload")
-                    .default(false)
-                    .low()
-                    .doc("Whether an empty payload becomes a tombstone."),
-            )
-            .define(
-                Setting::string("field.name.adjustment.mode")
-                    .default("none")
-                    .refused("the names in a payload are not changed"),
-            )
-            .ignore(&["table.field.event.type", "tracing.*"])
+        EventRouterConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let optional = |name| config.optional_string(name).map(str::to_owned);
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = EventRouterConfig::declaration().parse(properties)?;
         Ok(Self {
-            id_field: config.string("table.field.event.id").to_owned(),
-            key_field: config.string("table.field.event.key").to_owned(),
-            payload_field: config.string("table.field.event.payload").to_owned(),
-            route_field: config.string("route.by.field").to_owned(),
-            timestamp_field: optional("table.field.event.timestamp"),
-            version_field: optional("table.field.event.schema.version"),
-            additional_fields: parse_additional_fields(config.string("table.fields.additional.placement"))
-                .map_err(ConnectError::config)?,
-            ignores_missing_fields: config.string("table.field.additional.missing") == "ignore"
-                || !config.boolean("table.fields.additional.error.on.missing"),
-            fails_on_update: config.string("table.op.invalid.behavior") == "fatal",
-            tombstone_on_empty_payload: config.boolean("route.tombstone.on.empty.payload"),
-            json_payload: config.boolean("table.expand.json.payload").then(|| JsonPayload {
-                keeps_nulls: config.string("table.json.payload.null.behavior") == "optional_bytes",
-                keeps_empty_arrays: config.string("table.json.payload.empty.array.behavior")
-                    == "optional_string",
+            id_field: config.id_field,
+            key_field: config.key_field,
+            payload_field: config.payload_field,
+            route_field: config.route_field,
+            timestamp_field: config.timestamp_field,
+            version_field: config.version_field,
+            additional_fields: config.additional_fields.0,
+            ignores_missing_fields: config.on_missing_field == OnMissingField::Ignore
+                || !config.fails_on_missing_field,
+            fails_on_update: config.on_update == OnUpdate::Fatal,
+            tombstone_on_empty_payload: config.tombstone_on_empty_payload,
+            json_payload: config.expands_json.then_some(JsonPayload {
+                keeps_nulls: config.on_null == OnNull::OptionalBytes,
+                keeps_empty_arrays: config.on_empty_array == OnEmptyArray::OptionalString,
             }),
-            router: RegexRouter::with(
-                config.string("route.topic.regex"),
-                config.string("route.topic.replacement"),
-            )?,
+            router: RegexRouter::with(&config.topic_regex, &config.topic_replacement)?,
             schemas: Vec::new(),
         })
     }

@@ -6,8 +6,8 @@ use super::envelope;
 use crate::transforms::Configurable;
 use crate::transforms::fields::{Defaults, Projection, require_struct, struct_like, unknown_field};
 use crate::{
-    Config, ConfigDef, ConnectError, Field, Header, Record, Result, Schema, SchemaAndValue, SchemaCache,
-    SchemaType, Setting, Struct, Transform, Value,
+    ConfigDef, ConnectError, Field, Header, Named, Properties, Record, Result, Schema, SchemaAndValue,
+    SchemaCache, SchemaType, Struct, Transform, Value, choices, settings,
 };
 
 const PURPOSE: &str = "source field insertion";
@@ -63,100 +63,95 @@ struct DroppedFields {
     only_optional: bool,
 }
 
+choices! {
+    enum DeleteMode {
+        Drop = "drop",
+        Tombstone = "tombstone",
+        Rewrite = "rewrite",
+        RewriteWithTombstone = "rewrite-with-tombstone",
+        DeleteToTombstone = "delete-to-tombstone",
+    }
+}
+
+choices! {
+    enum OldDeleteMode {
+        Drop = "drop",
+        Rewrite = "rewrite",
+        None = "none",
+    }
+}
+
+settings! {
+    struct ExtractNewRecordStateConfig {
+        /// What delete events and tombstones become.
+        mode: Named<DeleteMode> = string(MODE).default("tombstone");
+        /// The column whose value is the new topic.
+        route_by_field: Option<String> = string("route.by.field").default("").low();
+        /// Metadata to add as fields, such as op,source.lsn,table:origin.
+        added_fields: Vec<String> = list("add.fields").default("").low();
+        /// The prefix of those fields.
+        field_prefix: String = string("add.fields.prefix").default("__").low();
+        /// Metadata to add as headers.
+        added_headers: Vec<String> = list("add.headers").default("").low();
+        /// The prefix of those headers.
+        header_prefix: String = string("add.headers.prefix").default("__").low();
+        /// A header that lists fields to remove.
+        drop_header: Option<String> = string("drop.fields.header.name").low();
+        /// Whether they are also removed from the key.
+        drops_from_key: bool = boolean("drop.fields.from.key").default(false).low();
+        /// Whether only optional fields are removed.
+        drops_only_optional: bool = boolean("drop.fields.keep.schema.compatible").default(true).low();
+        defaults: Defaults = Defaults::setting();
+        /// A setting of Debezium before 3.2. It applies only if delete.tombstone.handling.mode is not set.
+        drops_tombstones: Option<bool> = boolean("drop.tombstones").low();
+        /// A setting of Debezium before 3.2. It applies only if delete.tombstone.handling.mode is not set.
+        old_mode: Option<OldDeleteMode> = string("delete.handling.mode").low();
+    }
+}
+
 impl Configurable for ExtractNewRecordState {
     fn config_def() -> ConfigDef {
-        let modes = &["drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"];
-        let before_3_2 = format!("A setting of Debezium before 3.2. It applies only if {MODE} is not set.");
-        ConfigDef::new()
-            .define(
-                Setting::string(MODE)
-                    .default("tombstone")
-                    .one_of(modes)
-                    .doc("What delete events and tombstones become."),
-            )
-            .define(
-                Setting::string("route.by.field")
-                    .default("")
-                    .low()
-                    .doc("The column whose value is the new topic."),
-            )
-            .define(
-                Setting::list("add.fields")
-                    .default("")
-                    .low()
-                    .doc("Metadata to add as fields, such as op,source.lsn,table:origin."),
-            )
-            .define(
-                Setting::string("add.fields.prefix").default("__").low().doc("The prefix of those fields."),
-            )
-            .define(Setting::list("add.headers").default("").low().doc("Metadata to add as headers."))
-            .define(
-                Setting::string("add.headers.prefix").default("__").low().doc("The prefix of those headers."),
-            )
-            .define(
-                Setting::string("drop.fields.header.name").low().doc("A header that lists fields to remove."),
-            )
-            .define(
-                Setting::boolean("drop.fields.from.key")
-                    .default(false)
-                    .low()
-                    .doc("Whether they are also removed from the key."),
-            )
-            .define(
-                Setting::boolean("drop.fields.keep.schema.compatible")
-                    .default(true)
-                    .low()
-                    .doc("Whether only optional fields are removed."),
-            )
-            .define(Defaults::setting())
-            .define(Setting::boolean("drop.tombstones").low().doc(&before_3_2))
-            .define(
-                Setting::string("delete.handling.mode")
-                    .one_of(&["drop", "rewrite", "none"])
-                    .low()
-                    .doc(before_3_2),
-            )
+        ExtractNewRecordStateConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let is_old = !config.is_set(MODE)
-            && (config.is_set("drop.tombstones") || config.is_set("delete.handling.mode"));
-        let (deletes, keeps_tombstones) =
-            match config.string(if is_old { "delete.handling.mode" } else { MODE }) {
-                "tombstone" | "none" => (Deletes::Null, false),
-                "delete-to-tombstone" => (Deletes::Tombstone, false),
-                "rewrite" => (Deletes::Rewrite, false),
-                "rewrite-with-tombstone" => (Deletes::Rewrite, true),
-                _ => (Deletes::Drop, false),
-            };
-        let keeps_tombstones = keeps_tombstones
-            || (is_old && config.is_set("drop.tombstones") && !config.boolean("drop.tombstones"));
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = ExtractNewRecordStateConfig::declaration().parse(properties)?;
+        let is_old = !config.mode.is_set && (config.drops_tombstones.is_some() || config.old_mode.is_some());
+        let mode = match config.old_mode {
+            _ if !is_old => *config.mode,
+            Some(OldDeleteMode::None) => DeleteMode::Tombstone,
+            Some(OldDeleteMode::Rewrite) => DeleteMode::Rewrite,
+            Some(OldDeleteMode::Drop) | None => DeleteMode::Drop,
+        };
+        let deletes = match mode {
+            DeleteMode::Drop => Deletes::Drop,
+            DeleteMode::Tombstone => Deletes::Null,
+            DeleteMode::Rewrite | DeleteMode::RewriteWithTombstone => Deletes::Rewrite,
+            DeleteMode::DeleteToTombstone => Deletes::Tombstone,
+        };
+        let keeps_tombstones =
+            mode == DeleteMode::RewriteWithTombstone || (is_old && config.drops_tombstones == Some(false));
         if is_old && deletes == Deletes::Drop && !keeps_tombstones {
             return Err(ConnectError::config(format!(
                 "These values of drop.tombstones and delete.handling.mode remove all deletes before Debezium 3.2, and later versions ignore them. \
                  Set {MODE}=tombstone to keep deletes, or {MODE}=drop to remove them."
             )));
         }
-        let references = |setting: &str| {
-            let prefix = config.string(&format!("{setting}.prefix"));
-            config
-                .list(setting)
-                .into_iter()
-                .map(|text| Reference::parse(prefix, text))
-                .collect::<Result<Vec<_>>>()
+        let references = |prefix: &str, list: &[String]| {
+            list.iter().map(|text| Reference::parse(prefix, text)).collect::<Result<Vec<_>>>()
         };
         Ok(Self {
             deletes,
             keeps_tombstones,
-            route_by_field: config.optional_string("route.by.field").map(str::to_owned),
-            added_fields: references("add.fields")?,
-            added_headers: references("add.headers")?,
-            dropped_fields: config.optional_string("drop.fields.header.name").map(|header| DroppedFields {
-                header: header.to_owned(),
-                from_key: config.boolean("drop.fields.from.key"),
-                only_optional: config.boolean("drop.fields.keep.schema.compatible"),
+            route_by_field: config.route_by_field,
+            added_fields: references(&config.field_prefix, &config.added_fields)?,
+            added_headers: references(&config.header_prefix, &config.added_headers)?,
+            dropped_fields: config.drop_header.map(|header| DroppedFields {
+                header,
+                from_key: config.drops_from_key,
+                only_optional: config.drops_only_optional,
             }),
-            defaults: Defaults::new(config),
+            defaults: config.defaults,
             plans: SchemaCache::default(),
         })
     }

@@ -4,10 +4,10 @@ use std::mem;
 use std::sync::Arc;
 
 use crate::transforms::Configurable;
-use crate::transforms::fields::{names, names_setting, require_struct, struct_like, unknown_field};
+use crate::transforms::fields::{Operation, require_struct, struct_like, unknown_field};
 use crate::{
-    Config, ConfigDef, ConnectError, Field, Record, Result, Schema, SchemaAndValue, SchemaCache, SchemaType,
-    Setting, Struct, Transform, Value,
+    ConfigDef, ConnectError, Field, Properties, Record, Result, Schema, SchemaAndValue, SchemaCache,
+    SchemaType, Struct, Transform, Value, settings,
 };
 
 const PURPOSE: &str = "Header field insertion";
@@ -25,29 +25,33 @@ struct Insertion {
     schemas: (Schema, SchemaCache<Schema>),
 }
 
+settings! {
+    struct HeaderToValueConfig {
+        /// The headers to read.
+        headers: Vec<Arc<str>> = list("headers").required().non_empty();
+        /// A new field for each header, such as origin or after.origin.
+        fields: Vec<Arc<str>> = list("fields").required().non_empty();
+        /// With move, the headers are removed.
+        operation: Operation = string("operation").required();
+    }
+}
+
 impl Configurable for HeaderToValue {
     fn config_def() -> ConfigDef {
-        ConfigDef::new()
-            .define(names_setting("headers", "The headers to read."))
-            .define(names_setting("fields", "A new field for each header, such as origin or after.origin."))
-            .define(
-                Setting::string("operation")
-                    .required()
-                    .one_of(&["move", "copy"])
-                    .doc("With move, the headers are removed."),
-            )
+        HeaderToValueConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        if config.list("headers").len() != config.list("fields").len() {
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = HeaderToValueConfig::declaration().parse(properties)?;
+        if config.headers.len() != config.fields.len() {
             return Err(ConnectError::config(
                 "The settings headers and fields must have the same number of names.",
             ));
         }
-        let pairs = names(config, "headers").into_iter().zip(names(config, "fields"));
+        let pairs = config.headers.into_iter().zip(config.fields);
         let insertion =
             |(header, path)| Insertion { header, path, schemas: (Schema::string(), SchemaCache::default()) };
-        Ok(Self { insertions: pairs.map(insertion).collect(), moves: config.string("operation") == "move" })
+        Ok(Self { insertions: pairs.map(insertion).collect(), moves: config.operation == Operation::Move })
     }
 }
 

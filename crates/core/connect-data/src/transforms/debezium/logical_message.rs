@@ -3,28 +3,29 @@
 use super::json_payload::JsonPayload;
 use crate::transforms::Configurable;
 use crate::{
-    Config, ConfigDef, ConnectError, Record, Result, SchemaAndValue, SchemaBuilder, Setting, Struct,
-    Transform, Value,
+    ConfigDef, ConnectError, Properties, Record, Result, SchemaAndValue, SchemaBuilder, Struct, Transform,
+    Value, settings,
 };
 
 const MESSAGE: &str = "io.debezium.connector.postgresql.MessageValue";
 
 pub(in crate::transforms) struct DecodeLogicalMessage(JsonPayload);
 
+settings! {
+    struct DecodeLogicalMessageConfig {
+        /// Whether null members of the content become fields.
+        keeps_nulls: bool = boolean("fields.null.include").default(false);
+    }
+}
+
 impl Configurable for DecodeLogicalMessage {
     fn config_def() -> ConfigDef {
-        ConfigDef::new().define(
-            Setting::boolean("fields.null.include")
-                .default(false)
-                .doc("Whether null members of the content become fields."),
-        )
+        DecodeLogicalMessageConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        Ok(Self(JsonPayload {
-            keeps_nulls: config.boolean("fields.null.include"),
-            keeps_empty_arrays: false,
-        }))
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = DecodeLogicalMessageConfig::declaration().parse(properties)?;
+        Ok(Self(JsonPayload { keeps_nulls: config.keeps_nulls, keeps_empty_arrays: false }))
     }
 }
 

@@ -9,8 +9,8 @@ use crate::java::Replacement;
 use crate::transforms::Configurable;
 use crate::transforms::fields::{require_struct, struct_like};
 use crate::{
-    Config, ConfigDef, ConnectError, Field, Record, Result, Schema, SchemaCache, Setting, Struct, Transform,
-    Validator, Value,
+    ConfigDef, ConnectError, Field, Named, Properties, Record, Result, Schema, SchemaCache, Struct,
+    Transform, Validator, Value, settings,
 };
 
 const PURPOSE: &str = "Updating schema";
@@ -38,56 +38,46 @@ struct Route {
     envelopes: SchemaCache<Schema>,
 }
 
+settings! {
+    struct LogicalRouterConfig(by_table: bool) {
+        /// A regular expression for the whole topic name.
+        topic_regex: Named<String> = string("topic.regex").required().validator(Validator::Regex);
+        /// The new name, in which $1 is the first group.
+        topic_replacement: Named<Option<String>> = string("topic.replacement").required();
+        /// Whether the key gets a field that names the original topic.
+        has_key_field: bool = boolean("key.enforce.uniqueness").default(true);
+        /// The name of that field.
+        key_field: Arc<str> = string("key.field.name")
+            .default(if by_table { "__dbz__physicalTableIdentifier" } else { "__dbz__sourceIdentifier" })
+            .low();
+        /// A regular expression for the original topic.
+        key_regex: Named<String> = string("key.field.regex").low().validator(Validator::Regex);
+        /// The field's value if that expression matches.
+        key_replacement: Named<Option<String>> = string("key.field.replacement").low();
+        /// How schema names are made valid for Avro.
+        names: Adjustment = string("schema.name.adjustment.mode").default("none").low();
+        .ignore(&["logical.*.cache.size"]);
+    }
+}
+
 impl<const BY_TABLE: bool> Configurable for LogicalRouter<BY_TABLE> {
     fn config_def() -> ConfigDef {
-        let regex = |name: &str| Setting::string(name).validator(Validator::Regex);
-        let field = if BY_TABLE { "__dbz__physicalTableIdentifier" } else { "__dbz__sourceIdentifier" };
-        ConfigDef::new()
-            .define(regex("topic.regex").required().doc("A regular expression for the whole topic name."))
-            .define(
-                Setting::string("topic.replacement")
-                    .required()
-                    .doc("The new name, in which $1 is the first group."),
-            )
-            .define(
-                Setting::boolean("key.enforce.uniqueness")
-                    .default(true)
-                    .doc("Whether the key gets a field that names the original topic."),
-            )
-            .define(Setting::string("key.field.name").default(field).low().doc("The name of that field."))
-            .define(regex("key.field.regex").low().doc("A regular expression for the original topic."))
-            .define(
-                Setting::string("key.field.replacement")
-                    .low()
-                    .doc("The field's value if that expression matches."),
-            )
-            .define(
-                Setting::string("schema.name.adjustment.mode")
-                    .default("none")
-                    .one_of(&["none", "avro", "avro_unicode"])
-                    .low()
-                    .doc("How schema names are made valid for Avro."),
-            )
-            .ignore(&["logical.*.cache.size"])
+        LogicalRouterConfig::declaration(BY_TABLE).config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let replacement = |prefix: &str| {
-            let name = format!("{prefix}.replacement");
-            let text = config
-                .optional_string(&name)
-                .ok_or_else(|| ConnectError::config(format!("{prefix}.regex needs {name}.")))?;
-            Replacement::new(config.string(&format!("{prefix}.regex")), text).map_err(ConnectError::config)
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = LogicalRouterConfig::declaration(BY_TABLE).parse(properties)?;
+        let replacement = |regex: &Named<String>, text: &Named<Option<String>>| {
+            Replacement::new(regex, text.required_by(&regex.name)?).map_err(ConnectError::config)
         };
-        let key_field = Field { name: config.string("key.field.name").into(), schema: Schema::string() };
+        let key_field = Field { name: config.key_field, schema: Schema::string() };
         Ok(Self {
-            topics: replacement("topic")?,
-            key_field: config.boolean("key.enforce.uniqueness").then_some(key_field),
-            identifiers: config
-                .optional_string("key.field.regex")
-                .map(|_| replacement("key.field"))
+            topics: replacement(&config.topic_regex, &config.topic_replacement)?,
+            key_field: config.has_key_field.then_some(key_field),
+            identifiers: (!config.key_regex.is_empty())
+                .then(|| replacement(&config.key_regex, &config.key_replacement))
                 .transpose()?,
-            names: Adjustment::named(config.string("schema.name.adjustment.mode")),
+            names: config.names,
             routes: BTreeMap::new(),
         })
     }

@@ -3,24 +3,29 @@
 use std::sync::Arc;
 
 use crate::transforms::Configurable;
-use crate::transforms::fields::names;
-use crate::{Config, ConfigDef, Record, Result, Schema, Setting, Transform, Validator, Value};
-
-const EXCLUDED: &str = "schema.change.event.exclude.list";
+use crate::{ConfigDef, Properties, Record, Result, Schema, Transform, Value, settings};
 
 pub(in crate::transforms) struct SchemaChangeEventFilter {
     excluded: Vec<Arc<str>>,
 }
 
+settings! {
+    struct SchemaChangeEventFilterConfig {
+        /// The types of events to drop.
+        excluded: Vec<Arc<str>> = list("schema.change.event.exclude.list")
+            .required()
+            .one_of_exactly(&["CREATE", "ALTER", "DROP", "TRUNCATE", "DATABASE"]);
+    }
+}
+
 impl Configurable for SchemaChangeEventFilter {
     fn config_def() -> ConfigDef {
-        let types = Validator::OneOf(&["CREATE", "ALTER", "DROP", "TRUNCATE", "DATABASE"]);
-        ConfigDef::new()
-            .define(Setting::list(EXCLUDED).required().validator(types).doc("The types of events to drop."))
+        SchemaChangeEventFilterConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        Ok(Self { excluded: names(config, EXCLUDED) })
+    fn new(properties: &Properties) -> Result<Self> {
+        let config = SchemaChangeEventFilterConfig::declaration().parse(properties)?;
+        Ok(Self { excluded: config.excluded })
     }
 }
 

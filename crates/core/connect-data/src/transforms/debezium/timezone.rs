@@ -9,7 +9,7 @@ use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 
 use super::envelope;
 use crate::transforms::Configurable;
-use crate::{Config, ConfigDef, ConnectError, Field, Record, Result, Setting, Transform, Value};
+use crate::{ConfigDef, ConnectError, Field, Properties, Record, Result, Transform, Value, settings};
 
 const MILLIS: i64 = 1_000;
 const MICROS: i64 = 1_000_000;
@@ -30,29 +30,31 @@ pub(in crate::transforms) struct TimezoneConverter {
     is_include_list: bool,
 }
 
+settings! {
+    struct TimezoneConverterConfig {
+        /// A zone such as Europe/Paris, or an offset such as +02:00.
+        zone: String = string("converted.timezone").required();
+        /// What to convert, as source:TABLE[:FIELD], topic:TOPIC[:FIELD] or NAME:FIELD.
+        included: Vec<String> = list("include.list");
+        /// What not to convert, in the same form.
+        excluded: Vec<String> = list("exclude.list");
+    }
+}
+
 impl Configurable for TimezoneConverter {
     fn config_def() -> ConfigDef {
-        ConfigDef::new()
-            .define(
-                Setting::string("converted.timezone")
-                    .required()
-                    .doc("A zone such as Europe/Paris, or an offset such as +02:00."),
-            )
-            .define(
-                Setting::list("include.list")
-                    .doc("What to convert, as source:TABLE[:FIELD], topic:TOPIC[:FIELD] or NAME:FIELD."),
-            )
-            .define(Setting::list("exclude.list").doc("What not to convert, in the same form."))
+        TimezoneConverterConfig::declaration().config_def()
     }
 
-    fn new(config: &Config) -> Result<Self> {
-        let zone = DateTimeParser::new().parse_time_zone(config.string("converted.timezone"));
+    fn new(properties: &Properties) -> Result<Self> {
+        let TimezoneConverterConfig { zone, included, excluded } =
+            TimezoneConverterConfig::declaration().parse(properties)?;
+        let zone = DateTimeParser::new().parse_time_zone(&zone);
         let zone = zone.map_err(|_| {
             ConnectError::config(
                 "converted.timezone must be a zone such as Europe/Paris, or an offset such as +02:00.",
             )
         })?;
-        let [included, excluded] = ["include.list", "exclude.list"].map(|name| config.list(name));
         if !included.is_empty() && !excluded.is_empty() {
             return Err(ConnectError::config("include.list cannot be combined with exclude.list."));
         }
@@ -63,7 +65,7 @@ impl Configurable for TimezoneConverter {
             let (prefix, rest) = match rule.split_once(':') {
                 Some(("topic", rest)) => (Subject::Topic, rest),
                 Some(("source", rest)) => (Subject::Table, rest),
-                _ => (subject, *rule),
+                _ => (subject, rule.as_str()),
             };
             subject = prefix;
             let mut parts = rest.split(':').map(str::to_owned);
