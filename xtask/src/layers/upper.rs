@@ -191,7 +191,7 @@ pub(super) const ROWS: &[Row] = &[
     // `ring` computes the digest of a sent batch.
     Row {
         folder: "crates/connectors/connector-outbox",
-        ours: &["connect-data", "connector-api", "database", "http-client"],
+        ours: &["connect-data", "connector-api", "database", "http-client", "base"],
         others: &["regex", "ring", "serde_json", "tokio"],
     },
     Row {
@@ -267,7 +267,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-mirror",
         ours: &["connect-data", "connector-api", "client", "aws", "base"],
-        others: &["tokio"],
+        others: &["regex", "tokio"],
     },
     Row {
         folder: "crates/connectors/connector-salesforce",

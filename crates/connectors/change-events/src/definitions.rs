@@ -1,123 +1,219 @@
-//! The definitions of the settings that Debezium's connectors share, and helpers to define others.
+//! The declarations of the settings that Debezium's connectors share.
 
-use headwater_connect_data::{ConfigDef, Setting, Validator};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use headwater_connect_data::transforms::Adjustment;
+use headwater_connect_data::{
+    ConfigDef, ConfigProblem, FromSetting, Named, Properties, RawValue, Setting, Validator, choices, settings,
+};
 
 use crate::patterns::Patterns;
 
-/// Defines a setting with a fixed list of values, of which the first is the default.
-pub fn choice(name: &str, values: &'static [&'static str], doc: &str) -> Setting {
-    Setting::string(name).one_of(values).default(values[0]).doc(doc)
-}
-
-pub fn flag(name: &str, default: bool, doc: &str) -> Setting {
-    Setting::boolean(name).default(default).doc(doc)
-}
-
-pub fn patterns(name: &str, doc: &str) -> Setting {
-    Setting::list(name).validator(Validator::Custom(|list| Patterns::parse(list).map(drop))).doc(doc)
-}
-
-pub fn topic_part(name: &str, doc: &str) -> Setting {
+pub fn topic_part(name: &str) -> Setting {
     let check = |part: &str| match part.chars().all(|c| c.is_ascii_alphanumeric() || "._-".contains(c)) {
         true => Ok(()),
         false => Err("Only letters, digits, hyphens, dots and underscores are allowed".to_owned()),
     };
-    Setting::string(name).validator(Validator::Custom(check)).doc(doc)
+    Setting::string(name).validator(Validator::Custom(check))
 }
 
-pub fn events(def: ConfigDef) -> ConfigDef {
-    let adjustments = &["none", "avro", "avro_unicode"];
-    def.group("Events")
-        .define(flag("tombstones.on.delete", true, "Whether a tombstone follows each delete event."))
-        .define(flag(
-            "provide.transaction.metadata",
-            false,
-            "Whether BEGIN and END events are written, and events name their transaction.",
-        ))
-        .define(
-            Setting::string("message.key.columns")
-                .doc("Other keys than the primary key, as TABLE_REGEX:COLUMN,COLUMN;…"),
-        )
-        .define(choice(
-            "schema.name.adjustment.mode",
-            adjustments,
-            "How schema names are made valid for Avro.",
-        ))
-        .define(choice("field.name.adjustment.mode", adjustments, "How field names are made valid for Avro."))
-        .define(
-            flag("extended.headers.enabled", true, "Whether events have the __debezium.context headers.")
-                .low(),
-        )
-        .define(
-            flag(
-                "include.schema.comments",
-                false,
-                "Whether a column's comment becomes its field's documentation.",
-            )
-            .low(),
-        )
-        .define(topic_part("topic.delimiter", "What separates the parts of a topic name.").default(".").low())
-        .define(
-            topic_part("topic.transaction", "The last part of the transaction topic's name.")
-                .default("transaction")
-                .low(),
-        )
-        .define(
-            topic_part("topic.heartbeat.prefix", "The first part of the heartbeat topic's name.")
-                .default("__debezium-heartbeat")
-                .low(),
-        )
-        .define(topic_part("topic.heartbeat.name", "The whole name of the heartbeat topic.").low())
+/// A `topic.prefix`, which is not empty.
+pub struct TopicPrefix(pub String);
+
+impl FromSetting for TopicPrefix {
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        match value.text {
+            "" => Err(value.invalid("It must not be empty")),
+            text => Ok(Self(text.to_owned())),
+        }
+    }
 }
 
-pub fn columns(def: ConfigDef) -> ConfigDef {
-    def.group("Columns")
-        .define(patterns("column.truncate.to.*.chars", "The columns to cut to this length.").low())
-        .define(
-            patterns("column.mask.with.*.chars", "The string columns to replace with this many asterisks.")
-                .low(),
-        )
-        .define(
-            patterns(
-                "column.mask.hash.*.with.salt.*",
-                "The string columns to replace with their salted hash.",
-            )
-            .low(),
-        )
-        .define(
-            patterns(
-                "column.propagate.source.type",
-                "The columns whose type, length and scale become schema parameters.",
-            )
-            .low(),
-        )
-        .define(
-            patterns(
-                "datatype.propagate.source.type",
-                "The same, for a table's qualified name followed by .TYPE.",
-            )
-            .low(),
-        )
+/// The operations that get no events.
+#[derive(Clone, Default)]
+pub struct SkippedOperations {
+    /// The codes that these operations have in an event's field `op`.
+    pub(crate) codes: String,
+    /// Whether the user has chosen them.
+    pub is_set: bool,
+}
+
+impl FromSetting for SkippedOperations {
+    const VALIDATOR: Option<Validator> = Some(Validator::OneOfIgnoreCase(&["c", "u", "d", "t", "none"]));
+
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        Ok(Self {
+            codes: value.text.to_ascii_lowercase().replace("none", ""),
+            is_set: value.original.is_some(),
+        })
+    }
+}
+
+/// A pattern for each column of `message.key.columns`, in its order.
+#[derive(Clone, Default)]
+pub struct KeyColumns(pub(crate) Vec<Patterns>);
+
+impl FromSetting for KeyColumns {
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        let mut patterns = Vec::new();
+        for entry in value.text.split(';').filter(|entry| !entry.trim().is_empty()) {
+            let (table, columns) =
+                entry.split_once(':').ok_or_else(|| value.invalid("Expected TABLE:COLUMN,COLUMN"))?;
+            for column in columns.split(',') {
+                let pattern = Patterns::new([format!("{}.{}", table.trim(), column.trim())]);
+                patterns.push(pattern.map_err(|reason| value.invalid(reason))?);
+            }
+        }
+        Ok(Self(patterns))
+    }
+}
+
+choices! {
+    /// What a task does with a value or a row that it cannot convert.
+    pub enum FailureMode {
+        Warn = "warn",
+        Fail = "fail",
+        Skip = "skip",
+    }
+}
+
+choices! {
+    pub enum SignalChannel {
+        Source = "source",
+        Kafka = "kafka",
+    }
+}
+
+settings! {
+    pub struct HeartbeatConfig {
+        /// How often a heartbeat record is written; 0 for never.
+        interval: Duration = int("heartbeat.interval.ms").default(0).at_least(0);
+        /// SQL to run with each heartbeat.
+        query: Option<String> = string("heartbeat.action.query").low();
+    }
+}
+
+settings! {
+    /// `namespace` is `SCHEMA` or `DATABASE`.
+    pub struct TableLists(namespace: &str) {
+        included_tables: Named<Patterns> = list("table.include.list").high()
+            .doc(format!("Regular expressions for the {namespace}.TABLE names to capture."));
+        excluded_tables: Named<Patterns> = list("table.exclude.list")
+            .doc(format!("Regular expressions for the {namespace}.TABLE names to leave out."));
+        included_columns: Named<Patterns> = list("column.include.list")
+            .doc(format!("Regular expressions for the {namespace}.TABLE.COLUMN names in values."));
+        excluded_columns: Named<Patterns> = list("column.exclude.list")
+            .doc(format!("Regular expressions for the {namespace}.TABLE.COLUMN names to leave out of values."));
+    }
+}
+
+settings! {
+    /// `namespace` is `SCHEMA` or `DATABASE`.
+    pub struct SnapshotConfig(namespace: &str) {
+        /// Regular expressions for the captured tables that the snapshot reads.
+        tables: Patterns = list("snapshot.include.collection.list");
+        overridden_tables: Named<Vec<String>> = list("snapshot.select.statement.overrides").low()
+            .doc(format!("The {namespace}.TABLE names that have a query of their own."));
+        /// The snapshot's query for one table.
+        overrides: Properties = string("snapshot.select.statement.overrides.*").low();
+    }
+}
+
+impl SnapshotConfig {
+    /// The queries that replace the snapshot's own, by table.
+    pub fn queries(&self) -> Result<BTreeMap<String, String>, ConfigProblem> {
+        let tables = &self.overridden_tables;
+        let query = |table: &String| match self.overrides.get(table).map(|query| query.trim()) {
+            Some(query) if !query.is_empty() => Ok((table.replace('"', ""), query.to_owned())),
+            _ => Err(tables.invalid(format_args!("The setting {}.{table} is missing", tables.name))),
+        };
+        tables.iter().map(query).collect()
+    }
+}
+
+settings! {
+    /// `namespace` is `SCHEMA` or `DATABASE`.
+    #[derive(Clone, Default)]
+    pub struct IncrementalConfig(namespace: &str) {
+        signal_tables: Vec<String> = list("signal.data.collection")
+            .doc(format!("The {namespace}.TABLE whose inserted rows start and stop incremental snapshots."));
+        /// Where signals come from.
+        channels: Vec<SignalChannel> = list("signal.enabled.channels").default("source").low();
+        /// The rows that an incremental snapshot reads at once.
+        chunk_rows: usize = int("incremental.snapshot.chunk.size").default(1024).at_least(1).low();
+    }
+}
+
+settings! {
+    #[derive(Clone, Default)]
+    pub struct KafkaSignalConfig {
+        .group("Signals");
+        /// The topic of the channel kafka. The default is the topic prefix with -signal.
+        topic: Option<String> = string("signal.kafka.topic").low();
+        /// The group at whose offsets a connector starts if it has not read a signal yet.
+        group: String = string("signal.kafka.groupId").default("kafka-signal").low();
+        /// Whether signals from Kafka may have SQL conditions, which run as the database user.
+        allows_sql: Named<bool> = boolean("headwater.signal.kafka.conditions").default(false).low();
+        .ignore(&["signal.kafka.bootstrap.servers", "signal.kafka.poll.timeout.ms", "signal.consumer.*"]);
+    }
+}
+
+settings! {
+    #[derive(Clone, Default)]
+    pub struct EventsConfig {
+        .group("Events");
+        /// Whether a tombstone follows each delete event.
+        has_tombstones: bool = boolean("tombstones.on.delete").default(true);
+        /// Whether BEGIN and END events are written, and events name their transaction.
+        has_transaction_metadata: bool = boolean("provide.transaction.metadata").default(false);
+        /// Other keys than the primary key, as TABLE_REGEX:COLUMN,COLUMN;…
+        key_columns: KeyColumns = string("message.key.columns");
+        /// How schema names are made valid for Avro.
+        schema_names: Adjustment = string("schema.name.adjustment.mode").default("none");
+        /// How field names are made valid for Avro.
+        field_names: Adjustment = string("field.name.adjustment.mode").default("none");
+        /// Whether events have the __debezium.context headers.
+        has_context_headers: bool = boolean("extended.headers.enabled").default(true).low();
+        /// Whether a column's comment becomes its field's documentation.
+        has_comments: bool = boolean("include.schema.comments").default(false).low();
+        /// What separates the parts of a topic name.
+        topic_delimiter: String = topic_part("topic.delimiter").default(".").low();
+        /// The last part of the transaction topic's name.
+        transaction_topic: String = topic_part("topic.transaction").default("transaction").low();
+        /// The first part of the heartbeat topic's name.
+        heartbeat_prefix: String = topic_part("topic.heartbeat.prefix").default("__debezium-heartbeat").low();
+        /// The whole name of the heartbeat topic.
+        heartbeat_topic: Option<String> = topic_part("topic.heartbeat.name").low();
+    }
 }
 
 /// `source_maker` is the default class of `sourceinfo.struct.maker`.
-pub fn refused(def: ConfigDef, source_maker: &str) -> ConfigDef {
+pub fn refused(source_maker: &str) -> ConfigDef {
     const JAVA: &str = "it names a Java class.";
-    let only =
-        |name: &str, default: &str, reason: &str| Setting::string(name).default(default).refused(reason);
-    def.refuse(&["converters", "post.processors"], JAVA)
-        .define(only("topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy", JAVA))
-        .define(only("sourceinfo.struct.maker", source_maker, JAVA))
-        .define(only(
+    ConfigDef::new()
+        .refuse(&["converters", "post.processors"], JAVA)
+        .only("topic.naming.strategy", "io.debezium.schema.SchemaTopicNamingStrategy", JAVA)
+        .only("sourceinfo.struct.maker", source_maker, JAVA)
+        .only(
             "transaction.metadata.factory",
             "io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory",
             JAVA,
-        ))
-        .define(only("snapshot.query.mode", "select_all", "use snapshot.select.statement.overrides."))
-        .define(only("guardrail.collections.limit.action", "warn", "the number of tables is not limited."))
-        .define(only(
-            "notification.enabled.channels",
-            "log",
-            "a snapshot's progress is in the task's status.",
-        ))
+        )
+        .only("snapshot.query.mode", "select_all", "use snapshot.select.statement.overrides.")
+        .only("guardrail.collections.limit.action", "warn", "the number of tables is not limited.")
+        .only("notification.enabled.channels", "log", "a snapshot's progress is in the task's status.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_table_without_its_snapshot_query_is_an_error() {
+        let given = Properties::from([("snapshot.select.statement.overrides".to_owned(), "a.b".to_owned())]);
+        let config = SnapshotConfig::declaration("SCHEMA").parse(&given).expect("each setting is valid");
+        let problem = config.queries().expect_err("the table has no query");
+        assert!(problem.message.contains("overrides.a.b is missing"), "{}", problem.message);
+    }
 }

@@ -152,10 +152,10 @@ pub struct Envelopes {
 impl Envelopes {
     /// `connector` is Debezium's short name, such as `postgresql`.
     pub fn new(connector: &str, settings: &CommonSettings, context: &Context) -> Self {
-        let (config, prefix) = (&settings.config, settings.prefix());
+        let (config, prefix) = (&settings.events, settings.prefix.as_str());
         let named = |name: &str| settings.connector_struct(name);
         let transactions = Topic {
-            name: settings.topic(&[prefix, config.string("topic.transaction")]).into(),
+            name: settings.topic(&[prefix, &config.transaction_topic]).into(),
             key: named("common.TransactionMetadataKey").field("id", Schema::string()).build(),
             value: named("common.TransactionMetadataValue")
                 .field("status", Schema::string())
@@ -166,9 +166,9 @@ impl Envelopes {
                 .build(),
         };
         let heartbeats = Topic {
-            name: match config.optional_string("topic.heartbeat.name") {
+            name: match config.heartbeat_topic.as_deref() {
                 Some(name) => name.into(),
-                None => settings.topic(&[config.string("topic.heartbeat.prefix"), prefix]).into(),
+                None => settings.topic(&[&config.heartbeat_prefix, prefix]).into(),
             },
             key: named("common.ServerNameKey").field("serverName", Schema::string()).build(),
             value: named("common.Heartbeat").field("ts_ms", Schema::required(Int64)).build(),
@@ -177,15 +177,15 @@ impl Envelopes {
             constants: [DEBEZIUM_VERSION, connector, prefix].map(Value::from),
             markers: SNAPSHOT_MARKERS.map(Value::from),
             operations: Operation::ALL.map(|operation| operation.code().to_string().into()),
-            headers: if config.boolean("extended.headers.enabled") {
+            headers: if config.has_context_headers {
                 context_headers(connector, prefix, context)
             } else {
                 Vec::new()
             },
             transactions,
             heartbeats,
-            has_tombstones: config.boolean("tombstones.on.delete"),
-            skips_unchanged: config.boolean("skip.messages.without.change"),
+            has_tombstones: config.has_tombstones,
+            skips_unchanged: settings.skips_unchanged,
         }
     }
 

@@ -31,7 +31,7 @@ pub use envelope::{
 pub use headwater_connect_data::transforms::Adjustment;
 pub use mappers::{ColumnDescription, Mapper, Mappers};
 pub use patterns::{Filter, Patterns, topic_name};
-pub use settings::{CommonSettings, ConversionFailures, filter, invalid, patterns};
+pub use settings::{CommonSettings, ConversionFailures};
 pub use signals::{SnapshotQueue, SnapshotRequest};
 pub use unavailable::UnavailableValue;
 pub use warnings::{list, null_default_warning};

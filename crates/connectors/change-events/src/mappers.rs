@@ -2,13 +2,13 @@
 
 use std::fmt::Display;
 
-use headwater_connect_data::{Config, SchemaBuilder, Value};
-use headwater_connector_api::Problem;
+use headwater_connect_data::{
+    ConfigDef, ConfigProblem, Declaration, FromSetting as _, SchemaBuilder, Setting, Value,
+};
 use md5::{Digest as _, Md5};
 use ring::digest;
 
 use crate::patterns::Patterns;
-use crate::settings::{invalid, patterns};
 use crate::values::to_hex;
 
 const MAX_MASK_LENGTH: usize = 1 << 20;
@@ -40,55 +40,100 @@ pub struct SaltedHash {
     max_length: usize,
 }
 
+/// In Debezium's order of precedence.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum RuleKind {
+    Truncate,
+    Mask,
+    SourceTypeByColumn,
+    /// The patterns end with a type's name, not a column's.
+    SourceTypeByType,
+    Hash,
+}
+
+/// Each kind of rule, with the start and the rest of its setting's name, and its documentation.
+const RULE_SETTINGS: [(RuleKind, &str, &str, &str); 5] = [
+    (RuleKind::Truncate, "column.truncate.to.", "*.chars", "The columns to cut to this length."),
+    (
+        RuleKind::Mask,
+        "column.mask.with.",
+        "*.chars",
+        "The string columns to replace with this many asterisks.",
+    ),
+    (
+        RuleKind::Hash,
+        "column.mask.hash.",
+        "*.with.salt.*",
+        "The string columns to replace with their salted hash.",
+    ),
+    (
+        RuleKind::SourceTypeByColumn,
+        "column.propagate.",
+        "source.type",
+        "The columns whose type, length and scale become schema parameters.",
+    ),
+    (
+        RuleKind::SourceTypeByType,
+        "datatype.propagate.",
+        "source.type",
+        "The same, for a table's qualified name followed by .TYPE.",
+    ),
+];
+
+#[derive(Clone)]
 struct Rule {
+    kind: RuleKind,
     names: Patterns,
-    /// Whether the names end with a type's name, not a column's.
-    is_by_type: bool,
     mapper: Mapper,
 }
 
-/// In Debezium's order of precedence. Only the first rule that matches a column applies.
+impl Rule {
+    /// `arguments` is the end of the setting's name, and `names` is its value.
+    fn parse(kind: RuleKind, arguments: &str, names: &str) -> Result<Self, String> {
+        let length = arguments.strip_suffix(".chars").and_then(|digits| digits.parse().ok());
+        let length = length.ok_or("The name must end with a length and .chars");
+        let mapper = match kind {
+            RuleKind::Truncate => Mapper::Truncate(length?),
+            RuleKind::Mask => Mapper::Mask("*".repeat(MAX_MASK_LENGTH.min(length?)).into()),
+            RuleKind::Hash => Mapper::Hash(SaltedHash::parse(arguments)?),
+            RuleKind::SourceTypeByColumn | RuleKind::SourceTypeByType => Mapper::SourceType,
+        };
+        Ok(Self { kind, names: Patterns::parse(names)?, mapper })
+    }
+}
+
+/// The rules, ordered by kind. Only the first rule that matches a column applies.
+#[derive(Clone, Default)]
 pub struct Mappers(Vec<Rule>);
 
 impl Mappers {
-    pub fn parse(config: &Config) -> Result<Self, Problem> {
-        let mut rules = Vec::new();
-        let prefixes = [
-            "column.truncate.to.",
-            "column.mask.with.",
-            "column.propagate.",
-            "datatype.propagate.",
-            "column.mask.hash.",
-        ];
-        for prefix in prefixes {
-            for (name, rest) in
-                config.originals().keys().filter_map(|name| Some((name, name.strip_prefix(prefix)?)))
-            {
-                let length = || {
-                    let length = rest.strip_suffix(".chars").and_then(|digits| digits.parse().ok());
-                    length.ok_or_else(|| invalid(name, "The name must end with a length and .chars"))
-                };
-                let mapper = match prefix {
-                    "column.truncate.to." => Mapper::Truncate(length()?),
-                    "column.mask.with." => Mapper::Mask("*".repeat(MAX_MASK_LENGTH.min(length()?)).into()),
-                    "column.mask.hash." => {
-                        Mapper::Hash(SaltedHash::parse(rest).map_err(|reason| invalid(name, reason))?)
-                    }
-                    _ => Mapper::SourceType,
-                };
-                rules.push(Rule {
-                    names: patterns(config, name)?,
-                    is_by_type: prefix.starts_with("datatype"),
-                    mapper,
-                });
+    /// The names of these settings contain their arguments, so they are declared by a table and not by `settings!`.
+    pub fn declaration() -> Declaration<Self> {
+        let settings = RULE_SETTINGS.iter().map(|(_, prefix, rest, doc)| Setting {
+            validator: Patterns::VALIDATOR,
+            ..Setting::list(format!("{prefix}{rest}")).low().doc(*doc)
+        });
+        let definition = settings.fold(ConfigDef::new().group("Columns"), ConfigDef::define);
+        Declaration::new(definition, |config, _| {
+            let mut rules = Vec::new();
+            for (kind, prefix, ..) in RULE_SETTINGS {
+                for (arguments, columns) in config.with_prefix(prefix) {
+                    let rule = Rule::parse(kind, &arguments, &columns);
+                    rules.push(
+                        rule.map_err(|reason| {
+                            ConfigProblem::invalid(&format!("{prefix}{arguments}"), reason)
+                        })?,
+                    );
+                }
             }
-        }
-        Ok(Self(rules))
+            rules.sort_by_key(|rule| rule.kind);
+            Ok(Self(rules))
+        })
     }
 
     pub fn of(&self, table: &impl Display, column: &ColumnDescription<'_>) -> Option<Mapper> {
         let matches = |rule: &&Rule| {
-            let last = if rule.is_by_type { column.type_name } else { column.name };
+            let last = if rule.kind == RuleKind::SourceTypeByType { column.type_name } else { column.name };
             rule.names.matches(&format!("{table}.{last}"))
         };
         let length = column.length.map_or(usize::MAX, |length| length.unsigned_abs() as usize);

@@ -1,11 +1,14 @@
 //! Debezium's include and exclude lists, and its rules for names.
 
 use headwater_connect_data::java::full_match_regex;
+use headwater_connect_data::{ConfigProblem, Named, parsed_by};
 use regex::Regex;
 
 /// Regular expressions that must match a whole name, in any case.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Patterns(Vec<Regex>);
+
+parsed_by!(Patterns, Patterns::parse);
 
 impl Patterns {
     /// Parses a comma-separated list of patterns. A backslash escapes a comma.
@@ -37,13 +40,21 @@ impl Patterns {
 }
 
 /// A pair of `….include.list` and `….exclude.list`.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Filter {
     pub include: Patterns,
     pub exclude: Patterns,
 }
 
 impl Filter {
+    /// Fails if both lists have patterns.
+    pub fn new(include: &Named<Patterns>, exclude: &Named<Patterns>) -> Result<Self, ConfigProblem> {
+        if !include.is_empty() && !exclude.is_empty() {
+            return Err(exclude.invalid(format_args!("It cannot be combined with {}", include.name)));
+        }
+        Ok(Self { include: include.value.clone(), exclude: exclude.value.clone() })
+    }
+
     pub fn accepts(&self, name: &str) -> bool {
         (self.include.is_empty() || self.include.matches(name)) && !self.exclude.matches(name)
     }

@@ -3,12 +3,12 @@
 use std::collections::VecDeque;
 use std::mem;
 
-use headwater_connect_data::{Config, ConnectError, Result};
+use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Context, Fields};
 use serde::{Deserialize, Serialize};
 use tracing::info;
 
-use crate::kafka_signals::ALLOWS_SQL;
+use crate::definitions::KafkaSignalConfig;
 use crate::patterns::Patterns;
 
 /// Debezium has this field too. Its key is a serialized Java object, so after a handover the current table is read again.
@@ -153,7 +153,7 @@ impl SnapshotQueue {
     pub fn kafka_signal(
         &mut self,
         record: headwater_connector_api::Signal,
-        config: &Config,
+        config: &KafkaSignalConfig,
         captured_tables: Vec<String>,
         context: &Context,
     ) {
@@ -169,9 +169,11 @@ impl SnapshotQueue {
         let id = message.id.unwrap_or(place);
         let data = message.data.map(|data| data.to_string()).unwrap_or_default();
         // Permission to write to a topic must not imply permission to run SQL.
-        if Signal::parse(&data).is_ok_and(|signal| signal.has_sql()) && !config.boolean(ALLOWS_SQL) {
-            return context
-                .warn(format!("The signal {id} was ignored: its SQL condition needs {ALLOWS_SQL}=true."));
+        if Signal::parse(&data).is_ok_and(|signal| signal.has_sql()) && !*config.allows_sql {
+            return context.warn(format!(
+                "The signal {id} was ignored: its SQL condition needs {}=true.",
+                config.allows_sql.name
+            ));
         }
         self.signal([&id, &message.r#type, &data], captured_tables, context);
     }

@@ -4,7 +4,7 @@
 
 use std::fmt::Write as _;
 
-use headwater_connect_data::{Config, SchemaBuilder, SchemaType, Value};
+use headwater_connect_data::{SchemaBuilder, SchemaType, Value, choices};
 use headwater_java::calendar::civil;
 pub use headwater_java::calendar::days_from_civil;
 
@@ -13,15 +13,16 @@ use crate::values::named;
 pub const SECOND_US: i64 = 1_000_000;
 pub const DAY_US: i64 = 86_400 * SECOND_US;
 
-/// `time.precision.mode`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TimeMode {
-    Adaptive,
-    AdaptiveTimeMicroseconds,
-    Connect,
-    IsoString,
-    Microseconds,
-    Nanoseconds,
+choices! {
+    /// `time.precision.mode`.
+    pub enum TimeMode {
+        Adaptive = "adaptive",
+        AdaptiveTimeMicroseconds = "adaptive_time_microseconds",
+        Connect = "connect",
+        IsoString = "isostring",
+        Microseconds = "microseconds",
+        Nanoseconds = "nanoseconds",
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,17 +37,6 @@ pub enum Unit {
 }
 
 impl TimeMode {
-    pub fn of(config: &Config) -> Self {
-        match config.string("time.precision.mode") {
-            "adaptive_time_microseconds" => Self::AdaptiveTimeMicroseconds,
-            "connect" => Self::Connect,
-            "isostring" => Self::IsoString,
-            "microseconds" => Self::Microseconds,
-            "nanoseconds" => Self::Nanoseconds,
-            _ => Self::Adaptive,
-        }
-    }
-
     pub fn date_unit(self) -> Unit {
         match self {
             Self::Connect => Unit::Connect,

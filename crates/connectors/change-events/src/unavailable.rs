@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_connect_data::Value;
+use headwater_connect_data::{ConfigProblem, FromSetting, RawValue, Value};
 use md5::{Digest as _, Md5};
 
 use crate::values::{from_hex, uuid_text};
@@ -16,6 +16,12 @@ pub struct UnavailableValue {
     pub json_object: Arc<str>,
     /// The marker for an array of UUIDs, computed like Java's `UUID.nameUUIDFromBytes`.
     pub uuid: Arc<str>,
+}
+
+impl FromSetting for UnavailableValue {
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        Self::parse(value.text).ok_or_else(|| value.invalid("Pairs of hexadecimal digits must follow hex:"))
+    }
 }
 
 impl UnavailableValue {

@@ -4,27 +4,19 @@ use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use headwater_connect_data::bigdecimal::RoundingMode;
 use headwater_connect_data::bigdecimal::num_bigint::BigInt;
-use headwater_connect_data::{BigDecimal, Config, Schema, SchemaBuilder, SchemaType, Value};
+use headwater_connect_data::{BigDecimal, Schema, SchemaBuilder, SchemaType, Value, choices};
 
-/// `binary.handling.mode`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BinaryMode {
-    Bytes,
-    Base64,
-    Base64UrlSafe,
-    Hex,
+choices! {
+    /// `binary.handling.mode`.
+    pub enum BinaryMode {
+        Bytes = "bytes",
+        Base64 = "base64",
+        Base64UrlSafe = "base64-url-safe",
+        Hex = "hex",
+    }
 }
 
 impl BinaryMode {
-    pub fn of(config: &Config) -> Self {
-        match config.string("binary.handling.mode") {
-            "base64" => Self::Base64,
-            "base64-url-safe" => Self::Base64UrlSafe,
-            "hex" => Self::Hex,
-            _ => Self::Bytes,
-        }
-    }
-
     pub fn schema_type(self) -> SchemaType {
         if self == Self::Bytes { SchemaType::Bytes } else { SchemaType::String }
     }
@@ -39,23 +31,16 @@ impl BinaryMode {
     }
 }
 
-/// `decimal.handling.mode`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DecimalMode {
-    Precise,
-    Double,
-    String,
+choices! {
+    /// `decimal.handling.mode`.
+    pub enum DecimalMode {
+        Precise = "precise",
+        Double = "double",
+        String = "string",
+    }
 }
 
 impl DecimalMode {
-    pub fn of(config: &Config) -> Self {
-        match config.string("decimal.handling.mode") {
-            "double" => Self::Double,
-            "string" => Self::String,
-            _ => Self::Precise,
-        }
-    }
-
     /// The schema of a decimal column with a fixed scale.
     pub fn schema(self, precision: i32, scale: i32) -> SchemaBuilder {
         match self {

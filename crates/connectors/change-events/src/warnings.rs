@@ -1,6 +1,6 @@
 //! Parts of the warnings that several connectors give.
 
-use headwater_connect_data::Config;
+use headwater_connect_data::Properties;
 
 const MAX_LISTED: usize = 5;
 
@@ -13,12 +13,13 @@ pub fn list(names: &[String]) -> String {
 }
 
 /// The text before a list of nullable columns with defaults. None if the connector's value converter is known to keep NULL.
-pub fn null_default_warning(config: &Config) -> Option<String> {
+pub fn null_default_warning(properties: &Properties) -> Option<String> {
     const JSON: (&str, &str) = ("value.converter.replace.null.with.default", "false");
     const REGISTRY: (&str, &str) = ("value.converter.ignore.default.for.nullables", "true");
-    let class = config.external("value.converter").unwrap_or_default().rsplit('.').next().unwrap_or_default();
+    let given = |name: &str| properties.get(name).map(|value| value.trim());
+    let class = given("value.converter").unwrap_or_default().rsplit('.').next().unwrap_or_default();
     let missing = |(name, value): (&str, &str)| {
-        (!config.external(name).is_some_and(|given| given.eq_ignore_ascii_case(value)))
+        (!given(name).is_some_and(|given| given.eq_ignore_ascii_case(value)))
             .then(|| format!("{name}={value}"))
     };
     let setting = match class.trim_end_matches("Converter") {

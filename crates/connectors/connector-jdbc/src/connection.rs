@@ -1,7 +1,7 @@
 //! The `connection.*` settings of all three connectors.
 
 use headwater_connect_data::{
-    Config, ConfigProblem, FromSetting, RawValue, Secret, Setting, Validator, settings,
+    ConfigProblem, FromSetting, Properties, RawValue, Secret, Setting, Validator, settings,
 };
 use headwater_connector_api::{Context, Problem};
 use headwater_database::Database;
@@ -31,7 +31,7 @@ settings! {
         /// The user's password.
         password: Option<Secret> = password("connection.password").high();
         /// For the properties of the driver.
-        untyped: Config = untyped();
+        properties: Properties = originals();
         .define(password("connection.sslpassword").low().doc("The password of the client's TLS key."));
         .ignore(&TUNING);
         .ignore(&["dialect.name", "confluent.*"]);
@@ -40,13 +40,14 @@ settings! {
 }
 
 pub(crate) fn database(config: &ConnectionConfig, context: &Context) -> Result<Database, Problem> {
-    let all = config.untyped.with_prefix("connection.");
+    let all =
+        config.properties.iter().filter_map(|(name, value)| Some((name.strip_prefix("connection.")?, value)));
     let is_own = |name: &str| {
         let is_tuning = TUNING.iter().any(|it| Setting::string(*it).matches(&format!("connection.{name}")));
         is_tuning || ["url", "user", "username", "password"].contains(&name)
     };
-    let driver = all.iter().filter(|(name, value)| !is_own(name) && !value.is_empty());
-    let driver: Vec<(&str, &str)> = driver.map(|(name, value)| (name.as_str(), value.trim())).collect();
+    let driver = all.filter(|(name, value)| !is_own(name) && !value.is_empty());
+    let driver: Vec<(&str, &str)> = driver.map(|(name, value)| (name, value.trim())).collect();
     let resolve = |path: &std::path::Path| context.allowed_path(path).map_err(|error| error.to_string());
     let database = Database::parse_with(config.url.expose(), &driver, &resolve);
     let database = database.map_err(|error| Problem::error(URL, format!("Invalid {URL}: {error}")))?;

@@ -6,39 +6,19 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use headwater_client::admin::{IsolationLevel, NewTopic, OffsetSpec};
 use headwater_client::shared::{BaseConfig, SharedAdmin};
 use headwater_client::{Error, ErrorCode, TopicPartition};
-use headwater_connect_data::{Config, ConfigDef, Record, Schema, SchemaAndValue, SchemaType};
+use headwater_connect_data::{Named, Record, Schema, SchemaAndValue, SchemaType};
 use headwater_connector_api::{ConnectError, Context, Problem, Properties, Result};
 use tokio::time::{Instant, sleep_until};
 
+use crate::cluster::Cluster;
 use crate::msk;
-use crate::naming::{Filter, Naming};
-use crate::settings::MIGRATION;
+use crate::naming::Naming;
+use crate::settings::FlowConfig;
 
 /// The longest wait of a poll.
 pub(crate) const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 /// The time limit of each request of a validation.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(4);
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Cluster {
-    Source,
-    Target,
-}
-
-impl Cluster {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Source => "source",
-            Self::Target => "target",
-        }
-    }
-
-    /// A client's error as a connector's, with this cluster's name.
-    pub(crate) fn error(self, error: Error) -> ConnectError {
-        let message = format!("The {} cluster: {error:#}", self.name());
-        if error.retriable() { ConnectError::retriable(message) } else { ConnectError::fatal(message) }
-    }
-}
 
 /// The log start offset and the high watermark of a partition.
 #[derive(Clone, Copy)]
@@ -49,51 +29,39 @@ pub(crate) struct Extent {
 
 /// One direction between two clusters.
 pub(crate) struct Flow {
-    pub config: Config,
+    pub config: FlowConfig,
     pub naming: Naming,
     pub context: Context,
-    topics: Filter,
 }
 
 impl Flow {
-    pub(crate) fn new(definition: &ConfigDef, properties: &Properties, context: &Context) -> Result<Self> {
-        // The heartbeat connector selects no topics, and only a source task has partitions.
-        let config = definition.parse(properties)?.allow_undefined(&[
-            "topics",
-            "topics.exclude",
-            "task.assigned.partitions",
-        ]);
-        Ok(Self {
-            naming: Naming::new(&config),
-            topics: Filter::new(&config, "topics")?,
-            context: context.clone(),
-            config,
-        })
+    pub(crate) fn new(config: &FlowConfig, context: &Context) -> Self {
+        Self { config: config.clone(), naming: Naming::new(config), context: context.clone() }
     }
 
     pub(crate) fn mirrors(&self, topic: &str) -> bool {
-        let is_heartbeats =
-            self.config.boolean("heartbeats.replication.enabled") && self.naming.is_heartbeats(topic);
-        (self.topics.accepts(topic) || is_heartbeats) && self.naming.may_mirror(topic)
+        let topics = &self.config.topics;
+        let is_selected = topics.included.matches(topic) && !topics.excluded.matches(topic);
+        let is_heartbeats = topics.includes_heartbeats && self.naming.is_heartbeats(topic);
+        (is_selected || is_heartbeats) && self.naming.may_mirror(topic)
     }
 
     /// Whether the copies must equal the source's topics. Transforms can change, drop and reroute records.
     pub(crate) fn is_migration(&self) -> bool {
-        self.config.boolean(MIGRATION)
-            && self.config.originals().get("transforms").is_none_or(|it| it.trim().is_empty())
+        self.config.topics.is_migration && self.config.transforms.is_empty()
     }
 
     /// The cluster and the name of the offset syncs topic.
     pub(crate) fn offset_syncs(&self) -> (Cluster, String) {
-        match self.config.string("offset-syncs.topic.location") {
-            "target" => (Cluster::Target, self.naming.offset_syncs_topic(&self.naming.source_alias)),
-            _ => (Cluster::Source, self.naming.offset_syncs_topic(&self.naming.target_alias)),
+        match self.config.topics.syncs_cluster {
+            Cluster::Target => (Cluster::Target, self.naming.offset_syncs_topic(&self.naming.source_alias)),
+            Cluster::Source => (Cluster::Source, self.naming.offset_syncs_topic(&self.naming.target_alias)),
         }
     }
 
     /// The configuration of a cluster's `admin`, `producer` or `consumer` clients.
     pub(crate) fn client(&self, cluster: Cluster, role: &str) -> Result<BaseConfig> {
-        let mut settings = client_settings(self.config.originals(), cluster, role);
+        let mut settings = client_settings(&self.config.properties, cluster, role);
         for (name, value) in &mut settings {
             *value = self.allowed_file(name, value)?;
         }
@@ -108,11 +76,11 @@ impl Flow {
             settings.entry(name.to_owned()).or_insert_with(|| value.to_owned());
         };
         match role {
-            "admin" if self.config.is_set("admin.timeout.ms") => {
-                set_default("default.api.timeout.ms", self.config.string("admin.timeout.ms"));
+            "admin" if self.config.admin_timeout_ms.is_set => {
+                set_default("default.api.timeout.ms", &self.config.admin_timeout_ms.to_string());
                 set_default(
                     "request.timeout.ms",
-                    &self.config.long("admin.timeout.ms").min(30_000).to_string(),
+                    &self.config.admin_timeout_ms.value.min(30_000).to_string(),
                 );
             }
             "consumer" => {
@@ -152,13 +120,16 @@ impl Flow {
     }
 
     /// The replication factor that `setting` gives to a new topic; `None` is the brokers' default.
-    pub(crate) async fn replicas(&self, setting: &str, admin: &SharedAdmin) -> Result<Option<i16>, Error> {
-        let wanted = self.config.int(setting);
-        let brokers = match self.config.is_set(setting) {
+    pub(crate) async fn replicas(
+        &self,
+        setting: &Named<i16>,
+        admin: &SharedAdmin,
+    ) -> Result<Option<i16>, Error> {
+        let brokers = match setting.is_set {
             true => usize::MAX,
             false => admin.describe_cluster().await?.brokers.len(),
         };
-        Ok(usize::try_from(wanted).ok().map(|wanted| wanted.min(brokers) as i16))
+        Ok(usize::try_from(setting.value).ok().map(|wanted| wanted.min(brokers) as i16))
     }
 
     /// Creates a compacted topic with one partition. An existing topic needs no permission to create one.
@@ -166,7 +137,7 @@ impl Flow {
         &self,
         cluster: Cluster,
         name: &str,
-        replicas_setting: &str,
+        replicas_setting: &Named<i16>,
     ) -> Result<()> {
         let admin = self.admin(cluster)?;
         let create = async {

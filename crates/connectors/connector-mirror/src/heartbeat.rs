@@ -6,15 +6,17 @@ use headwater_connector_api::{
     SourceTask, async_trait,
 };
 
-use crate::flow::{Cluster, Flow, Timer, internal_record, now_ms};
+use crate::cluster::Cluster;
+use crate::flow::{Flow, Timer, internal_record, now_ms};
+use crate::formats;
 use crate::naming::{HEARTBEATS_TOPIC, Naming};
-use crate::{formats, settings};
+use crate::settings::{self, HeartbeatConfig};
 
 /// Writes heartbeats to the target.
 pub struct MirrorHeartbeat;
 
 fn flow(properties: &Properties, context: &Context) -> Result<Flow> {
-    Flow::new(&settings::heartbeat(), properties, context)
+    Ok(Flow::new(&HeartbeatConfig::declaration().parse(properties)?.flow, context))
 }
 
 #[async_trait]
@@ -32,7 +34,7 @@ impl Connector for MirrorHeartbeat {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::heartbeat()
+        HeartbeatConfig::declaration().config_def()
     }
 
     fn default_converter(&self) -> Option<&'static str> {
@@ -48,13 +50,8 @@ impl Connector for MirrorHeartbeat {
     }
 
     /// As in Kafka, `enabled` does not apply: heartbeats are also written for a direction that mirrors nothing.
-    async fn task_configs(
-        &self,
-        properties: &Properties,
-        _: usize,
-        context: &Context,
-    ) -> Result<Vec<Properties>> {
-        let interval = settings::interval(&flow(properties, context)?.config, "emit.heartbeats");
+    async fn task_configs(&self, properties: &Properties, _: usize, _: &Context) -> Result<Vec<Properties>> {
+        let interval = HeartbeatConfig::declaration().parse(properties)?.interval;
         Ok(Vec::from_iter(interval.map(|_| Properties::new())))
     }
 }
@@ -67,10 +64,10 @@ impl SourceConnector for MirrorHeartbeat {
         _: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        let flow = flow(properties, &context)?;
-        flow.ensure_internal_topic(Cluster::Target, HEARTBEATS_TOPIC, "heartbeats.topic.replication.factor")
-            .await?;
-        let timer = Timer::new(settings::interval(&flow.config, "emit.heartbeats"));
+        let config = HeartbeatConfig::declaration().parse(properties)?;
+        let flow = Flow::new(&config.flow, &context);
+        flow.ensure_internal_topic(Cluster::Target, HEARTBEATS_TOPIC, &config.replicas).await?;
+        let timer = Timer::new(config.interval);
         Ok(Box::new(HeartbeatTask { naming: flow.naming, timer }))
     }
 }

@@ -7,7 +7,7 @@
 //! | `heartbeat.rs` | writes heartbeats |
 //! | `offset_map.rs` | the translation of one partition's offsets; pure |
 //! | `formats.rs` | the bytes of offset syncs, checkpoints and heartbeats |
-//! | `flow.rs`, `settings.rs`, `naming.rs` | the two clusters and their clients; the settings; names and filters |
+//! | `cluster.rs`, `flow.rs`, `settings.rs`, `naming.rs` | the two clusters and their clients; the settings; names and filters |
 //! | `scanner.rs` | reads records as checksums |
 //! | `migration/` | `headwater mirror`: its connectors, its checks of the target, `--verify` and `--apply-settings` |
 //!
@@ -19,6 +19,7 @@
 //! This crate does not know the worker. The worker's producer writes the records, so its cluster must be the target.
 
 mod checkpoint;
+mod cluster;
 mod flow;
 mod formats;
 mod heartbeat;

@@ -1,10 +1,8 @@
-//! The names of mirrored and internal topics (Kafka's `ReplicationPolicy`), and lists of patterns.
+//! The names of mirrored and internal topics (Kafka's `ReplicationPolicy`).
 
-use headwater_connect_data::{Config, ConnectError, Result, java};
+use crate::settings::{FlowConfig, Policy};
 
 pub(crate) const HEARTBEATS_TOPIC: &str = "heartbeats";
-pub(crate) const DEFAULT_POLICY: &str = "org.apache.kafka.connect.mirror.DefaultReplicationPolicy";
-pub(crate) const IDENTITY_POLICY: &str = "org.apache.kafka.connect.mirror.IdentityReplicationPolicy";
 /// The topics of Headwater's services. A copy under the same name would overwrite the state of the target's own services.
 const SERVICE_TOPIC_PREFIX: &str = "_headwater-";
 
@@ -19,15 +17,14 @@ pub(crate) struct Naming {
 }
 
 impl Naming {
-    pub(crate) fn new(config: &Config) -> Self {
-        let separator = config.string("replication.policy.separator");
-        let is_internal_too = config.boolean("replication.policy.internal.topic.separator.enabled");
+    pub(crate) fn new(config: &FlowConfig) -> Self {
         Self {
-            source_alias: config.string("source.cluster.alias").to_owned(),
-            target_alias: config.string("target.cluster.alias").to_owned(),
-            is_identity: config.string("replication.policy.class") == IDENTITY_POLICY,
-            separator: separator.to_owned(),
-            internal_separator: if is_internal_too { separator } else { "." }.to_owned(),
+            source_alias: config.source_alias.clone(),
+            target_alias: config.target_alias.clone(),
+            is_identity: config.policy == Policy::Identity,
+            separator: config.separator.clone(),
+            internal_separator: if config.separates_internal_topics { &config.separator } else { "." }
+                .to_owned(),
         }
     }
 
@@ -72,41 +69,6 @@ impl Naming {
     }
 }
 
-/// The patterns of a list setting. Each must match a whole name.
-pub(crate) struct Patterns(Box<dyn Fn(&str) -> bool + Send + Sync>);
-
-impl Patterns {
-    pub(crate) fn new(config: &Config, setting: &str) -> Result<Self> {
-        let compiled: Result<Vec<_>, _> =
-            config.list(setting).into_iter().map(java::full_match_regex).collect();
-        let compiled = compiled.map_err(|reason| ConnectError::config(format!("{setting}: {reason}")))?;
-        Ok(Self(Box::new(move |name| compiled.iter().any(|regex| regex.is_match(name)))))
-    }
-
-    pub(crate) fn matches(&self, name: &str) -> bool {
-        (self.0)(name)
-    }
-}
-
-/// The settings `topics` and `topics.exclude`, or `groups` and `groups.exclude`.
-pub(crate) struct Filter {
-    include: Patterns,
-    exclude: Patterns,
-}
-
-impl Filter {
-    pub(crate) fn new(config: &Config, setting: &str) -> Result<Self> {
-        Ok(Self {
-            include: Patterns::new(config, setting)?,
-            exclude: Patterns::new(config, &format!("{setting}.exclude"))?,
-        })
-    }
-
-    pub(crate) fn accepts(&self, name: &str) -> bool {
-        self.include.matches(name) && !self.exclude.matches(name)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use headwater_client::config::properties;
@@ -121,7 +83,7 @@ mod tests {
             ("target.cluster.bootstrap.servers", "b:1"),
             (setting, value),
         ]);
-        Naming::new(&crate::settings::source().parse(&given).expect("valid settings"))
+        Naming::new(&FlowConfig::declaration(true).parse(&given).expect("valid settings"))
     }
 
     #[test]
@@ -142,7 +104,7 @@ mod tests {
 
     #[test]
     fn the_identity_policy_renames_only_heartbeats_and_spares_the_services_topics() {
-        let it = naming("replication.policy.class", IDENTITY_POLICY);
+        let it = naming("replication.policy.class", &Policy::Identity.to_string());
         assert_eq!([it.remote("t"), it.remote("heartbeats")], ["t", "a.heartbeats"]);
         assert_eq!(
             ["b.t", "b.heartbeats", "_headwater-connect-offsets"].map(|topic| it.may_mirror(topic)),

@@ -11,7 +11,8 @@ use headwater_client::{ConsumedRecord, TopicPartition};
 use headwater_connector_api::{ConnectError, Result};
 use tokio::time::Instant;
 
-use crate::flow::{Cluster, Flow};
+use crate::cluster::Cluster;
+use crate::flow::Flow;
 
 const POLL_TIMEOUT: Duration = Duration::from_millis(20);
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);

@@ -48,8 +48,10 @@ impl Connector for BinlogConnector {
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         // The worker itself reports settings that fail `ConfigDef` validation.
-        let config = config_def(*self).parse(properties).ok();
-        config.and_then(|config| Settings::new(*self, config, context).err()).into_iter().collect()
+        if !config_def(*self).validate(properties).is_empty() {
+            return Vec::new();
+        }
+        Vec::from_iter(Settings::parse(*self, properties, context).err())
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {

@@ -87,14 +87,14 @@ pub async fn log_problems(
 
 /// Reports tables that the server's binlog filter excludes. Without an include list, that filter selects the captured tables.
 fn filtered_tables(names: &[String], settings: &Settings) -> Problem {
-    const LISTS: [&str; 2] = ["database.include.list", "table.include.list"];
+    let lists = [&settings.config.included_databases, &settings.config.table_lists.included_tables];
     let message = format!(
         "binlog-do-db or binlog-ignore-db keeps the changes of {} out of the binary log. Exclude them, or restart the server without that filter. {AFTER_A_GAP}",
         list(names)
     );
-    match LISTS.into_iter().find(|name| settings.common.config.optional_string(name).is_some()) {
-        Some(setting) => Problem::error(setting, message),
-        None => Problem::warning(LISTS[0], message),
+    match lists.iter().find(|patterns| !patterns.is_empty()) {
+        Some(setting) => Problem::error(&setting.name, message),
+        None => Problem::warning(&lists[0].name, message),
     }
 }
 
@@ -110,7 +110,7 @@ async fn column_warnings(
         (
             "value.converter",
             "is_nullable = 'YES' AND column_default <> 'NULL'",
-            null_default_warning(&settings.common.config),
+            null_default_warning(&settings.config.properties),
         ),
         ("database.hostname", "column_type LIKE '%?%'", label_warning),
     ];
@@ -151,16 +151,16 @@ fn server_problems(settings: &Settings, server: &Server) -> Vec<Problem> {
             problems.push(Problem::error("database.hostname", message));
         }
     }
-    if server.variable("server_id") == settings.server_id.to_string() {
+    if server.variable("server_id") == settings.config.connection.server_id.to_string() {
         problems.push(Problem::error(
             "database.server.id",
             "database.server.id must differ from the server's own server_id.",
         ));
     }
-    if server.is_mariadb && settings.common.config.boolean("include.query") {
+    if server.is_mariadb && settings.config.includes_queries {
         problems.push(Problem::error("include.query", "include.query is not supported with MariaDB."));
     }
-    if settings.common.config.optional_string("database.whitelist").is_some() {
+    if settings.config.database_whitelist.is_some() {
         let message = "database.whitelist selects the databases unless database.include.list is set, but Debezium 2.0 and later ignore it. Rename or remove it.";
         problems.push(Problem::warning("database.whitelist", message));
     }

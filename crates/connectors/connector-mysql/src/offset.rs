@@ -30,7 +30,7 @@ impl Position {
 
     /// The set by which to request the log, which also works on another server after a failover.
     pub fn usable_gtids(&self, settings: &Settings, server: &Server) -> Option<&GtidSet> {
-        let is_wanted = server.has_gtids && !settings.common.config.boolean("gtid.ignore.on.recovery");
+        let is_wanted = server.has_gtids && !settings.config.ignores_gtids;
         self.gtids.as_ref().filter(|set| is_wanted && !set.is_empty())
     }
 }

@@ -57,7 +57,7 @@ impl SchemaChanges {
             .field("id", Schema::string());
         let change = change.field("table", table.clone()).build();
         let topic = Topic {
-            name: common.prefix().into(),
+            name: common.prefix.as_str().into(),
             key: common
                 .connector_struct(&format!("{connector}.SchemaChangeKey"))
                 .field("databaseName", Schema::string())
@@ -72,14 +72,8 @@ impl SchemaChanges {
                 .field("tableChanges", array(&change))
                 .build(),
         };
-        let has_comments = common.config.boolean("include.schema.comments");
-        common.config.boolean("include.schema.changes").then_some(Self {
-            topic,
-            change,
-            table,
-            column,
-            has_comments,
-        })
+        let has_comments = common.events.has_comments;
+        settings.config.includes_schema_changes.then_some(Self { topic, change, table, column, has_comments })
     }
 
     /// Builds a schema change record. It goes to the first partition, so that all changes are in order.

@@ -21,7 +21,7 @@ const SETTINGS: [&str; 6] = [
 ];
 
 pub fn to_text(settings: &Settings) -> String {
-    let mut lists = settings.common.config.originals().clone();
+    let mut lists = settings.config.properties.clone();
     lists.retain(|name, _| SETTINGS.contains(&name.as_str()));
     serde_json::json!(lists).to_string()
 }
@@ -33,7 +33,7 @@ pub async fn warn_of_added_tables(offset: &Fields, session: &Session) -> Result<
     let Some(lists) = stored.and_then(|text| serde_json::from_str::<Properties>(text).ok()) else {
         return Ok(());
     };
-    let mut properties = settings.common.config.originals().clone();
+    let mut properties = settings.config.properties.clone();
     properties.retain(|name, _| !SETTINGS.contains(&name.as_str()));
     properties.extend(lists);
     let previous = Settings::parse(settings.class, &properties, context)?;

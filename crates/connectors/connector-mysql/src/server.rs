@@ -37,7 +37,7 @@ impl Connection {
     pub async fn open(settings: &Settings) -> Result<Self> {
         let mut connection = Self(headwater_database::mysql::connect(&settings.server).await?);
         connection.run(SETUP).await?;
-        if let Some(statements) = settings.common.config.optional_string("database.initial.statements") {
+        if let Some(statements) = settings.config.connection.initial_statements.as_deref() {
             let outcome = connection.run(&statements.replace(";;", ";")).await;
             outcome.map_err(|error| error.context("database.initial.statements failed"))?;
         }

@@ -10,7 +10,7 @@ use crate::catalog::Catalog;
 use crate::offset::{Cursor, Offset, Position, Progress};
 use crate::schema::{Definition, Schemas};
 use crate::server::{Connection, driver_error};
-use crate::settings::SnapshotMode;
+use crate::settings::{LockingMode, SnapshotMode};
 use crate::snapshot::Snapshot;
 use crate::task::Session;
 
@@ -58,7 +58,7 @@ async fn resumable(
     session: &Session,
     stored: Option<Offset>,
 ) -> Result<Option<Offset>> {
-    let mode = session.settings.snapshot_mode;
+    let mode = session.settings.config.snapshot_mode;
     let Some(offset) = stored else {
         let error =
             ConnectError::fatal("snapshot.mode=recovery needs an offset, and the connector has none.");
@@ -145,7 +145,7 @@ async fn recover(
     schemas: &mut Schemas,
 ) -> Result<()> {
     let catalog = Catalog::read(connection, session).await?;
-    let changed = match session.settings.snapshot_mode {
+    let changed = match session.settings.config.snapshot_mode {
         SnapshotMode::Recovery => Changed::default(),
         _ => Catalog::changed_since(connection, session, &offset.position).await?,
     };
@@ -163,9 +163,9 @@ async fn begin_transaction(
     session: &Session,
 ) -> Result<(Position, Option<Connection>)> {
     const BEGIN: &str = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
-    let (server, mode) = (&session.server, session.settings.common.config.string("snapshot.locking.mode"));
-    let needs_lock =
-        mode == "extended" || (mode != "none" && !server.is_mariadb && session.settings.reads_rows());
+    let (server, mode) = (&session.server, session.settings.config.locking_mode);
+    let needs_lock = mode == LockingMode::Extended
+        || (mode != LockingMode::None && !server.is_mariadb && session.settings.reads_rows());
     connection.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await?;
     let mut lock = if needs_lock { Some(lock(session).await?) } else { None };
     let position = if server.is_mariadb {
@@ -178,7 +178,7 @@ async fn begin_transaction(
         connection.run(BEGIN).await?;
         position
     };
-    if let Some(mut lock) = lock.take_if(|_| mode != "extended") {
+    if let Some(mut lock) = lock.take_if(|_| mode != LockingMode::Extended) {
         lock.run("UNLOCK TABLES").await?;
     }
     Ok((position, lock))
@@ -190,7 +190,7 @@ async fn lock(session: &Session) -> Result<Connection> {
     let mut connection = Connection::open(settings).await?;
     tracing::info!(connector = session.context.connector_name(), "blocking writers for the snapshot");
     // Writers already wait while the lock is waited for.
-    let timeout_s = settings.common.duration("snapshot.lock.timeout.ms").as_secs().max(1);
+    let timeout_s = settings.config.lock_timeout.as_secs().max(1);
     connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;
     let outcome = match connection.0.query_drop("FLUSH TABLES WITH READ LOCK").await {
         // Hosted servers do not allow the global lock.

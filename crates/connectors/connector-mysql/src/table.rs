@@ -46,7 +46,7 @@ impl Table {
         let included: Vec<_> = (0..names.len())
             .filter(|index| common.columns.accepts(&format!("{id}.{}", names[*index])))
             .collect();
-        let topic = common.topic(&[common.prefix(), &id.database, &id.name]);
+        let topic = common.topic(&[&common.prefix, &id.database, &id.name]);
         let builder = Builder { id: &id, topic: &topic, columns: &definition.columns, session };
         let (key, value) = (builder.project(&key, false)?, builder.project(&included, true)?);
         let identity: Vec<_> = definition.key.iter().filter_map(|name| definition.position(name)).collect();
@@ -59,7 +59,7 @@ impl Table {
             ),
             key: Some(key).filter(|key| !key.fields.is_empty()),
             value,
-            failures: ConversionFailures::new(&common.config, &session.context),
+            failures: ConversionFailures::new(session.settings.config.conversion_failures, &session.context),
             topic: topic.into(),
             definition,
             id,
@@ -123,7 +123,7 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     fn schema_name(&self, suffix: &str) -> String {
-        self.session.settings.common.schema_names.schema_name(&format!("{}.{suffix}", self.topic))
+        self.session.settings.common.events.schema_names.schema_name(&format!("{}.{suffix}", self.topic))
     }
 
     fn project(&self, indexes: &[usize], is_value: bool) -> Result<Projection> {
@@ -140,7 +140,7 @@ impl Builder<'_> {
                 continue;
             };
             let (schema, field) = self.field(index, kind, is_value);
-            structure = structure.field(settings.common.field_names.field_name(name), schema);
+            structure = structure.field(settings.common.events.field_names.field_name(name), schema);
             fields.push(field);
         }
         Ok(Projection { schema: structure.try_build().map_err(|error| error.context(id))?, fields })
@@ -148,7 +148,7 @@ impl Builder<'_> {
 
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
         let (column, common) = (&self.columns[index], &self.session.settings.common);
-        let comment = column.comment.as_deref().filter(|_| common.config.boolean("include.schema.comments"));
+        let comment = column.comment.as_deref().filter(|_| common.events.has_comments);
         let Column { name, type_name, length, scale, .. } = column;
         let description = ColumnDescription { name, type_name, length: *length, scale: *scale, comment };
         let mut mapper = common.mappers.of(self.id, &description).filter(|_| is_value);

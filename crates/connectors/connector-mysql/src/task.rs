@@ -53,11 +53,11 @@ pub struct Task {
 
 impl Task {
     pub async fn start(settings: Settings, offsets: &SourceOffsets, context: Context) -> Result<Self> {
-        let fields = offsets.get(&partition(settings.common.prefix()));
+        let fields = offsets.get(&partition(&settings.common.prefix));
         let stored = fields.map(Offset::parse).transpose()?;
         let mut schemas = Schemas::load(
             offsets,
-            settings.common.prefix(),
+            &settings.common.prefix,
             stored.as_ref().and_then(|it| it.schema_version),
         )?;
         let mut connection = Connection::open(&settings).await?;
@@ -129,7 +129,7 @@ impl Task {
 
     /// Changed definitions go first, in the order that [`Schemas::take_changes`] requires.
     fn enqueue(&mut self, records: Vec<Record>, offset: Offset, boundary: Boundary) {
-        let prefix = self.session.settings.common.prefix();
+        let prefix = &self.session.settings.common.prefix;
         let position = |offset: &Offset| {
             let mut offsets = SourceOffsets::new();
             offsets

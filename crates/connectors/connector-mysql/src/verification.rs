@@ -15,7 +15,7 @@ use crate::events::{Events, Source};
 use crate::offset::Offset;
 use crate::schema::Schemas;
 use crate::server::{Connection, Server};
-use crate::settings::Settings;
+use crate::settings::{LockingMode, Settings};
 use crate::table::Table;
 use crate::task::Session;
 use crate::types::Cell;
@@ -59,7 +59,7 @@ impl SourceTables for BinlogConnector {
         let (_, Session { settings, server, .. }) =
             connect(Settings::parse(*self, properties, context)?, context).await?;
         let has_gtids = Offset::parse(task_position)?.position.usable_gtids(&settings, &server).is_some();
-        if server.is_mariadb || has_gtids || settings.common.config.string(LOCKING) != "none" {
+        if server.is_mariadb || has_gtids || settings.config.locking_mode != LockingMode::None {
             return Ok(());
         }
         Err(ConnectError::config(format!(
@@ -83,7 +83,7 @@ impl SourceTables for BinlogConnector {
         let mut own = scan_properties(properties, tables);
         // Without GTIDs, only the lock ensures that MySQL's snapshot sees every transaction that was streamed.
         if end.position.usable_gtids(&session.settings, &session.server).is_none()
-            && session.settings.common.config.string(LOCKING) != "none"
+            && session.settings.config.locking_mode != LockingMode::None
         {
             own.insert(LOCKING.to_owned(), "minimal".to_owned());
         }

@@ -144,7 +144,7 @@ impl Relay {
                 continue;
             }
             let body = notification::body(table, event, &message);
-            if let Some(topic) = self.settings.config.optional_string("notification.topic") {
+            if let Some(topic) = self.settings.notification_topic.as_deref() {
                 let value = payload_value(body.as_bytes(), event.is_binary || self.settings.sends_bytes)
                     .expect("JSON is UTF-8");
                 self.notifications.push(Record::new(topic, text(event.key.as_deref()), value));

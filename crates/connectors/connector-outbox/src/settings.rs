@@ -3,8 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
+use headwater_base::backoff::Backoff;
 use headwater_connect_data::{
-    Config, ConfigDef, ConnectError, Properties, Result, Secret, Setting, choices, settings,
+    ConfigDef, ConnectError, Named, Properties, Result, Secret, Setting, choices, settings,
 };
 use headwater_connector_api::{Context, Problem};
 use headwater_database::{Database, TableName};
@@ -35,8 +36,25 @@ choices! {
     }
 }
 
-fn column(name: &str, default: &str, doc: &str) -> Setting {
-    Setting::string(name).default(default).non_empty().low().doc(doc)
+fn column(name: &str, default: &str) -> Setting {
+    Setting::string(name).default(default).non_empty().low()
+}
+
+settings! {
+    pub(crate) struct ColumnNames {
+        /// The unique, increasing integer column that orders the rows.
+        sequence: Named<String> = column("table.field.sequence", "seq");
+        /// The column for the header id.
+        id: Named<String> = column("table.field.event.id", "id");
+        /// The column for the key.
+        key: Named<String> = column("table.field.event.key", "aggregateid");
+        /// The column for the value.
+        payload: Named<String> = column("table.field.event.payload", "payload");
+        /// The column that chooses the topic.
+        route: Named<String> = column("route.by.field", "aggregatetype");
+        /// A timestamp column for the record's timestamp; by default the time of sending.
+        timestamp: Named<String> = string("table.field.event.timestamp").low();
+    }
 }
 
 settings! {
@@ -58,15 +76,7 @@ settings! {
         /// The most rows of one Kafka transaction.
         batch_rows: usize = int("batch.max.rows").default(2000).between(1, 10_000).low();
         .group("Records");
-        .define(column("table.field.sequence", "seq", "The unique, increasing integer column that orders the rows."));
-        .define(column("table.field.event.id", "id", "The column for the header id."));
-        .define(column("table.field.event.key", "aggregateid", "The column for the key."));
-        .define(column("table.field.event.payload", "payload", "The column for the value."));
-        .define(column("route.by.field", "aggregatetype", "The column that chooses the topic."));
-        .define(
-            string("table.field.event.timestamp").low()
-                .doc("A timestamp column for the record's timestamp; by default the time of sending.")
-        );
+        columns: ColumnNames = ColumnNames::declaration();
         /// More columns, each as COLUMN:header, COLUMN:header:NAME or COLUMN:partition.
         placements: Vec<String> = list(PLACEMENT);
         /// A pattern for the value that chooses the topic.
@@ -81,17 +91,16 @@ settings! {
         .only("table.expand.json.payload", "false", "StringConverter writes a JSON payload unchanged");
         .refuse(&["table.field.event.schema.version"], "the payload has no schema");
         .group("Failures");
-        .define(
-            long("retry.backoff.ms").default(1000).between(1, 86_400_000)
-                .doc("The wait after a row's first failure. It doubles with each further one.")
-        );
-        .define(long("retry.backoff.max.ms").default(60_000).between(1, 86_400_000).low().doc("The longest wait."));
+        /// The wait after a row's first failure. It doubles with each further one.
+        first_backoff_ms: u64 = long("retry.backoff.ms").default(1000).between(1, 86_400_000);
+        /// The longest wait.
+        max_backoff_ms: u64 = long("retry.backoff.max.ms").default(60_000).between(1, 86_400_000).low();
         /// A notification is sent each time a row has failed this often.
         notification_failures: i64 = int("notification.failures").default(5).at_least(1);
-        .define(string("notification.topic").doc("A topic for notifications."));
+        /// A topic for notifications.
+        notification_topic: Option<String> = string("notification.topic");
         /// An HTTP or HTTPS URL to which notifications are posted.
         webhook: Option<Secret> = password(WEBHOOK);
-        untyped: Config = untyped();
     }
 }
 
@@ -102,8 +111,7 @@ pub(crate) enum Placement {
 }
 
 pub(crate) struct Settings {
-    /// The parsed configuration, from which the column names are read.
-    pub config: Config,
+    pub columns: ColumnNames,
     pub database: Database,
     pub table: TableName,
     pub deletes_rows: bool,
@@ -115,6 +123,8 @@ pub(crate) struct Settings {
     pub sends_tombstones: bool,
     pub sends_bytes: bool,
     pub notification_failures: i64,
+    pub notification_topic: Option<String>,
+    backoff: Backoff,
     pub webhook: Option<Webhook>,
 }
 
@@ -151,7 +161,9 @@ impl Settings {
                 .map(|url| Webhook::parse(url.expose()))
                 .transpose()
                 .map_err(invalid(WEBHOOK))?,
-            config: config.untyped,
+            columns: config.columns,
+            notification_topic: config.notification_topic,
+            backoff: Backoff::new(config.first_backoff_ms, config.max_backoff_ms),
         })
     }
 
@@ -161,8 +173,7 @@ impl Settings {
 
     /// The wait after this number of failures.
     pub(crate) fn backoff_ms(&self, failures: i64) -> i64 {
-        let doubled = self.config.long("retry.backoff.ms") << (failures - 1).clamp(0, 30);
-        doubled.min(self.config.long("retry.backoff.max.ms"))
+        self.backoff.without_jitter(failures.clamp(1, u32::MAX.into()) as u32).cast_signed()
     }
 
     /// The table's name within its server, the same with and without its default schema.

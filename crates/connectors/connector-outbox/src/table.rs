@@ -1,6 +1,6 @@
 //! The outbox table: its definition, and every statement that the relay runs on it.
 
-use headwater_connect_data::{ConnectError, Result};
+use headwater_connect_data::{ConnectError, Named, Result};
 use headwater_database::{Cell, Column, ColumnType, Connection, Dialect, Row, Table, TableName};
 
 use crate::event::Event;
@@ -109,11 +109,12 @@ impl Outbox {
                 ConnectError::config(format!("The table {} has no column {name:?} ({setting}). Compare it with `headwater outbox --print-table`.", found.name))
             })
         };
-        let named = |setting: &str| column(settings.config.string(setting), setting);
-        let quoted = |setting: &str| named(setting).map(|column| dialect.quote(&column.name));
+        let columns = &settings.columns;
+        let named = |setting: &Named<String>| column(setting, &setting.name);
+        let quoted = |setting: &Named<String>| named(setting).map(|column| dialect.quote(&column.name));
         let (sequence, route, key) =
-            (quoted("table.field.sequence")?, quoted("route.by.field")?, quoted("table.field.event.key")?);
-        if !matches!(named("table.field.sequence")?.column_type, ColumnType::Integer(_)) {
+            (quoted(&columns.sequence)?, quoted(&columns.route)?, quoted(&columns.key)?);
+        if !matches!(named(&columns.sequence)?.column_type, ColumnType::Integer(_)) {
             return Err(ConnectError::config(format!(
                 "The column {sequence} (table.field.sequence) must be an integer."
             )));
@@ -121,19 +122,19 @@ impl Outbox {
         let mut list = vec![
             sequence.clone(),
             "failures".to_owned(),
-            quoted("table.field.event.id")?,
+            quoted(&columns.id)?,
             route.clone(),
             key.clone(),
-            quoted("table.field.event.payload")?,
+            quoted(&columns.payload)?,
         ];
-        list.push(match settings.config.optional_string("table.field.event.timestamp") {
-            Some(_) => epoch_ms(named("table.field.event.timestamp")?, dialect),
-            None => "NULL".to_owned(),
+        list.push(match columns.timestamp.is_empty() {
+            false => epoch_ms(named(&columns.timestamp)?, dialect),
+            true => "NULL".to_owned(),
         });
         for (name, _) in &settings.additional {
             list.push(dialect.quote(&column(name, "table.fields.additional.placement")?.name));
         }
-        let is_primary_key = found.primary_key == [named("table.field.sequence")?.name.as_str()];
+        let is_primary_key = found.primary_key == [named(&columns.sequence)?.name.as_str()];
         Ok(Self {
             dialect,
             select_unsent: format!("SELECT {} FROM {table} AS o WHERE sent_at IS NULL", list.join(", ")),
@@ -146,7 +147,7 @@ impl Outbox {
             } else {
                 ""
             },
-            is_binary: named("table.field.event.payload")?.column_type == ColumnType::Bytes,
+            is_binary: named(&columns.payload)?.column_type == ColumnType::Bytes,
             deletes_rows: settings.deletes_rows,
             table,
             sequence,

@@ -31,12 +31,10 @@ impl Connector for PostgresConnector {
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         // The worker itself reports settings that fail `ConfigDef` validation.
-        config_def()
-            .parse(properties)
-            .ok()
-            .and_then(|config| Settings::new(config, context).err())
-            .into_iter()
-            .collect()
+        if !config_def().validate(properties).is_empty() {
+            return Vec::new();
+        }
+        Vec::from_iter(Settings::parse(properties, context).err())
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {

@@ -56,7 +56,7 @@ pub struct Events {
 impl Events {
     pub fn new(settings: &Settings, context: &Context) -> Self {
         let named = |name: &str| settings.common.connector_struct(name);
-        let (prefix, binary) = (settings.common.prefix(), settings.modes.binary);
+        let (prefix, binary) = (&settings.common.prefix, settings.modes.binary);
         let message = named("postgresql.Message").field("prefix", Schema::optional(Text));
         let messages = Topic {
             name: format!("{prefix}.message").into(),

@@ -61,8 +61,7 @@ impl Incremental {
     /// Handles a row of the signal table, with the columns id, type and data.
     pub async fn signal(&mut self, row: &[Cell<'_>], session: &mut Session) -> Result<()> {
         let signal = [0, 1, 2].map(|index| row.get(index).and_then(|cell| cell.text()).unwrap_or_default());
-        if SnapshotQueue::is_watermark(signal[1])
-            || kafka_signals::is_only_channel(&session.settings.common.config)
+        if SnapshotQueue::is_watermark(signal[1]) || kafka_signals::is_only_channel(&session.settings.common)
         {
             return Ok(());
         }
@@ -73,7 +72,7 @@ impl Incremental {
 
     pub async fn kafka_signal(&mut self, signal: Signal, session: &mut Session) -> Result<()> {
         let tables = self.prepare_signal(session).await?;
-        self.queue.kafka_signal(signal, &session.settings.common.config, tables, &session.context);
+        self.queue.kafka_signal(signal, &session.settings.common.kafka_signals, tables, &session.context);
         Ok(())
     }
 
@@ -109,8 +108,7 @@ impl Incremental {
             Some(current) => current,
             empty => empty.insert(open(request, session).await?),
         };
-        let (table, size) =
-            (&current.table, session.settings.common.config.int("incremental.snapshot.chunk.size") as usize);
+        let (table, size) = (&current.table, session.settings.common.incremental.chunk_rows);
         let order = table.quoted_columns(current.order.iter().copied());
         let after = self.queue.last_key().map(|key| {
             format!("({order}) > ({})", key.iter().map(|text| literal(text)).collect::<Vec<_>>().join(", "))

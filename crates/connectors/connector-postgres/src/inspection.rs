@@ -54,8 +54,8 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
             Ok(plan) => problems.extend(coverage::problems(&setup, &plan.publication)),
             Err(error) => problems.push(Problem::error("publication.autocreate.mode", error.message())),
         }
-        if !settings.common.config.boolean("slot.drop.on.stop") {
-            let slot = &settings.slot;
+        if !settings.config.drops_slot_on_stop {
+            let slot = &settings.config.slot;
             let message = format!(
                 "PostgreSQL keeps its log for the slot {slot} even after the connector is deleted. Then run SELECT pg_drop_replication_slot('{slot}')."
             );
@@ -90,7 +90,7 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
         let Some(column) = row.optional(1) else { return Some(table.to_string()) };
         Some(format!("{table}.{column}")).filter(|name| settings.common.columns.accepts(name))
     };
-    let null_warning = null_default_warning(&settings.common.config);
+    let null_warning = null_default_warning(&settings.config.properties);
     let mut checks = Vec::from(CHECKS);
     checks.extend(null_warning.as_deref().map(|message| ("value.converter", DEFAULTS, message)));
     if settings.streams() {
@@ -123,7 +123,7 @@ pub async fn warnings(catalog: &mut Catalog, setup: &Setup<'_>) -> Result<Vec<Pr
 }
 
 async fn failover_warning(catalog: &mut Catalog, settings: &Settings) -> Result<Option<Problem>> {
-    if !settings.common.config.boolean("slot.failover") {
+    if !settings.config.slot_fails_over {
         return Ok(None);
     }
     let sql = "SELECT pg_is_in_recovery(), current_setting('synchronized_standby_slots', true)";

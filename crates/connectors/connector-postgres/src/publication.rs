@@ -56,7 +56,7 @@ impl Publication {
                to_jsonb(p) ->> 'pubgencols' = 's', obj_description(oid, 'pg_publication'),
                EXISTS (SELECT FROM pg_replication_slots WHERE database = current_database() AND slot_name <> {})
              FROM pg_publication p WHERE pubname = {}",
-            literal(&settings.slot),
+            literal(&settings.config.slot),
             literal(&settings.publication)
         );
         let Some(row) = catalog.connection.query(&sql).await?.pop() else { return Ok(None) };
@@ -122,9 +122,9 @@ impl Publication {
 
     /// Whether the connector adds its captured tables.
     pub fn is_managed(&self, settings: &Settings) -> bool {
-        let is_fallback =
-            self.is_created_by_connector && !settings.common.config.is_set("publication.autocreate.mode");
-        !self.has_all_tables && (settings.publication_mode == PublicationMode::Filtered || is_fallback)
+        let is_fallback = self.is_created_by_connector && !settings.config.publication_mode.is_set;
+        !self.has_all_tables
+            && (settings.config.publication_mode.value == PublicationMode::Filtered || is_fallback)
     }
 
     /// The operations that it must publish: its present ones, and those that the connector does not skip.

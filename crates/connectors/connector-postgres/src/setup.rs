@@ -9,7 +9,7 @@ use tracing::info;
 
 use crate::catalog::{Catalog, TableEntry};
 use crate::publication::{CREATED_BY_CONNECTOR, Member, Publication};
-use crate::settings::{PublicationMode, Settings};
+use crate::settings::{PublicationMode, ReplicaIdentity, Settings};
 use crate::wire::{identifier, literal};
 
 /// The database's current tables and publication.
@@ -122,12 +122,12 @@ impl<'a> Setup<'a> {
             is_via_root: self.wants_root(),
             has_generated_columns: self.major_version >= 18,
             // By default TRUNCATE is published but skipped, as in Debezium.
-            operations: Vec::from_iter((!common.config.is_set("skipped.operations")).then_some("truncate")),
+            operations: Vec::from_iter((!common.skipped_operations.is_set).then_some("truncate")),
             is_created_by_connector: true,
             ..Publication::default()
         };
         publication.operations = publication.required_operations(self.settings);
-        if !common.config.is_set("publication.autocreate.mode") {
+        if !self.settings.config.publication_mode.is_set {
             let blocks_none = self.newly_blocked(&publication, occasion).next().is_none();
             publication.has_all_tables = blocks_none;
         }
@@ -212,10 +212,9 @@ impl<'a> Setup<'a> {
 
     /// Whether to publish partitions under their root. Without `publish.via.partition.root`, true if only roots are captured.
     fn wants_root(&self) -> bool {
-        const SETTING: &str = "publish.via.partition.root";
-        let config = &self.settings.common.config;
-        if config.is_set(SETTING) || self.major_version < 13 {
-            return config.boolean(SETTING);
+        let setting = &self.settings.config.publishes_via_root;
+        if setting.is_set || self.major_version < 13 {
+            return setting.value;
         }
         self.captured().all(|table| table.ancestors.is_empty())
             && self.tables.iter().flat_map(|table| &table.ancestors).any(|id| self.settings.captures(id))
@@ -226,8 +225,12 @@ impl<'a> Setup<'a> {
         let is_added = planned.delivery(table).is_some()
             && self.publication.as_ref().is_none_or(|it| it.delivery(table).is_none());
         let wanted = table.lineage().find_map(|id| {
-            let (_, identity) =
-                self.settings.replica_identities.iter().find(|(names, _)| names.matches(&id.to_string()))?;
+            let ReplicaIdentity { identity, .. } = self
+                .settings
+                .config
+                .replica_identities
+                .iter()
+                .find(|entry| entry.tables.matches(&id.to_string()))?;
             (self.settings.captures(id) && (*id == table.id || !identity.starts_with("USING")))
                 .then_some(identity)
         });

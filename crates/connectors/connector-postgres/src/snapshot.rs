@@ -18,7 +18,7 @@ use crate::catalog::{Catalog, TableEntry, TableId};
 use crate::events::{Events, Source};
 use crate::offset::{RowAddress, SnapshotCursor, snapshot_fields};
 use crate::publication::{Publication, published_part};
-use crate::settings::Settings;
+use crate::settings::{LockingMode, Settings};
 use crate::table::{Columns, Table};
 use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row, literal};
 
@@ -75,7 +75,7 @@ impl Snapshot {
             true => Publication::find(&mut catalog, &settings).await?.unwrap_or_default(),
             false => Publication {
                 has_all_tables: true,
-                is_via_root: settings.common.config.boolean("publish.via.partition.root"),
+                is_via_root: settings.config.publishes_via_root.value,
                 ..Publication::default()
             },
         };
@@ -87,9 +87,9 @@ impl Snapshot {
         tables.sort_by_cached_key(|table| {
             settings.common.tables.include.position(&table.id.to_string()).unwrap_or(usize::MAX)
         });
-        if settings.common.config.string("snapshot.locking.mode") == "shared" && !tables.is_empty() {
+        if settings.config.locking_mode == LockingMode::Shared && !tables.is_empty() {
             let names = tables.iter().map(|table| table.id.quoted()).collect::<Vec<_>>().join(", ");
-            let timeout_ms = settings.common.config.long("snapshot.lock.timeout.ms");
+            let timeout_ms = settings.config.lock_timeout.as_millis();
             catalog
                 .connection
                 .query(&format!("SET LOCAL lock_timeout = {timeout_ms}; LOCK {names} IN ACCESS SHARE MODE"))

@@ -33,7 +33,7 @@ pub fn decide(
     divergence: Option<String>,
     context: &Context,
 ) -> Result<Start> {
-    let mode = settings.snapshot_mode;
+    let mode = settings.config.snapshot_mode;
     let (position, cursor) = match offset {
         Some(Offset::Stream(position)) => (Some(position), None),
         Some(Offset::Snapshot { lsn, cursor }) => {
@@ -56,17 +56,14 @@ pub fn decide(
     };
     let Some(position) = position else { return Ok(from_slot(mode != SnapshotMode::NoData)) };
     let end = position.end();
-    let Some(gap) = divergence.or_else(|| gap(&settings.slot, slot, end, end_of_log)) else {
+    let Some(gap) = divergence.or_else(|| gap(&settings.config.slot, slot, end, end_of_log)) else {
         return Ok(match mode {
             SnapshotMode::Always => Start::Snapshot { lsn: position.complete, cursor: None },
             _ => Start::Stream(position),
         });
     };
-    let accepts_loss = if usable.is_some() {
-        settings.trusts_slot()
-    } else {
-        settings.common.config.boolean("slot.drop.on.stop")
-    };
+    let accepts_loss =
+        if usable.is_some() { settings.trusts_slot() } else { settings.config.drops_slot_on_stop };
     if accepts_loss || matches!(mode, SnapshotMode::Always | SnapshotMode::WhenNeeded) {
         context.warn_of_gap(format!("{gap}. The task does not continue from its offset {end}, so its topics may keep rows that no longer exist or lack changes."));
     }
@@ -102,7 +99,7 @@ fn gap(name: &str, slot: Option<&Slot>, end: Lsn, end_of_log: Lsn) -> Option<Str
 }
 
 fn check_usable(settings: &Settings, slot: &Slot) -> Result<()> {
-    let (name, Slot { plugin, database, .. }) = (&settings.slot, slot);
+    let (name, Slot { plugin, database, .. }) = (&settings.config.slot, slot);
     if plugin != "pgoutput" || *database != settings.server.database {
         return Err(ConnectError::fatal(format!(
             "The replication slot {name} is for the plugin \"{plugin}\" and the database \"{database}\". Choose another slot.name."
@@ -124,7 +121,7 @@ pub async fn create_slot(
     settings: &Settings,
     with_snapshot: bool,
 ) -> Result<Lsn> {
-    let fails_over = settings.common.config.boolean("slot.failover")
+    let fails_over = settings.config.slot_fails_over
         && connection.major_version() >= 17
         && !connection.query_one("SELECT pg_is_in_recovery()").await?.flag(0);
     let options = match (with_snapshot, fails_over) {
@@ -137,10 +134,12 @@ pub async fn create_slot(
         begin_snapshot(connection).await?;
     }
     let command =
-        format!("CREATE_REPLICATION_SLOT {} LOGICAL pgoutput {options}", identifier(&settings.slot));
+        format!("CREATE_REPLICATION_SLOT {} LOGICAL pgoutput {options}", identifier(&settings.config.slot));
     let created = connection.query_one(&command).await;
     created
-        .map_err(|error| error.context(format_args!("Cannot create the replication slot {}", settings.slot)))?
+        .map_err(|error| {
+            error.context(format_args!("Cannot create the replication slot {}", settings.config.slot))
+        })?
         .parse(1)
 }
 

@@ -69,7 +69,7 @@ impl Table {
         let indexes = |names: &[String]| -> Vec<usize> {
             names.iter().filter_map(|name| columns.iter().position(|column| column.name == *name)).collect()
         };
-        let topic = settings.common.topic(&[settings.common.prefix(), &id.schema, &id.name]);
+        let topic = settings.common.topic(&[&settings.common.prefix, &id.schema, &id.name]);
         let builder = Builder { id: &id, topic: &topic, columns: &columns, settings, context };
         let included: Vec<_> = (0..columns.len()).filter(|index| is_included(&columns[*index])).collect();
         let (key_fields, value) =
@@ -79,7 +79,7 @@ impl Table {
             key: Some(key_fields).filter(|key| !key.fields.is_empty()),
             value,
             unique_columns: indexes(&key),
-            failures: ConversionFailures::new(&settings.common.config, context),
+            failures: ConversionFailures::new(settings.config.conversion_failures, context),
             topic: topic.into(),
             columns,
             id,
@@ -159,7 +159,7 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     fn schema_name(&self, suffix: &str) -> String {
-        self.settings.common.schema_names.schema_name(&format!("{}.{suffix}", self.topic))
+        self.settings.common.events.schema_names.schema_name(&format!("{}.{suffix}", self.topic))
     }
 
     fn project(&self, indexes: &[usize], is_value: bool) -> Result<Projection> {
@@ -171,7 +171,7 @@ impl Builder<'_> {
             match Kind::of(&column.pg_type, &self.settings.modes) {
                 Some(kind) => {
                     let (schema, field) = self.field(index, kind, is_value);
-                    structure = structure.field(self.settings.common.field_names.field_name(&column.name), schema);
+                    structure = structure.field(self.settings.common.events.field_names.field_name(&column.name), schema);
                     fields.push(field);
                 }
                 None => self.context.warn(format!(
@@ -185,8 +185,7 @@ impl Builder<'_> {
 
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
         let mut column = self.columns[index].clone();
-        column.comment =
-            column.comment.filter(|_| self.settings.common.config.boolean("include.schema.comments"));
+        column.comment = column.comment.filter(|_| self.settings.common.events.has_comments);
         let (length, scale) = length_and_scale(&column.pg_type);
         let description = ColumnDescription {
             name: &column.name,
@@ -218,7 +217,7 @@ impl Builder<'_> {
             if column.is_required { default.unwrap_or_else(|| kind.zero(&schema)) } else { Value::Null };
         let placeholder = match &mapper {
             Some(Mapper::Mask(mask)) => Some(mask.clone()),
-            _ => kind.placeholder(&self.settings.placeholder),
+            _ => kind.placeholder(&self.settings.config.placeholder),
         };
         (schema, Field { column: index, kind, mapper, absent, placeholder })
     }

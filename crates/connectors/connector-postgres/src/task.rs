@@ -62,10 +62,10 @@ pub struct Task {
 
 impl Task {
     pub async fn start(settings: Settings, offsets: &SourceOffsets, context: Context) -> Result<Self> {
-        let (partition, settings) = (partition(settings.common.prefix()), Arc::new(settings));
+        let (partition, settings) = (partition(&settings.common.prefix), Arc::new(settings));
         let stored = offsets.get(&partition);
         let mut catalog = Catalog::new(settings.connect(false).await?);
-        let slot = catalog.slot(&settings.slot).await?;
+        let slot = catalog.slot(&settings.config.slot).await?;
         let mut connection = settings.connect(settings.streams()).await?;
         let mut timeline = Timeline::default();
         let mut standby = None;
@@ -108,9 +108,9 @@ impl Task {
             context.warn(warning.message);
         }
         if slot.is_some() && matches!(start, Start::NewSlot { .. }) {
-            catalog.drop_slot(&settings.slot).await?;
+            catalog.drop_slot(&settings.config.slot).await?;
         }
-        let gauges = Timer::new(settings.common.duration("status.update.interval.ms"));
+        let gauges = Timer::new(settings.config.status_interval);
         let incremental = Incremental::new(stored.map(SnapshotQueue::from_offset).unwrap_or_default());
         let phase = first_phase(start, connection, &session, incremental).await?;
         Ok(Self {
@@ -200,7 +200,7 @@ impl Task {
         let Session { settings, context, catalog, .. } = &mut self.session;
         if settings.streams()
             && self.gauges.fires()
-            && let Some(slot) = catalog.slot(&settings.slot).await?
+            && let Some(slot) = catalog.slot(&settings.config.slot).await?
         {
             context.set_gauge("retained_bytes", slot.retained_bytes);
             context.set_gauge("lag_bytes", slot.lag_bytes);
@@ -218,9 +218,9 @@ impl Task {
             stream.close().await;
         }
         let Session { settings, catalog, .. } = &mut self.session;
-        if settings.common.config.boolean("slot.drop.on.stop") && settings.streams() && !self.has_failed {
+        if settings.config.drops_slot_on_stop && settings.streams() && !self.has_failed {
             // The slot is in use until the server has ended the other connection's process.
-            while catalog.drop_slot(&settings.slot).await.is_err_and(|error| error.is_retriable()) {
+            while catalog.drop_slot(&settings.config.slot).await.is_err_and(|error| error.is_retriable()) {
                 sleep(POLL_WAIT).await;
             }
         }
@@ -246,11 +246,11 @@ async fn first_phase(
             let connector = session.context.connector_name();
             info!(
                 connector,
-                slot = settings.slot,
+                slot = settings.config.slot,
                 "creating the replication slot, which waits for open transactions"
             );
             let lsn = startup::create_slot(&mut connection, settings, with_snapshot).await?;
-            info!(connector, slot = settings.slot, %lsn, "created the replication slot");
+            info!(connector, slot = settings.config.slot, %lsn, "created the replication slot");
             if with_snapshot {
                 return snapshot(connection, lsn, None).await;
             }

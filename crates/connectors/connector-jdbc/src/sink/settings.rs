@@ -240,7 +240,7 @@ impl Settings {
             replaces_null,
             null_warning: match replaces_null {
                 true => Some(warning.to_owned()),
-                false => null_default_warning(&config.connection.untyped),
+                false => null_default_warning(&config.connection.properties),
             },
             folds_names: !quotes && database.dialect() == Dialect::Postgres,
             included_fields: config.included_fields.clone(),

@@ -66,8 +66,7 @@ impl Connector for JdbcSource {
     }
 
     fn reconfigure_interval(&self, properties: &Properties) -> Option<Duration> {
-        let config = settings::config_def().parse(properties).ok()?;
-        Some(Duration::from_millis(config.long("table.poll.interval.ms").unsigned_abs()))
+        settings::table_poll_interval(properties)
     }
 }
 

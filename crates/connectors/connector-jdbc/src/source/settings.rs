@@ -3,9 +3,7 @@
 use std::time::Duration;
 
 use headwater_connect_data::java::full_match_regex;
-use headwater_connect_data::{
-    Config, ConfigDef, FromSetting, Named, Properties, RawValue, Validator, choices, settings,
-};
+use headwater_connect_data::{ConfigDef, FromSetting, Named, Properties, RawValue, choices, settings};
 use headwater_connector_api::{Context, Problem};
 use headwater_database::Database;
 use jiff::tz::TimeZone;
@@ -16,8 +14,42 @@ use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
 pub(super) const WAIT_FOR_WRITERS: &str = "headwater.wait.for.writers";
 
+/// `None` if a setting is invalid.
+pub(super) fn table_poll_interval(properties: &Properties) -> Option<Duration> {
+    Some(SourceConfig::declaration().parse(properties).ok()?.tables.poll_interval)
+}
+
 pub(super) fn config_def() -> ConfigDef {
     SourceConfig::declaration().config_def()
+}
+
+choices! {
+    pub(super) enum TableType {
+        Table = "TABLE" | "PARTITIONED TABLE",
+        View = "VIEW",
+        MaterializedView = "MATERIALIZED VIEW",
+    }
+}
+
+settings! {
+    pub(super) struct TablesConfig {
+        /// The names of the tables to copy; by default all.
+        whitelist: Named<Vec<String>> = list("table.whitelist").high();
+        /// The names of tables to leave out.
+        blacklist: Named<Vec<String>> = list("table.blacklist");
+        /// Patterns for the tables to copy, as SCHEMA.TABLE.
+        included_tables: Named<Vec<Regex>> = list("table.include.list");
+        /// Patterns for tables to leave out.
+        excluded_tables: Named<Vec<Regex>> = list("table.exclude.list");
+        /// A LIKE pattern for PostgreSQL's schemas.
+        schema_pattern: Option<String> = string("schema.pattern").low();
+        /// A LIKE pattern for MySQL's databases.
+        catalog_pattern: Option<String> = string("catalog.pattern").low();
+        /// Whether tables, views or both are copied.
+        types: Vec<TableType> = list("table.types").default("TABLE").low();
+        /// How often to look for new tables.
+        poll_interval: Duration = long("table.poll.interval.ms").default(60_000).at_least(1).low();
+    }
 }
 
 settings! {
@@ -27,24 +59,7 @@ settings! {
         /// The time zone of timestamp columns that have none.
         time_zone: Zone = string("db.timezone").default("UTC");
         .group("Tables");
-        /// The names of the tables to copy; by default all.
-        whitelist: Named<String> = list("table.whitelist").high();
-        /// The names of tables to leave out.
-        blacklist: Named<String> = list("table.blacklist");
-        /// Patterns for the tables to copy, as SCHEMA.TABLE.
-        included_tables: Named<String> = list("table.include.list").validator(Validator::Regex);
-        /// Patterns for tables to leave out.
-        excluded_tables: Named<String> = list("table.exclude.list").validator(Validator::Regex);
-        .define(string("schema.pattern").low().doc("A LIKE pattern for PostgreSQL's schemas."));
-        .define(string("catalog.pattern").low().doc("A LIKE pattern for MySQL's databases."));
-        .define(
-            list("table.types").default("TABLE").one_of(&["TABLE", "PARTITIONED TABLE", "VIEW", "MATERIALIZED VIEW"]).low()
-                .doc("Whether tables, views or both are copied.")
-        );
-        .define(
-            long("table.poll.interval.ms").default(60_000).at_least(1).low()
-                .doc("How often to look for new tables.")
-        );
+        tables: TablesConfig = TablesConfig::declaration();
         /// A query to poll in place of tables.
         query: Option<String> = string("query");
         /// SQL appended to each query, such as LIMIT 1000.
@@ -158,8 +173,7 @@ impl ColumnChoice {
 }
 
 pub(super) struct Settings {
-    /// The parsed configuration, from which the table filters are read.
-    pub config: Config,
+    pub tables: TablesConfig,
     pub database: Database,
     pub time_zone: TimeZone,
     pub query: Option<String>,
@@ -205,14 +219,18 @@ impl Settings {
                 Granularity::Micros => Some(MICROSECOND),
                 Granularity::Nanos => Some(1),
             },
-            config: config.connection.untyped,
+            tables: config.tables,
         };
         if settings.query.is_some() && settings.topic_prefix.is_empty() {
             return Err(Problem::error("topic.prefix", "With a query, topic.prefix must name the topic."));
         }
-        let filters = [config.whitelist, config.blacklist, config.included_tables, config.excluded_tables];
-        if let Some(filter) = filters.iter().find(|it| settings.query.is_some() && !it.is_empty()) {
-            return Err(Problem::error("query", format!("query cannot be combined with {}.", filter.name)));
+        let TablesConfig { whitelist, blacklist, included_tables, excluded_tables, .. } = &settings.tables;
+        let lists = [whitelist, blacklist].map(|it| (&it.name, it.len()));
+        let patterns = [included_tables, excluded_tables].map(|it| (&it.name, it.len()));
+        if settings.query.is_some()
+            && let Some((name, _)) = lists.iter().chain(&patterns).find(|(_, count)| *count > 0)
+        {
+            return Err(Problem::error("query", format!("query cannot be combined with {name}.")));
         }
         if settings.mode.has_timestamp()
             && settings.timestamp.otherwise.is_empty()

@@ -8,7 +8,7 @@ use headwater_connector_api::Fields;
 use headwater_database::{self as database, Connection, Dialect, TableName};
 use regex::Regex;
 
-use super::settings::Settings;
+use super::settings::{Settings, TableType, TablesConfig};
 
 /// The setting of a task with its tables: quoted names, separated by commas, as Confluent's connector writes them.
 const TABLES: &str = "tables";
@@ -52,34 +52,32 @@ pub(super) async fn discover(
     connection: &mut Connection,
     settings: &Settings,
 ) -> database::Result<Vec<TableName>> {
-    let (config, dialect) = (&settings.config, connection.dialect());
+    let (config, dialect) = (&settings.tables, connection.dialect());
     let mut names = Vec::new();
-    let has_type = |name: &str| config.list("table.types").iter().any(|kind| kind.eq_ignore_ascii_case(name));
-    if has_type("TABLE") || has_type("PARTITIONED TABLE") {
+    if config.types.contains(&TableType::Table) {
         names.extend(connection.table_names(false).await?);
     }
     // VIEW includes materialized views.
-    if has_type("VIEW") {
+    if config.types.contains(&TableType::View) {
         names.extend(connection.table_names(true).await?);
-    } else if has_type("MATERIALIZED VIEW") && dialect == Dialect::Postgres {
+    } else if config.types.contains(&TableType::MaterializedView) && dialect == Dialect::Postgres {
         let rows = connection.query("SELECT schemaname, matviewname FROM pg_catalog.pg_matviews").await?;
         names.extend(rows.into_iter().filter_map(|mut row| {
             Some(TableName { name: row.pop()?.into_text()?, schema: row.pop()?.into_text() })
         }));
     }
     let compile = |pattern: &str| full_match_regex(pattern).map_err(database::Error::fatal);
-    let patterns =
-        |name: &str| config.list(name).into_iter().map(compile).collect::<database::Result<Vec<Regex>>>();
-    let (included, excluded) = (patterns("table.include.list")?, patterns("table.exclude.list")?);
-    let like =
-        config.optional_string(if dialect == Dialect::MySql { "catalog.pattern" } else { "schema.pattern" });
-    let schemas =
-        like.map(|like| compile(&regex::escape(like).replace('%', ".*").replace('_', "."))).transpose()?;
-    let (whitelist, blacklist) = (config.list("table.whitelist"), config.list("table.blacklist"));
+    let like = if dialect == Dialect::MySql { &config.catalog_pattern } else { &config.schema_pattern };
+    let schemas = like
+        .as_ref()
+        .map(|like| compile(&regex::escape(like).replace('%', ".*").replace('_', ".")))
+        .transpose()?;
+    let TablesConfig { whitelist, blacklist, included_tables: included, excluded_tables: excluded, .. } =
+        config;
     names.retain(|table| {
-        let is_named = |entry: &&str| {
+        let is_named = |entry: &String| {
             let named = TableName::parse(entry, dialect);
-            **entry == table.name
+            *entry == table.name
                 || named.is_ok_and(|it| {
                     it.name == table.name && (it.schema.is_none() || it.schema == table.schema)
                 })

@@ -6,7 +6,8 @@ use headwater_client::TopicPartition;
 use headwater_connector_api::Result;
 
 use super::remote_partition;
-use crate::flow::{Cluster, Flow};
+use crate::cluster::Cluster;
+use crate::flow::Flow;
 use crate::offset_map::{Gap, Location};
 use crate::scanner::Scanner;
 

@@ -9,14 +9,14 @@ use std::collections::BTreeMap;
 use headwater_client::TopicPartition;
 use headwater_client::admin::CommittedOffset;
 use headwater_client::shared::{GroupListing, SharedAdmin};
-use headwater_connect_data::ConfigDef;
+use headwater_connect_data::{ConfigDef, Named};
 use headwater_connector_api::{
     Connector, Context, Problem, Properties, Result, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
-use crate::flow::{Cluster, Flow};
-use crate::naming::Filter;
-use crate::settings;
+use crate::cluster::Cluster;
+use crate::flow::Flow;
+use crate::settings::{self, CheckpointConfig, GroupFilter};
 
 const CLUSTERS: [Cluster; 2] = [Cluster::Source, Cluster::Target];
 
@@ -24,15 +24,14 @@ const CLUSTERS: [Cluster; 2] = [Cluster::Source, Cluster::Target];
 pub struct MirrorCheckpoint;
 
 pub(crate) fn flow(properties: &Properties, context: &Context) -> Result<Flow> {
-    Flow::new(&settings::checkpoint(), properties, context)
+    Ok(Flow::new(&CheckpointConfig::declaration().parse(properties)?.flow, context))
 }
 
 /// A cluster's groups that the settings select.
 pub(crate) async fn list_groups(
-    flow: &Flow,
+    filter: &GroupFilter,
     (cluster, admin): (Cluster, &SharedAdmin),
 ) -> Result<Vec<GroupListing>> {
-    let filter = Filter::new(&flow.config, "groups")?;
     let mut groups = admin.list_groups().await.map_err(|error| cluster.error(error))?;
     groups.retain(|group| filter.accepts(&group.id));
     groups.sort_by(|left, right| left.id.cmp(&right.id));
@@ -85,7 +84,7 @@ impl Connector for MirrorCheckpoint {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::checkpoint()
+        CheckpointConfig::declaration().config_def()
     }
 
     fn default_converter(&self) -> Option<&'static str> {
@@ -94,16 +93,15 @@ impl Connector for MirrorCheckpoint {
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         let mut problems = Vec::new();
-        let flow = flow(properties, context);
-        if let Some(flow) = flow.as_ref().ok().filter(|flow| flow.config.boolean("enabled")) {
-            let disabled = ["emit.checkpoints.enabled", "emit.offset-syncs.enabled"]
-                .into_iter()
-                .filter(|name| !flow.config.boolean(name));
-            problems.extend(disabled.map(|name| {
+        if let Ok(config) = CheckpointConfig::declaration().parse(properties)
+            && config.flow.is_enabled
+        {
+            let required = [&config.emission.is_enabled, &config.flow.topics.emits_syncs];
+            problems.extend(required.into_iter().filter(|it| !it.value).map(|Named { name, .. }| {
                 Problem::error(name, format!("MirrorCheckpointConnector cannot run with {name}=false."))
             }));
         }
-        problems.extend(Flow::validate(flow, &CLUSTERS));
+        problems.extend(Flow::validate(flow(properties, context), &CLUSTERS));
         problems
     }
 
@@ -111,14 +109,9 @@ impl Connector for MirrorCheckpoint {
         Flow::check(flow(properties, context), &CLUSTERS).await
     }
 
-    async fn task_configs(
-        &self,
-        properties: &Properties,
-        _: usize,
-        context: &Context,
-    ) -> Result<Vec<Properties>> {
-        let config = flow(properties, context)?.config;
-        let interval = settings::interval(&config, "emit.checkpoints").filter(|_| config.boolean("enabled"));
+    async fn task_configs(&self, properties: &Properties, _: usize, _: &Context) -> Result<Vec<Properties>> {
+        let config = CheckpointConfig::declaration().parse(properties)?;
+        let interval = config.emission.interval().filter(|_| config.flow.is_enabled);
         Ok(Vec::from_iter(interval.map(|_| Properties::new())))
     }
 }
@@ -131,6 +124,7 @@ impl SourceConnector for MirrorCheckpoint {
         _: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        Ok(Box::new(task::CheckpointTask::start(flow(properties, &context)?).await?))
+        let config = CheckpointConfig::declaration().parse(properties)?;
+        Ok(Box::new(task::CheckpointTask::start(config, &context).await?))
     }
 }

@@ -5,9 +5,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use headwater_client::TopicPartition;
 use headwater_client::shared::{ConsumerRecord, TopicLog};
+use headwater_connect_data::Named;
 use headwater_connector_api::Result;
 
-use crate::flow::{Cluster, Flow};
+use crate::cluster::Cluster;
+use crate::flow::Flow;
 use crate::formats::{Checkpoint, OffsetSync};
 use crate::offset_map::{Location, OffsetMap};
 
@@ -68,9 +70,9 @@ impl Syncs {
 }
 
 impl Checkpoints {
-    pub(crate) async fn open(flow: &Flow) -> Result<Self> {
+    pub(crate) async fn open(flow: &Flow, replicas: &Named<i16>) -> Result<Self> {
         let topic = flow.naming.checkpoints_topic();
-        flow.ensure_internal_topic(Cluster::Target, &topic, "checkpoints.topic.replication.factor").await?;
+        flow.ensure_internal_topic(Cluster::Target, &topic, replicas).await?;
         Self::read(flow, Cluster::Target, &topic, |checkpoints, record| {
             let checkpoint = Checkpoint::decode(record.key.as_deref()?, record.value.as_deref()?)?;
             checkpoints.insert((checkpoint.group.clone(), checkpoint.target.clone()), checkpoint).map(drop)

@@ -6,14 +6,15 @@ use headwater_client::admin::CommittedOffset;
 use headwater_client::consumer::LogPosition;
 use headwater_client::shared::GroupListing;
 use headwater_client::{ErrorCode, TopicPartition};
-use headwater_connector_api::{Fields, Result, SourceBatch, SourceTask, async_trait};
+use headwater_connector_api::{Context, Fields, Result, SourceBatch, SourceTask, async_trait};
 
 use super::locator::Locator;
 use super::store::{CheckpointMap, Checkpoints, Syncs};
 use super::{PendingOffsets, group_offsets, has_members, list_groups, remote_partition};
-use crate::flow::{Cluster, Extent, Flow, Timer, internal_record, now_ms};
+use crate::cluster::Cluster;
+use crate::flow::{Extent, Flow, Timer, internal_record, now_ms};
 use crate::formats::Checkpoint;
-use crate::settings::{MIGRATION, interval};
+use crate::settings::{CheckpointConfig, GroupFilter};
 use crate::source::topics::{self, Admins};
 
 /// A poll takes no further group after this many checkpoints.
@@ -21,6 +22,7 @@ const MAX_BATCH_RECORDS: usize = 2000;
 
 pub(super) struct CheckpointTask {
     flow: Flow,
+    group_filter: GroupFilter,
     admins: Admins,
     syncs: Syncs,
     /// Translates offsets by comparing records. Used only in a migration, because it needs permission to read both clusters.
@@ -45,20 +47,22 @@ struct Round {
 }
 
 impl CheckpointTask {
-    pub(super) async fn start(flow: Flow) -> Result<Self> {
+    pub(super) async fn start(config: CheckpointConfig, context: &Context) -> Result<Self> {
+        let flow = Flow::new(&config.flow, context);
         let admins = Admins::new(&flow)?;
-        let emitted = std::mem::take(&mut *Checkpoints::open(&flow).await?.state());
-        let groups = list_groups(&flow, admins.of(Cluster::Source)).await?;
+        let emitted = std::mem::take(&mut *Checkpoints::open(&flow, &config.replicas).await?.state());
+        let groups = list_groups(&config.groups, admins.of(Cluster::Source)).await?;
         Ok(Self {
             syncs: Syncs::open(&flow).await?,
-            locator: flow.config.boolean(MIGRATION).then(|| Locator::new(&flow)).transpose()?,
+            locator: flow.config.topics.is_migration.then(|| Locator::new(&flow)).transpose()?,
             groups,
             committed: emitted.iter().map(|(key, checkpoint)| (key.clone(), checkpoint.downstream)).collect(),
             emitted,
-            refresh_timer: Timer::new(interval(&flow.config, "refresh.groups")),
-            emit_timer: Timer::new(interval(&flow.config, "emit.checkpoints")),
-            commit_timer: Timer::new(interval(&flow.config, "sync.group.offsets")),
+            refresh_timer: Timer::new(config.refresh_interval),
+            emit_timer: Timer::new(config.emission.interval()),
+            commit_timer: Timer::new(config.commit_interval),
             round: Round::default(),
+            group_filter: config.groups,
             admins,
             flow,
         })
@@ -67,7 +71,7 @@ impl CheckpointTask {
     async fn begin_round(&mut self, commits: bool) -> Result<()> {
         let (flow, target) = (&self.flow, self.admins.of(Cluster::Target));
         if self.refresh_timer.take() {
-            self.groups = list_groups(flow, self.admins.of(Cluster::Source)).await?;
+            self.groups = list_groups(&self.group_filter, self.admins.of(Cluster::Source)).await?;
         }
         if self.groups.is_empty() {
             return Ok(());

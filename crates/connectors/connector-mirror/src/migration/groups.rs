@@ -9,8 +9,7 @@ use headwater_connector_api::Result;
 use super::monitor::{Mirrored, Monitor};
 use super::{GroupState, Status};
 use crate::checkpoint::{PendingOffsets, group_offsets, has_members, list_groups, remote_partition};
-use crate::flow::Cluster;
-use crate::naming::Filter;
+use crate::cluster::Cluster;
 
 impl Monitor {
     pub(super) async fn check_groups(
@@ -18,11 +17,10 @@ impl Monitor {
         partitions: &BTreeMap<TopicPartition, Mirrored>,
         status: &mut Status,
     ) -> Result<()> {
-        let in_target = list_groups(&self.flow, self.admins.of(Cluster::Target)).await?;
+        let in_target = list_groups(&self.group_filter, self.admins.of(Cluster::Target)).await?;
         let active_in_target = BTreeSet::from_iter(in_target.into_iter().filter(has_members).map(|it| it.id));
-        let filter = Filter::new(&self.flow.config, "groups")?;
         for group in self.admins.source.list_groups().await.map_err(|error| Cluster::Source.error(error))? {
-            if !filter.accepts(&group.id) || group.kind.eq_ignore_ascii_case("share") {
+            if !self.group_filter.accepts(&group.id) || group.kind.eq_ignore_ascii_case("share") {
                 status.omitted_groups.insert(group.id);
                 continue;
             }

@@ -16,9 +16,9 @@ pub use self::monitor::Monitor;
 pub use self::settings::apply_settings;
 pub use self::verify::verify;
 use crate::checkpoint;
-use crate::flow::{Cluster, Flow};
-use crate::naming::{Filter, IDENTITY_POLICY};
-use crate::settings::{MIGRATION, SOURCE_DEFAULTS};
+use crate::cluster::Cluster;
+use crate::flow::Flow;
+use crate::settings::{CheckpointConfig, GroupFilter, MIGRATION, Policy, SOURCE_DEFAULTS};
 use crate::source::limits::MAX_REQUEST_SIZE;
 use crate::source::topics::Topic;
 use crate::{MirrorCheckpoint, MirrorSource};
@@ -44,7 +44,7 @@ impl Request {
     pub async fn connectors(&self) -> Result<[Properties; 2]> {
         let mut shared = properties([
             ("source.cluster.alias", "source"),
-            ("replication.policy.class", IDENTITY_POLICY),
+            ("replication.policy.class", Policy::Identity.to_string().as_str()),
             ("source.consumer.isolation.level", "read_committed"),
             // Offset syncs are stored in the target cluster, so that the source cluster is only read.
             ("offset-syncs.topic.location", "target"),
@@ -93,7 +93,7 @@ impl Request {
 /// The topics and groups that a mirror's settings select.
 pub struct Selection {
     flow: Flow,
-    groups: Filter,
+    groups: GroupFilter,
 }
 
 impl Selection {
@@ -102,8 +102,9 @@ impl Selection {
     /// # Errors
     /// A setting is invalid.
     pub fn new(connector: &Properties) -> Result<Self> {
-        let flow = checkpoint::flow(connector, &context())?;
-        Ok(Self { groups: Filter::new(&flow.config, "groups")?, flow })
+        let config = CheckpointConfig::declaration().parse(connector)?;
+        let flow = Flow::new(&config.flow, &context());
+        Ok(Self { groups: config.groups, flow })
     }
 
     /// Whether the topic is mirrored.

@@ -10,9 +10,11 @@ use headwater_connector_api::{Properties, Result, SourceOffsets};
 use super::settings::Comparison;
 use super::{Progress, Status, context, fail_on_warning, omissions, partition_mismatch};
 use crate::checkpoint::locator::Locator;
+use crate::checkpoint::remote_partition;
 use crate::checkpoint::store::{Checkpoints, Syncs};
-use crate::checkpoint::{self, remote_partition};
-use crate::flow::{Cluster, Extent, Flow, Timer, now_ms};
+use crate::cluster::Cluster;
+use crate::flow::{Extent, Flow, Timer, now_ms};
+use crate::settings::{CheckpointConfig, GroupFilter};
 use crate::source::position::{Position, is_other_topic};
 use crate::source::source_partition;
 use crate::source::topics::{self, Admins, Topic};
@@ -26,6 +28,7 @@ const COPY_AGAIN: &str =
 /// Compares the two clusters.
 pub struct Monitor {
     pub(super) flow: Flow,
+    pub(super) group_filter: GroupFilter,
     pub(super) admins: Admins,
     pub(super) syncs: Syncs,
     pub(super) checkpoints: Checkpoints,
@@ -53,15 +56,17 @@ pub(super) struct Mirrored {
 
 impl Monitor {
     async fn open(connector: &Properties, started_ms: i64) -> Result<Self> {
-        let flow = checkpoint::flow(connector, &context())?;
+        let config = CheckpointConfig::declaration().parse(connector)?;
+        let flow = Flow::new(&config.flow, &context());
         let admins = Admins::new(&flow)?;
         if flow.naming.is_identity {
             admins.refuse_same_cluster().await?;
         }
         Ok(Self {
             syncs: Syncs::open(&flow).await?,
-            checkpoints: Checkpoints::open(&flow).await?,
+            checkpoints: Checkpoints::open(&flow, &config.replicas).await?,
             locator: Locator::new(&flow)?,
+            group_filter: config.groups,
             switched: BTreeSet::new(),
             started_ms,
             previous: BTreeMap::new(),

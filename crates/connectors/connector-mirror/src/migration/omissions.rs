@@ -4,7 +4,8 @@ use headwater_client::Target;
 use headwater_client::messages::describe_groups_request::DescribeGroupsRequest;
 use headwater_connector_api::Result;
 
-use crate::flow::{Cluster, Flow};
+use crate::cluster::Cluster;
+use crate::flow::Flow;
 use crate::source::topics::Admins;
 
 pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
@@ -16,7 +17,7 @@ pub(super) async fn list(flow: &Flow, admins: &Admins) -> Result<Vec<String>> {
     if !omitted.is_empty() {
         notes.push(format!("These topics are not mirrored: {}.", omitted.join(", ")));
     }
-    let given = flow.config.originals();
+    let given = &flow.config.properties;
     let copies_acls = given.get("sync.topic.acls.enabled").is_none_or(|it| it.trim() == "true");
     let acls = if copies_acls { "ACLs other than those to read topics" } else { "ACLs" };
     notes.push(format!("Users, quotas, group settings and {acls} are not mirrored."));

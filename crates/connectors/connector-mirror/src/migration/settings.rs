@@ -7,7 +7,8 @@ use headwater_connector_api::{Properties, Result};
 
 use super::{Outcome, context, fail_on_warning};
 use crate::checkpoint;
-use crate::flow::{Cluster, Flow};
+use crate::cluster::Cluster;
+use crate::flow::Flow;
 use crate::source::topic_settings::{FROM_TOPIC, TOPICS_PER_REQUEST, describe};
 use crate::source::topics::{self, Admins, Topic};
 

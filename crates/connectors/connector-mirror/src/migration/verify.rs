@@ -8,7 +8,7 @@ use headwater_connector_api::{Properties, Result};
 use super::settings::Comparison;
 use super::{Outcome, context, fail_on_warning};
 use crate::checkpoint::{self, remote_partition};
-use crate::flow::Cluster;
+use crate::cluster::Cluster;
 use crate::scanner::{Scan, Scanner};
 use crate::source::topics::{self, Admins};
 

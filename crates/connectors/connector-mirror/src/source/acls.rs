@@ -7,7 +7,8 @@ use headwater_client::admin::{
 use headwater_connector_api::Result;
 
 use super::topics::Admins;
-use crate::flow::{Cluster, Flow};
+use crate::cluster::Cluster;
+use crate::flow::Flow;
 
 pub(super) async fn sync(flow: &Flow, admins: &Admins) -> Result<()> {
     let filter = AclBindingFilter {

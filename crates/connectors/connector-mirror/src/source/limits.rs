@@ -52,7 +52,7 @@ pub(super) struct Limits {
 
 impl Limits {
     pub(super) fn new(flow: &Flow, settings: &[Entry]) -> Self {
-        let given = flow.config.originals();
+        let given = &flow.config.properties;
         let mut limits = Self {
             max_request_bytes: given.get(MAX_REQUEST_SIZE).map_or(i64::MAX, |it| number(it)),
             max_bytes: i64::MAX,

@@ -17,11 +17,11 @@ use headwater_connector_api::{
     SourceTask, async_trait,
 };
 
-use crate::flow::{Cluster, Flow, client_settings};
-use crate::settings;
+use crate::cluster::Cluster;
+use crate::flow::{Flow, client_settings};
+use crate::settings::{self, ASSIGNED_PARTITIONS, SourceConfig};
 use topics::Admins;
 
-const ASSIGNED_PARTITIONS: &str = "task.assigned.partitions";
 /// Our addition to a task's settings. It restarts the task when a topic or its copy was deleted and created again.
 const TOPIC_IDS: &str = "task.topic.ids";
 const CLUSTERS: [Cluster; 2] = [Cluster::Source, Cluster::Target];
@@ -29,8 +29,8 @@ const CLUSTERS: [Cluster; 2] = [Cluster::Source, Cluster::Target];
 /// Copies topics from the source to the target.
 pub struct MirrorSource;
 
-pub(crate) fn flow(properties: &Properties, context: &Context) -> Result<Flow> {
-    Flow::new(&settings::source(), properties, context)
+fn flow(properties: &Properties, context: &Context) -> Result<Flow> {
+    Ok(Flow::new(&SourceConfig::declaration().parse(properties)?.flow, context))
 }
 
 /// The source partition under which the offset of the last copied record is stored. The order of its fields is Java's.
@@ -54,7 +54,7 @@ impl Connector for MirrorSource {
     }
 
     fn config_def(&self) -> ConfigDef {
-        settings::source()
+        SourceConfig::declaration().config_def()
     }
 
     fn default_converter(&self) -> Option<&'static str> {
@@ -81,19 +81,20 @@ impl Connector for MirrorSource {
         max_tasks: usize,
         context: &Context,
     ) -> Result<Vec<Properties>> {
-        let flow = flow(properties, context)?;
-        if !flow.config.boolean("enabled") {
+        let config = SourceConfig::declaration().parse(properties)?;
+        let flow = Flow::new(&config.flow, context);
+        if !flow.config.is_enabled {
             return Ok(Vec::new());
         }
         let admins = Admins::new(&flow)?;
         if flow.naming.is_identity {
             admins.refuse_same_cluster().await?;
         }
-        if flow.config.boolean("emit.offset-syncs.enabled") {
+        if flow.config.topics.emits_syncs.value {
             let (cluster, topic) = flow.offset_syncs();
-            flow.ensure_internal_topic(cluster, &topic, "offset-syncs.topic.replication.factor").await?;
+            flow.ensure_internal_topic(cluster, &topic, &config.sync_replicas).await?;
         }
-        let topics = topics::prepare_target(&flow, &admins).await?;
+        let topics = topics::prepare_target(&flow, &config, &admins).await?;
         let names = Vec::from_iter(topics.iter().map(|topic| topic.name.clone()));
         let copies = topics::list_copies(&flow, &admins, &names).await?;
         let ids = |topic: &topics::Topic| match copies.get(&flow.naming.remote(&topic.name)) {
@@ -119,7 +120,7 @@ impl Connector for MirrorSource {
     }
 
     fn reconfigure_interval(&self, properties: &Properties) -> Option<Duration> {
-        settings::interval(&settings::source().parse(properties).ok()?, "refresh.topics")
+        SourceConfig::declaration().parse(properties).ok()?.refresh_interval
     }
 }
 
@@ -131,7 +132,8 @@ impl SourceConnector for MirrorSource {
         offsets: &SourceOffsets,
         context: Context,
     ) -> Result<Box<dyn SourceTask>> {
-        Ok(Box::new(task::MirrorTask::start(flow(properties, &context)?, offsets).await?))
+        let config = SourceConfig::declaration().parse(properties)?;
+        Ok(Box::new(task::MirrorTask::start(&config, &context, offsets).await?))
     }
 
     fn supports_exactly_once(&self, properties: &Properties) -> bool {

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use headwater_client::shared::SharedProducer;
 use headwater_connector_api::{Result, WriteObserver, WrittenRun, async_trait};
 
-use crate::flow::{Cluster, Flow};
+use crate::cluster::Cluster;
+use crate::flow::Flow;
 use crate::formats::{OffsetSync, partition};
 use crate::offset_map::Run;
 
@@ -24,17 +25,11 @@ pub(super) struct SyncWriter {
 }
 
 impl SyncWriter {
-    pub(super) fn new(flow: &Flow, source_topics: HashMap<Arc<str>, String>) -> Result<Self> {
+    pub(super) fn new(flow: &Flow, max_lag: i64, source_topics: HashMap<Arc<str>, String>) -> Result<Self> {
         let (cluster, topic) = flow.offset_syncs();
         let producer =
             flow.client(cluster, "producer")?.producer().build().map_err(|error| cluster.error(error))?;
-        Ok(Self {
-            cluster,
-            topic,
-            producer,
-            max_lag: flow.config.long("offset.lag.max").max(1),
-            source_topics,
-        })
+        Ok(Self { cluster, topic, producer, max_lag: max_lag.max(1), source_topics })
     }
 
     async fn write(&self, partitions: BTreeMap<(&str, i32), Vec<Run>>) -> headwater_client::Result<()> {

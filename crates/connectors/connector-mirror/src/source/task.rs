@@ -9,7 +9,7 @@ use headwater_client::shared::SharedConsumer;
 use headwater_client::{ConsumedRecord, TopicPartition};
 use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaType};
 use headwater_connector_api::{
-    ConnectError, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver, async_trait,
+    ConnectError, Context, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver, async_trait,
 };
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -17,13 +17,15 @@ use tokio::time::sleep;
 use super::limits::{self, COMPRESSION, Limits, Obstacle};
 use super::position::{Position, is_other_topic};
 use super::syncs::SyncWriter;
+use super::topic_settings::{self, SettingRules};
 use super::topics::{self, Admins};
-use super::{ASSIGNED_PARTITIONS, acls, source_partition, topic_settings};
+use super::{acls, source_partition};
 use crate::checkpoint::remote_partition;
-use crate::flow::{Cluster, Flow, POLL_TIMEOUT, Timer, client_settings, now_ms};
+use crate::cluster::Cluster;
+use crate::flow::{Flow, POLL_TIMEOUT, Timer, client_settings, now_ms};
 use crate::formats::partition;
 use crate::scanner::Scanner;
-use crate::settings;
+use crate::settings::{ASSIGNED_PARTITIONS, SourceConfig};
 
 struct TopicState {
     remote: Arc<str>,
@@ -52,24 +54,31 @@ fn source_error(error: headwater_client::Error) -> ConnectError {
 }
 
 impl MirrorTask {
-    pub(super) async fn start(flow: Flow, offsets: &SourceOffsets) -> Result<Self> {
+    pub(super) async fn start(
+        config: &SourceConfig,
+        context: &Context,
+        offsets: &SourceOffsets,
+    ) -> Result<Self> {
         let parse = |text: &str| {
             text.rsplit_once('-').and_then(|(topic, index)| Some(partition(topic, index.parse().ok()?)))
         };
         let partitions: Option<Vec<_>> =
-            flow.config.list(ASSIGNED_PARTITIONS).into_iter().map(parse).collect();
+            config.assigned_partitions.iter().map(String::as_str).map(parse).collect();
         let mut partitions =
             partitions.ok_or_else(|| ConnectError::config(format!("{ASSIGNED_PARTITIONS} is malformed.")))?;
+        let flow = Arc::new(Flow::new(&config.flow, context));
         let admins = &Arc::new(Admins::new(&flow)?);
-        let flow = Arc::new(flow);
         let existing = topics::list(&flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
         partitions.retain(|it| existing.contains_key(&it.topic));
         let state = |topic: &str| TopicState { remote: flow.naming.remote(topic).into(), limits: None };
         let topics = HashMap::from_iter(partitions.iter().map(|it| (it.topic.clone(), state(&it.topic))));
         let source_topics =
             topics.iter().map(|(name, state)| (Arc::clone(&state.remote), name.clone())).collect();
-        let syncs =
-            flow.config.boolean("emit.offset-syncs.enabled").then(|| SyncWriter::new(&flow, source_topics));
+        let syncs = flow
+            .config
+            .topics
+            .emits_syncs
+            .then(|| SyncWriter::new(&flow, config.max_sync_lag, source_topics));
         let position = |it: &TopicPartition| Position {
             stopped: None,
             ..Position::read(offsets.get(&source_partition(&flow, it)))
@@ -88,7 +97,7 @@ impl MirrorTask {
             position_check: Timer::new(Some(POLL_TIMEOUT)),
             bytes: Schema::optional(SchemaType::Bytes),
             syncs: syncs.transpose()?,
-            _background: copy_settings_and_acls(&flow, admins, &partitions),
+            _background: copy_settings_and_acls(&flow, config, admins, &partitions),
             flow,
         };
         task.consumer.report_discontinuities().await.map_err(source_error)?;
@@ -139,7 +148,7 @@ impl MirrorTask {
 
     /// Partitions without a stored offset start where `auto.offset.reset` points. [`Self::seek`] handles `earliest`, the default.
     async fn apply_reset_policy(&mut self, offsets: &SourceOffsets) -> Result<()> {
-        let given = client_settings(self.flow.config.originals(), Cluster::Source, "consumer");
+        let given = client_settings(&self.flow.config.properties, Cluster::Source, "consumer");
         if given.get("auto.offset.reset").is_none_or(|policy| policy.trim() == "earliest") {
             return Ok(());
         }
@@ -314,22 +323,22 @@ fn is_same_partition(left: &ConsumedRecord<'_>, right: &ConsumedRecord<'_>) -> b
 /// A task copies the settings of the topics whose first partition it has. The first task copies ACLs.
 fn copy_settings_and_acls(
     flow: &Arc<Flow>,
+    config: &SourceConfig,
     admins: &Arc<Admins>,
     partitions: &[TopicPartition],
 ) -> JoinSet<()> {
     let topics =
         Vec::from_iter(partitions.iter().filter(|it| it.partition.0 == 0).map(|it| it.topic.clone()));
-    let mut settings_timer = Timer::new(settings::interval(&flow.config, "sync.topic.configs"));
-    let mut acls_timer = Timer::new(
-        settings::interval(&flow.config, "sync.topic.acls").filter(|_| flow.context.task_id() == 0),
-    );
+    let rules = SettingRules::new(flow, config);
+    let mut settings_timer = Timer::new(config.settings_interval);
+    let mut acls_timer = Timer::new(config.acls_interval.filter(|_| flow.context.task_id() == 0));
     let (flow, admins, mut tasks) = (Arc::clone(flow), Arc::clone(admins), JoinSet::new());
     tasks.spawn(async move {
         // An outage must not stop the records. The next interval tries again.
         let warn = |error: ConnectError| flow.context.warn(error.to_string());
         loop {
             if settings_timer.take() {
-                topic_settings::sync(&flow, &admins, &topics).await.unwrap_or_else(warn);
+                topic_settings::sync(&flow, &rules, &admins, &topics).await.unwrap_or_else(warn);
             }
             if acls_timer.take() {
                 acls::sync(&flow, &admins).await.unwrap_or_else(warn);

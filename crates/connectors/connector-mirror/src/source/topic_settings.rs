@@ -10,9 +10,9 @@ use headwater_connector_api::Result;
 
 use super::limits::{COMPRESSION, RAISED};
 use super::topics::Admins;
-use crate::flow::{Cluster, Flow};
-use crate::naming::Patterns;
-use crate::settings::SOURCE_DEFAULTS;
+use crate::cluster::Cluster;
+use crate::flow::Flow;
+use crate::settings::{Patterns, SourceConfig};
 
 /// The topics whose settings are in memory at once.
 pub(crate) const TOPICS_PER_REQUEST: usize = 200;
@@ -29,14 +29,13 @@ pub(super) struct SettingRules {
 }
 
 impl SettingRules {
-    pub(super) fn new(flow: &Flow) -> Result<Self> {
-        let config = &flow.config;
-        Ok(Self {
-            excluded: Patterns::new(config, "config.properties.exclude")?,
-            source_defaults: Patterns::new(config, SOURCE_DEFAULTS)?,
-            copies_all_defaults: config.string("use.defaults.from") == "source",
+    pub(super) fn new(flow: &Flow, config: &SourceConfig) -> Self {
+        Self {
+            excluded: config.excluded_settings.clone(),
+            source_defaults: config.source_defaults.clone(),
+            copies_all_defaults: config.defaults_from == Cluster::Source,
             is_migration: flow.is_migration(),
-        })
+        }
     }
 
     /// The value that a setting of the source should have in the target: `Some(None)` is the target's default, and `None` any.
@@ -111,8 +110,12 @@ pub(crate) async fn describe(
 }
 
 /// Copies the settings of the given source topics to their target topics.
-pub(super) async fn sync(flow: &Flow, admins: &Admins, topics: &[String]) -> Result<()> {
-    let rules = SettingRules::new(flow)?;
+pub(super) async fn sync(
+    flow: &Flow,
+    rules: &SettingRules,
+    admins: &Admins,
+    topics: &[String],
+) -> Result<()> {
     for topics in topics.chunks(TOPICS_PER_REQUEST) {
         let remotes = topics.iter().map(|topic| flow.naming.remote(topic)).collect();
         let of_target = describe(flow, admins.of(Cluster::Target), remotes).await?;

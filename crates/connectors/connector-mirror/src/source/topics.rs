@@ -8,8 +8,10 @@ use headwater_client::{Error, ErrorCode, TopicPartition, Uuid};
 use headwater_connector_api::{ConnectError, Result};
 
 use super::topic_settings::{self, SettingRules};
-use crate::flow::{Cluster, Extent, Flow};
+use crate::cluster::Cluster;
+use crate::flow::{Extent, Flow};
 use crate::formats::partition;
+use crate::settings::SourceConfig;
 
 /// An admin client for each cluster.
 pub(crate) struct Admins {
@@ -111,7 +113,11 @@ pub(crate) async fn extents(
 }
 
 /// Returns the source's topics that have all their partitions in the target. The others get a warning.
-pub(super) async fn prepare_target(flow: &Flow, admins: &Admins) -> Result<Vec<Topic>> {
+pub(super) async fn prepare_target(
+    flow: &Flow,
+    config: &SourceConfig,
+    admins: &Admins,
+) -> Result<Vec<Topic>> {
     let topics = list(flow, admins.of(Cluster::Source), |name| flow.mirrors(name)).await?;
     let topics =
         BTreeMap::from_iter(topics.into_values().map(|topic| (flow.naming.remote(&topic.name), topic)));
@@ -121,7 +127,7 @@ pub(super) async fn prepare_target(flow: &Flow, admins: &Admins) -> Result<Vec<T
         .filter(|(remote, _)| !existing.contains_key(*remote))
         .map(|(_, topic)| topic.name.clone());
     let settings = topic_settings::describe(flow, admins.of(Cluster::Source), missing.collect()).await?;
-    let (rules, mut prepared) = (SettingRules::new(flow)?, Vec::new());
+    let (rules, mut prepared) = (SettingRules::new(flow, config), Vec::new());
     for (remote, topic) in topics {
         let outcome = match (existing.get(&remote), settings.get(&topic.name)) {
             (Some(it), _) if it.partition_count >= topic.partition_count => Ok(()),
@@ -130,7 +136,7 @@ pub(super) async fn prepare_target(flow: &Flow, admins: &Admins) -> Result<Vec<T
                 let configs = rules.of_new_topic(settings);
                 let new =
                     NewTopic { partitions: Some(topic.partition_count), configs, ..NewTopic::new(&remote) };
-                create(flow, &admins.target, new).await
+                create(flow, config, &admins.target, new).await
             }
             (None, None) => continue,
         };
@@ -141,8 +147,13 @@ pub(super) async fn prepare_target(flow: &Flow, admins: &Admins) -> Result<Vec<T
 }
 
 /// Leaves out the settings that the target refuses: other Kafka versions and hosted services have settings of their own.
-async fn create(flow: &Flow, admin: &SharedAdmin, mut topic: NewTopic) -> Result<(), Error> {
-    topic.replication_factor = flow.replicas("replication.factor", admin).await?;
+async fn create(
+    flow: &Flow,
+    config: &SourceConfig,
+    admin: &SharedAdmin,
+    mut topic: NewTopic,
+) -> Result<(), Error> {
+    topic.replication_factor = flow.replicas(&config.replicas, admin).await?;
     let mut outcome = admin.create_topic(topic.clone()).await;
     if outcome.as_ref().is_err_and(topic_settings::is_refusal) {
         for setting in std::mem::take(&mut topic.configs) {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_connect_data::{Config, ErrorTolerance, Named, Validator, choices, settings};
+use headwater_connect_data::{ErrorTolerance, Named, Properties, Validator, choices, settings};
 
 use super::documents::Part;
 use crate::connection::ConnectionConfig;
@@ -202,9 +202,8 @@ settings! {
         tolerance: ErrorTolerance = ErrorTolerance::declaration();
         dead_letter_topic: Option<String> = external("errors.deadletterqueue.topic.name");
         topics: Vec<String> = external("topics");
-        /// For the overrides.
-        untyped: Config = untyped();
-        .define(string(format!("{OVERRIDE}*")).low().doc("topic.override.TOPIC.SETTING replaces a setting for one topic."));
+        /// topic.override.TOPIC.SETTING replaces a setting for one topic.
+        overrides: Properties = string(format!("{OVERRIDE}*")).low();
         .define(boolean("csfle.enabled").default(false).refused("fields would be stored unencrypted."));
         .define(password("csfle.*").ignored());
         .define(class("field.value.transformer").refused("this connector cannot load Java classes."));

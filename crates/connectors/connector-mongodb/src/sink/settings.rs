@@ -32,7 +32,7 @@ impl Settings {
         let definition = SinkConfig::declaration().config_def();
         let config = declaration.parse(properties)?;
         let mut by_topic: BTreeMap<String, Properties> = BTreeMap::new();
-        for (name, value) in config.untyped.with_prefix(OVERRIDE) {
+        for (name, value) in config.overrides.clone() {
             // Topic names and setting names both contain dots, so each dot is tried as the separator.
             let mut splits = name.match_indices('.').map(|(at, _)| (&name[..at], &name[at + 1..]));
             let split = splits.find(|(_, setting)| definition.setting(setting).is_some());

@@ -2,30 +2,20 @@
 
 use std::time::Duration;
 
-use headwater_change_events::definitions::{choice, columns, events, flag, patterns, topic_part};
-use headwater_change_events::kafka_signals;
-use headwater_connect_data::{ConfigDef, Named, Secret, Setting, Validator, settings};
+use headwater_change_events::definitions::{
+    EventsConfig, FailureMode, HeartbeatConfig, IncrementalConfig, KafkaSignalConfig, SkippedOperations,
+    SnapshotConfig, TableLists, TopicPrefix, refused, topic_part,
+};
+use headwater_change_events::time::TimeMode;
+use headwater_change_events::values::{BinaryMode, DecimalMode};
+use headwater_change_events::{Mappers, Patterns};
+use headwater_connect_data::{ConfigDef, Named, Properties, Secret, choices, settings};
 use headwater_connector_api::FilePath;
 
 use crate::connector::BinlogConnector;
 
 pub fn config_def(class: BinlogConnector) -> ConfigDef {
-    let groups = [
-        replication,
-        selection,
-        snapshots,
-        events,
-        schema_changes,
-        values,
-        columns,
-        kafka_signals::define,
-        ignored,
-    ];
-    refused(groups.into_iter().fold(connection(class), |def, add| add(def)), class)
-}
-
-fn connection(class: BinlogConnector) -> ConfigDef {
-    ConnectionConfig::declaration(class).config_def()
+    BinlogConfig::declaration(class).config_def()
 }
 
 /// The TLS modes of a connector class. The first is the default.
@@ -49,10 +39,8 @@ settings! {
         password: Secret = password("database.password").high();
         /// The connector's id as a replica. No other server or connector may have it.
         server_id: u32 = long("database.server.id").required().between(1, u32::MAX.into());
-        .define(
-            topic_part("topic.prefix", "Topics are named PREFIX.DATABASE.TABLE. The offset is stored under this name.")
-                .required()
-        );
+        /// Topics are named PREFIX.DATABASE.TABLE. The offset is stored under this name.
+        prefix: TopicPrefix = topic_part("topic.prefix").required();
         /// Whether TLS is required, and what is verified.
         tls_mode: Named<String> = string("database.ssl.mode")
             .default(tls_modes(connector)[0])
@@ -65,189 +53,118 @@ settings! {
         key_store: Option<FilePath> = string("database.ssl.keystore");
         /// The password of the key store.
         key_store_password: Secret = password("database.ssl.keystore.password").low();
-        .define(
-            string("database.initial.statements")
-                .low()
-                .doc("SQL to run on each new connection. Write ;; for a semicolon within a statement.")
-        );
+        /// SQL to run on each new connection. Write ;; for a semicolon within a statement.
+        initial_statements: Option<String> = string("database.initial.statements").low();
         /// How long connecting may take.
         connect_timeout: Duration = int("connect.timeout.ms").default(30_000).at_least(1).low();
     }
 }
 
-fn replication(def: ConfigDef) -> ConfigDef {
-    def.group("Replication")
-        .define(flag("gtid.ignore.on.recovery", false, "Whether the stream continues by file and position although the offset has GTIDs.").low())
-        .define(Setting::long("connect.keep.alive.interval.ms").default(60_000).at_least(1).low()
-            .doc("After how long without an event or a heartbeat of the server the task connects again; at least 5 s."))
-        .define(Setting::int("heartbeat.interval.ms").default(0).at_least(0).doc("How often a heartbeat record is written; 0 for never."))
-        .define(Setting::string("heartbeat.action.query").low().doc("SQL to run with each heartbeat."))
-        .define(flag("include.query", false, "Whether events have the statement. Needs MySQL with binlog_rows_query_log_events=ON.").low())
+settings! {
+    pub struct BinlogConfig(connector: BinlogConnector) {
+        connection: ConnectionConfig = ConnectionConfig::declaration(connector);
+        .group("Replication");
+        /// Whether the stream continues by file and position although the offset has GTIDs.
+        ignores_gtids: bool = boolean("gtid.ignore.on.recovery").default(false).low();
+        /// After how long without an event or a heartbeat of the server the task connects again; at least 5 s.
+        max_silence: Duration = long("connect.keep.alive.interval.ms").default(60_000).at_least(1).low();
+        heartbeat: HeartbeatConfig = HeartbeatConfig::declaration();
+        /// Whether events have the statement. Needs MySQL with binlog_rows_query_log_events=ON.
+        includes_queries: bool = boolean("include.query").default(false).low();
+        .group("Selection");
+        /// Regular expressions for the databases to capture.
+        included_databases: Named<Patterns> = list("database.include.list").high();
+        /// The former name of database.include.list. It applies if that is not set.
+        database_whitelist: Option<Patterns> = list("database.whitelist").low();
+        /// Regular expressions for the databases to leave out.
+        excluded_databases: Named<Patterns> = list("database.exclude.list");
+        table_lists: TableLists = TableLists::declaration("DATABASE");
+        /// Whether the server's own databases are left out.
+        ignores_builtin: bool = boolean("table.ignore.builtin").default(true).low();
+        /// Operations without events: c, u, d, t (truncate), or none.
+        skipped_operations: SkippedOperations = list("skipped.operations").default("t");
+        /// Whether updates that change no captured column are left out.
+        skips_unchanged: bool = boolean("skip.messages.without.change").default(false);
+        .group("Snapshots");
+        /// When existing rows are read.
+        snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial").high();
+        snapshot: SnapshotConfig = SnapshotConfig::declaration("DATABASE");
+        /// minimal blocks writers while the position is read, and extended during the whole snapshot.
+        locking_mode: LockingMode = string("snapshot.locking.mode").default("minimal");
+        /// How long to wait for the lock.
+        lock_timeout: Duration = long("snapshot.lock.timeout.ms").default(10_000).at_least(0).low();
+        incremental: IncrementalConfig = IncrementalConfig::declaration("DATABASE");
+        events: EventsConfig = EventsConfig::declaration();
+        .group("Schema changes");
+        /// Whether schema changes are written to the topic that topic.prefix names.
+        includes_schema_changes: bool = boolean("include.schema.changes").default(true);
+        /// Whether snapshots and schema change events cover only captured tables.
+        tracks_only_captured_tables: bool = boolean("schema.history.internal.store.only.captured.tables.ddl")
+            .default(false)
+            .low();
+        /// The same, for captured databases.
+        tracks_only_captured_databases: bool = boolean("schema.history.internal.store.only.captured.databases.ddl")
+            .default(false)
+            .low();
+        /// Rows whose table's definition is not known fail the task, or are left out.
+        unknown_definitions: FailureMode = string("inconsistent.schema.handling.mode")
+            .default("fail")
+            .low()
+            .one_of(&["fail", "warn", "skip"]);
+        .group("Values");
+        /// For DECIMAL. precise is Base64 in JSON.
+        decimal_mode: DecimalMode = string("decimal.handling.mode").default("precise");
+        /// With long, values from 2^63 on are negative.
+        unsigned_mode: UnsignedMode = string("bigint.unsigned.handling.mode").default("long");
+        /// For DATE, TIME and DATETIME.
+        time_mode: TimeMode = string("time.precision.mode")
+            .default("adaptive_time_microseconds")
+            .one_of(&["adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"]);
+        /// For BINARY, VARBINARY and BLOB.
+        binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
+        /// Whether the years 0 to 99 become 1970 to 2069.
+        adjusts_years: bool = boolean("enable.time.adjuster").default(true).low();
+        /// A value that its schema cannot hold becomes null, or fails the task.
+        conversion_failures: FailureMode = string("event.converting.failure.handling.mode")
+            .default("warn")
+            .low();
+        mappers: Mappers = Mappers::declaration();
+        kafka_signals: KafkaSignalConfig = KafkaSignalConfig::declaration();
+        properties: Properties = originals();
+        .group("Other");
+        .ignore(&Vec::from_iter(IGNORED.split(' ')));
+        .embed("", refused(source_maker(connector)));
+        .only("binlog.buffer.size", "0", "transactions are not buffered.");
+        .refuse(&["gtid.source.includes", "gtid.source.excludes"], "the transactions of all sources are captured.");
+        .refuse(&["database.*", "driver.*"], "it is a property of the JDBC driver.");
+    }
 }
 
-fn selection(def: ConfigDef) -> ConfigDef {
-    let operations = Validator::OneOfIgnoreCase(&["c", "u", "d", "t", "none"]);
-    def.group("Selection")
-        .define(patterns("database.include.list", "Regular expressions for the databases to capture.").high())
-        .define(
-            patterns(
-                "database.whitelist",
-                "The former name of database.include.list. It applies if that is not set.",
-            )
-            .low(),
-        )
-        .define(patterns("database.exclude.list", "Regular expressions for the databases to leave out."))
-        .define(
-            patterns("table.include.list", "Regular expressions for the DATABASE.TABLE names to capture.")
-                .high(),
-        )
-        .define(patterns(
-            "table.exclude.list",
-            "Regular expressions for the DATABASE.TABLE names to leave out.",
-        ))
-        .define(patterns(
-            "column.include.list",
-            "Regular expressions for the DATABASE.TABLE.COLUMN names in values.",
-        ))
-        .define(patterns(
-            "column.exclude.list",
-            "Regular expressions for the DATABASE.TABLE.COLUMN names to leave out of values.",
-        ))
-        .define(flag("table.ignore.builtin", true, "Whether the server's own databases are left out.").low())
-        .define(
-            Setting::list("skipped.operations")
-                .default("t")
-                .validator(operations)
-                .doc("Operations without events: c, u, d, t (truncate), or none."),
-        )
-        .define(flag(
-            "skip.messages.without.change",
-            false,
-            "Whether updates that change no captured column are left out.",
-        ))
+choices! {
+    pub enum SnapshotMode {
+        Initial = "initial",
+        InitialOnly = "initial_only",
+        Always = "always",
+        WhenNeeded = "when_needed",
+        NoData = "no_data" | "schema_only",
+        /// Trusts the catalog, as Debezium does.
+        Recovery = "recovery" | "schema_only_recovery",
+    }
 }
 
-fn snapshots(def: ConfigDef) -> ConfigDef {
-    let modes = &[
-        "initial",
-        "initial_only",
-        "always",
-        "when_needed",
-        "no_data",
-        "schema_only",
-        "recovery",
-        "schema_only_recovery",
-    ];
-    let locking_modes = &["minimal", "minimal_percona", "minimal_percona_no_table_locks", "extended", "none"];
-    def.group("Snapshots")
-        .define(choice("snapshot.mode", modes, "When existing rows are read.").high())
-        .define(patterns(
-            "snapshot.include.collection.list",
-            "Regular expressions for the captured tables that the snapshot reads.",
-        ))
-        .define(
-            Setting::list("snapshot.select.statement.overrides")
-                .low()
-                .doc("The DATABASE.TABLE names that have a query of their own."),
-        )
-        .define(
-            Setting::string("snapshot.select.statement.overrides.*")
-                .low()
-                .doc("The snapshot's query for one table."),
-        )
-        .define(choice(
-            "snapshot.locking.mode",
-            locking_modes,
-            "minimal blocks writers while the position is read, and extended during the whole snapshot.",
-        ))
-        .define(
-            Setting::long("snapshot.lock.timeout.ms")
-                .default(10_000)
-                .at_least(0)
-                .low()
-                .doc("How long to wait for the lock."),
-        )
-        .define(
-            Setting::list("signal.data.collection")
-                .doc("The DATABASE.TABLE whose inserted rows start and stop incremental snapshots."),
-        )
-        .define(
-            Setting::list("signal.enabled.channels")
-                .default("source")
-                .one_of(&["source", "kafka"])
-                .low()
-                .doc("Where signals come from."),
-        )
-        .define(
-            Setting::int("incremental.snapshot.chunk.size")
-                .default(1024)
-                .at_least(1)
-                .low()
-                .doc("The rows that an incremental snapshot reads at once."),
-        )
+choices! {
+    pub enum LockingMode {
+        Minimal = "minimal" | "minimal_percona" | "minimal_percona_no_table_locks",
+        Extended = "extended",
+        None = "none",
+    }
 }
 
-fn schema_changes(def: ConfigDef) -> ConfigDef {
-    def.group("Schema changes")
-        .define(flag(
-            "include.schema.changes",
-            true,
-            "Whether schema changes are written to the topic that topic.prefix names.",
-        ))
-        .define(
-            flag(
-                "schema.history.internal.store.only.captured.tables.ddl",
-                false,
-                "Whether snapshots and schema change events cover only captured tables.",
-            )
-            .low(),
-        )
-        .define(
-            flag(
-                "schema.history.internal.store.only.captured.databases.ddl",
-                false,
-                "The same, for captured databases.",
-            )
-            .low(),
-        )
-        .define(
-            choice(
-                "inconsistent.schema.handling.mode",
-                &["fail", "warn", "skip"],
-                "Rows whose table's definition is not known fail the task, or are left out.",
-            )
-            .low(),
-        )
-}
-
-fn values(def: ConfigDef) -> ConfigDef {
-    let time_modes = &["adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"];
-    def.group("Values")
-        .define(choice(
-            "decimal.handling.mode",
-            &["precise", "double", "string"],
-            "For DECIMAL. precise is Base64 in JSON.",
-        ))
-        .define(choice(
-            "bigint.unsigned.handling.mode",
-            &["long", "precise"],
-            "With long, values from 2^63 on are negative.",
-        ))
-        .define(choice("time.precision.mode", time_modes, "For DATE, TIME and DATETIME."))
-        .define(choice(
-            "binary.handling.mode",
-            &["bytes", "base64", "base64-url-safe", "hex"],
-            "For BINARY, VARBINARY and BLOB.",
-        ))
-        .define(flag("enable.time.adjuster", true, "Whether the years 0 to 99 become 1970 to 2069.").low())
-        .define(
-            choice(
-                "event.converting.failure.handling.mode",
-                &["warn", "fail", "skip"],
-                "A value that its schema cannot hold becomes null, or fails the task.",
-            )
-            .low(),
-        )
+choices! {
+    pub enum UnsignedMode {
+        Long = "long",
+        Precise = "precise",
+    }
 }
 
 /// These tune the Java implementation or its schema history, or apply only with a setting that is refused.
@@ -265,22 +182,9 @@ const IGNORED: &str = "binlog.net.* connect.keep.alive connect.keep.alive.max.re
     snapshot.mode.configuration.based.* snapshot.mode.custom.name snapshot.query.mode.custom.name snapshot.tables.order.by.row.count \
     statistics.metrics.enabled streaming.delay.ms topic.cache.size unavailable.value.placeholder use.nongraceful.disconnect";
 
-fn ignored(def: ConfigDef) -> ConfigDef {
-    def.group("Other").ignore(&IGNORED.split(' ').collect::<Vec<_>>())
-}
-
-fn refused(def: ConfigDef, class: BinlogConnector) -> ConfigDef {
-    let only =
-        |name: &str, default: &str, reason: &str| Setting::string(name).default(default).refused(reason);
-    let source_maker = match class {
+fn source_maker(class: BinlogConnector) -> &'static str {
+    match class {
         BinlogConnector::MySql => "io.debezium.connector.mysql.MySqlSourceInfoStructMaker",
         BinlogConnector::MariaDb => "io.debezium.connector.mariadb.MariaDbSourceInfoStructMaker",
-    };
-    headwater_change_events::definitions::refused(def, source_maker)
-        .define(only("binlog.buffer.size", "0", "transactions are not buffered."))
-        .refuse(
-            &["gtid.source.includes", "gtid.source.excludes"],
-            "the transactions of all sources are captured.",
-        )
-        .refuse(&["database.*", "driver.*"], "it is a property of the JDBC driver.")
+    }
 }

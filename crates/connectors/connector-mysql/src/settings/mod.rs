@@ -2,15 +2,13 @@
 
 mod definitions;
 
-use headwater_change_events::time::TimeMode;
-use headwater_change_events::values::{BinaryMode, DecimalMode};
-use headwater_change_events::{CommonSettings, Filter, filter, patterns};
-use headwater_connect_data::{Config, ConnectError, Properties, Result, Secret};
+use headwater_change_events::{CommonSettings, Filter};
+use headwater_connect_data::{ConfigProblem, Properties, Result, Secret};
 use headwater_connector_api::{Context, FilePath, Problem};
 use headwater_database::{Address, Password, ServerSettings, TlsSettings};
 
-use definitions::ConnectionConfig;
-pub use definitions::config_def;
+use definitions::{BinlogConfig, ConnectionConfig, UnsignedMode};
+pub use definitions::{LockingMode, SnapshotMode, config_def};
 
 use crate::connector::BinlogConnector;
 use crate::schema::TableId;
@@ -18,67 +16,45 @@ use crate::types::Modes;
 
 const SYSTEM_DATABASES: [&str; 4] = ["mysql", "information_schema", "performance_schema", "sys"];
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum SnapshotMode {
-    Initial,
-    InitialOnly,
-    Always,
-    WhenNeeded,
-    NoData,
-    /// Trusts the catalog, as Debezium does.
-    Recovery,
-}
-
-/// Plain flags and numbers are read from `common.config` where they are used, outside the path of a row.
+/// The declared settings, and the values that are derived from them.
 pub struct Settings {
     pub class: BinlogConnector,
+    pub config: BinlogConfig,
     pub common: CommonSettings,
     pub server: ServerSettings,
-    pub server_id: u32,
-    pub snapshot_mode: SnapshotMode,
     pub modes: Modes,
     databases: Filter,
 }
 
 impl Settings {
-    pub fn parse(class: BinlogConnector, properties: &Properties, context: &Context) -> Result<Self> {
-        Self::new(class, config_def(class).parse(properties)?, context)
-            .map_err(|problem| ConnectError::config(problem.message))
-    }
-
-    /// Reads the settings, with the checks that `ConfigDef` cannot express.
-    pub fn new(class: BinlogConnector, config: Config, context: &Context) -> Result<Self, Problem> {
-        let connection = ConnectionConfig::declaration(class).read(&config)?;
+    pub fn parse(
+        class: BinlogConnector,
+        properties: &Properties,
+        context: &Context,
+    ) -> Result<Self, Problem> {
+        let config = BinlogConfig::declaration(class).parse(properties)?;
         Ok(Self {
             class,
-            server: server(&connection, context)?,
-            server_id: connection.server_id,
-            snapshot_mode: match config.string("snapshot.mode") {
-                "initial_only" => SnapshotMode::InitialOnly,
-                "always" => SnapshotMode::Always,
-                "when_needed" => SnapshotMode::WhenNeeded,
-                "no_data" | "schema_only" => SnapshotMode::NoData,
-                "recovery" | "schema_only_recovery" => SnapshotMode::Recovery,
-                _ => SnapshotMode::Initial,
-            },
+            server: server(&config.connection, context)?,
             modes: Modes {
-                decimal: DecimalMode::of(&config),
-                time: TimeMode::of(&config),
-                binary: BinaryMode::of(&config),
-                has_precise_unsigned: config.string("bigint.unsigned.handling.mode") == "precise",
-                adjusts_years: config.boolean("enable.time.adjuster"),
+                decimal: config.decimal_mode,
+                time: config.time_mode,
+                binary: config.binary_mode,
+                has_precise_unsigned: config.unsigned_mode == UnsignedMode::Precise,
+                adjusts_years: config.adjusts_years,
             },
             databases: databases(&config)?,
-            common: CommonSettings::new(config)?,
+            common: common(&config)?,
+            config,
         })
     }
 
     pub fn streams(&self) -> bool {
-        self.snapshot_mode != SnapshotMode::InitialOnly
+        self.config.snapshot_mode != SnapshotMode::InitialOnly
     }
 
     pub fn reads_rows(&self) -> bool {
-        !matches!(self.snapshot_mode, SnapshotMode::NoData | SnapshotMode::Recovery)
+        !matches!(self.config.snapshot_mode, SnapshotMode::NoData | SnapshotMode::Recovery)
     }
 
     pub fn captures(&self, id: &TableId) -> bool {
@@ -90,10 +66,7 @@ impl Settings {
 
     /// Whether a snapshot reads the definition, and schema changes have events. A table that is not captured can be renamed into one that is.
     pub fn tracks(&self, id: &TableId) -> bool {
-        let only = |what: &str| {
-            self.common.config.boolean(&format!("schema.history.internal.store.only.captured.{what}.ddl"))
-        };
-        match (only("tables"), only("databases")) {
+        match (self.config.tracks_only_captured_tables, self.config.tracks_only_captured_databases) {
             (true, _) => self.captures(id),
             (_, true) => self.captures(&TableId::of_database(&id.database)),
             _ => !self.is_system(id),
@@ -101,14 +74,31 @@ impl Settings {
     }
 
     fn is_system(&self, id: &TableId) -> bool {
-        SYSTEM_DATABASES.contains(&&*id.database) && self.common.config.boolean("table.ignore.builtin")
+        SYSTEM_DATABASES.contains(&&*id.database) && self.config.ignores_builtin
     }
 }
 
-fn databases(config: &Config) -> Result<Filter, Problem> {
-    let mut databases = filter(config, "database")?;
+fn common(config: &BinlogConfig) -> Result<CommonSettings, ConfigProblem> {
+    let lists = &config.table_lists;
+    Ok(CommonSettings {
+        prefix: config.connection.prefix.0.clone(),
+        snapshot_tables: config.snapshot.tables.clone(),
+        snapshot_queries: config.snapshot.queries()?,
+        tables: Filter::new(&lists.included_tables, &lists.excluded_tables)?,
+        columns: Filter::new(&lists.included_columns, &lists.excluded_columns)?,
+        skips_unchanged: config.skips_unchanged,
+        mappers: config.mappers.clone(),
+        skipped_operations: config.skipped_operations.clone(),
+        events: config.events.clone(),
+        incremental: config.incremental.clone(),
+        kafka_signals: config.kafka_signals.clone(),
+    })
+}
+
+fn databases(config: &BinlogConfig) -> Result<Filter, Problem> {
+    let mut databases = Filter::new(&config.included_databases, &config.excluded_databases)?;
     if databases.include.is_empty() {
-        databases.include = patterns(config, "database.whitelist")?;
+        databases.include = config.database_whitelist.clone().unwrap_or_default();
     }
     Ok(databases)
 }

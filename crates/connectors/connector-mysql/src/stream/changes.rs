@@ -41,7 +41,7 @@ pub struct Changes {
 
 impl Changes {
     pub fn new(session: Arc<Session>, offset: Offset) -> Self {
-        let config = &session.settings.common.config;
+        let config = &session.settings.config;
         Self {
             source: Source { file: offset.position.file.as_str().into(), ..Source::default() },
             end: offset.position.offset,
@@ -52,8 +52,8 @@ impl Changes {
             tables: Tables::default(),
             commit_time_us: None,
             transaction_id: None,
-            has_metadata: config.boolean("provide.transaction.metadata"),
-            has_queries: config.boolean("include.query"),
+            has_metadata: config.events.has_transaction_metadata,
+            has_queries: config.includes_queries,
             session,
         }
     }
@@ -214,7 +214,7 @@ impl Changes {
 
     fn truncate(&mut self, id: &TableId, schemas: &Schemas, batch: &mut Batch) -> Result<()> {
         let common = &self.session.settings.common;
-        if common.skips('t') && !common.config.is_set("skipped.operations") {
+        if common.skips('t') && !common.skipped_operations.is_set {
             self.session.context.warn_of_gap(format!(
                 "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."
             ));

@@ -57,8 +57,7 @@ impl Incremental {
         let signal = [0, 1, 2].map(|index| {
             row.as_struct().and_then(|row| row.values().get(index)?.as_str()).unwrap_or_default()
         });
-        if SnapshotQueue::is_watermark(signal[1])
-            || kafka_signals::is_only_channel(&session.settings.common.config)
+        if SnapshotQueue::is_watermark(signal[1]) || kafka_signals::is_only_channel(&session.settings.common)
         {
             return Ok(());
         }
@@ -69,7 +68,7 @@ impl Incremental {
 
     pub async fn kafka_signal(&mut self, signal: Signal, session: &Session) -> Result<()> {
         let tables = self.prepare_signal(session).await?;
-        self.queue.kafka_signal(signal, &session.settings.common.config, tables, &session.context);
+        self.queue.kafka_signal(signal, &session.settings.common.kafka_signals, tables, &session.context);
         Ok(())
     }
 
@@ -231,7 +230,7 @@ impl Current {
         let table = &self.table;
         let definition = &table.definition;
         let range = KeyRange::new(definition, request.surrogate_key.as_deref())?;
-        let size = session.settings.common.config.int("incremental.snapshot.chunk.size") as usize;
+        let size = session.settings.common.incremental.chunk_rows;
         // The user may lack the privilege to read the other columns.
         let columns = definition.columns.iter().enumerate().map(|(index, column)| {
             if table.uses(index) || definition.key.contains(&column.name) {

@@ -48,8 +48,7 @@ pub struct Stream {
 impl Stream {
     pub async fn start(session: Arc<Session>, offset: Offset) -> Result<Self> {
         let settings = &session.settings;
-        let heartbeats =
-            Some(settings.common.duration("heartbeat.interval.ms")).filter(|period| !period.is_zero());
+        let heartbeats = Some(settings.config.heartbeat.interval).filter(|period| !period.is_zero());
         let position = &offset.position;
         tracing::info!(
             connector = session.context.connector_name(),
@@ -63,7 +62,13 @@ impl Stream {
         Ok(Self {
             inspections,
             read_offset: None,
-            binlog: Binlog::open(settings, &session.server, &offset.position, settings.server_id).await?,
+            binlog: Binlog::open(
+                settings,
+                &session.server,
+                &offset.position,
+                settings.config.connection.server_id,
+            )
+            .await?,
             changes: Changes::new(session.clone(), offset),
             silence: Duration::ZERO,
             idle_offsets: Timer::new(IDLE_OFFSETS),
@@ -129,9 +134,7 @@ impl Stream {
             }
         }
         lag_ms.into_iter().for_each(|lag_ms| self.session.context.set_gauge("lag_ms", lag_ms.max(0)));
-        if self.silence
-            > MIN_SILENCE.max(self.session.settings.common.duration("connect.keep.alive.interval.ms"))
-        {
+        if self.silence > MIN_SILENCE.max(self.session.settings.config.max_silence) {
             return Err(ConnectError::retriable("The server has stopped sending heartbeats."));
         }
         if self.heartbeats.as_mut().is_some_and(Timer::fires) {
@@ -164,7 +167,7 @@ impl Stream {
     }
 
     pub fn signal_topic(&self) -> Option<SignalTopic> {
-        kafka_signals::topic(&self.session.settings.common.config, &self.changes.incremental.queue)
+        kafka_signals::topic(&self.session.settings.common, &self.changes.incremental.queue)
     }
 
     pub async fn signal(&mut self, signal: Signal) -> Result<()> {
@@ -179,7 +182,7 @@ impl Stream {
     }
 
     async fn heartbeat(&mut self, batch: &mut Batch) -> Result<()> {
-        if let Some(sql) = self.session.settings.common.config.optional_string("heartbeat.action.query") {
+        if let Some(sql) = self.session.settings.config.heartbeat.query.as_deref() {
             let mut connection = Connection::open(&self.session.settings).await?;
             connection.run(sql).await.map_err(|error| error.context("heartbeat.action.query failed"))?;
         }

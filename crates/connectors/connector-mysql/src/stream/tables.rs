@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use headwater_change_events::definitions::FailureMode;
 use headwater_connect_data::{ConnectError, Result};
 
 use crate::binlog::{self, Layout, TableMap};
@@ -130,7 +131,7 @@ async fn definition(
     }
     // The log is searched after the catalog is read, so that no change falls between the two.
     let present = Connection::open(settings).await?.definition(id).await;
-    let is_trusted = settings.snapshot_mode == SnapshotMode::Recovery;
+    let is_trusted = settings.config.snapshot_mode == SnapshotMode::Recovery;
     let is_changed = !is_trusted && binlog::changed_since(settings, server, position).await?.contains(id);
     let usable = if is_changed { None } else { Some(present?.1) };
     if let Some(definition) = usable.filter(|it| layout.fits(it, server.is_mariadb)) {
@@ -141,14 +142,14 @@ async fn definition(
         "The definition of {id} at {}:{} is not known, and its present one does not apply there.",
         position.file, position.offset
     );
-    match settings.common.config.string("inconsistent.schema.handling.mode") {
-        "fail" => {
+    match settings.config.unknown_definitions {
+        FailureMode::Fail => {
             return Err(ConnectError::fatal(format!(
                 "{cause} Reset the offsets for a new snapshot, or see inconsistent.schema.handling.mode."
             )));
         }
-        "warn" => context.warn(format!("{cause} Its rows are left out.")),
-        _ => {}
+        FailureMode::Warn => context.warn(format!("{cause} Its rows are left out.")),
+        FailureMode::Skip => {}
     }
     Ok(None)
 }

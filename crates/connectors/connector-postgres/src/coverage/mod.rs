@@ -34,7 +34,7 @@ impl Fault {
         match self {
             Self::Unlogged | Self::Unpublished => {
                 !settings.common.tables.include.is_empty()
-                    && settings.publication_mode != PublicationMode::NoTables
+                    && settings.config.publication_mode.value != PublicationMode::NoTables
             }
             Self::UnderCapturedPartitions => false,
             Self::UnderUncapturedPartitions | Self::UnderUncapturedRoot | Self::MissingOperations => true,

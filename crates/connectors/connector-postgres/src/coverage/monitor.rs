@@ -40,7 +40,7 @@ impl Monitor {
             history: text(HISTORY).and_then(History::parse).unwrap_or_default(),
             partitions: text(PARTITIONS).and_then(Partitions::parse).unwrap_or_default(),
             texts: [HISTORY, PARTITIONS].map(|name| (name, text(name).map(str::to_owned))),
-            timer: Timer::new(settings.common.duration("status.update.interval.ms")),
+            timer: Timer::new(settings.config.status_interval),
             pending: None,
         }
     }
@@ -149,7 +149,7 @@ async fn fill_partitions(
         if snapshots.iter().any(|request| request.table == table && request.condition.is_none()) {
             continue;
         }
-        if session.settings.snapshot_mode == SnapshotMode::NoData || !may_read(&id, session).await? {
+        if session.settings.config.snapshot_mode == SnapshotMode::NoData || !may_read(&id, session).await? {
             session.context.warn_of_gap(format!(
                 "A partition was attached to {id}, and its existing rows have no events. The table has no key, or the snapshot settings do not allow reading it."
             ));
@@ -176,7 +176,7 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
     let mut lost = Vec::new();
     for (id, gap) in gaps {
         let request = SnapshotRequest { table: id.to_string(), condition: None, surrogate_key: None };
-        let is_wanted = gap == Gap::Created || session.settings.snapshot_mode != SnapshotMode::NoData;
+        let is_wanted = gap == Gap::Created || session.settings.config.snapshot_mode != SnapshotMode::NoData;
         match gap {
             _ if session.settings.common.is_signal_table(&id) => {}
             Gap::Added => unread.push(request.table),

@@ -1,28 +1,23 @@
 //! Every setting of Debezium 3.7: obeyed, ignored as tuning, or refused.
 
-use headwater_change_events::definitions::{choice, columns, events, flag, patterns, topic_part};
-use headwater_change_events::kafka_signals;
-use headwater_connect_data::{ConfigDef, Named, Secret, Setting, Validator, settings};
+use std::time::Duration;
+
+use headwater_change_events::definitions::{
+    EventsConfig, FailureMode, HeartbeatConfig, IncrementalConfig, KafkaSignalConfig, SkippedOperations,
+    SnapshotConfig, TableLists, TopicPrefix, refused, topic_part,
+};
+use headwater_change_events::time::TimeMode;
+use headwater_change_events::values::{BinaryMode, DecimalMode};
+use headwater_change_events::{Mappers, Patterns, UnavailableValue};
+use headwater_connect_data::{
+    ConfigDef, ConfigProblem, FromSetting, Named, Properties, RawValue, Secret, choices, settings,
+};
 use headwater_connector_api::FilePath;
 
-pub fn config_def() -> ConfigDef {
-    let groups = [
-        connection,
-        replication,
-        selection,
-        snapshots,
-        events,
-        values,
-        columns,
-        kafka_signals::define,
-        ignored,
-        refused,
-    ];
-    groups.into_iter().fold(ConfigDef::new(), |def, add| add(def))
-}
+use crate::wire::identifier;
 
-fn connection(def: ConfigDef) -> ConfigDef {
-    def.embed("", ConnectionConfig::declaration().config_def())
+pub fn config_def() -> ConfigDef {
+    PostgresConfig::declaration().config_def()
 }
 
 settings! {
@@ -38,10 +33,8 @@ settings! {
         password: Secret = password("database.password").high();
         /// The database to capture.
         database: String = string("database.dbname").required().non_empty();
-        .define(
-            topic_part("topic.prefix", "Topics are named PREFIX.SCHEMA.TABLE. The offset is stored under this name.")
-                .required()
-        );
+        /// Topics are named PREFIX.SCHEMA.TABLE. The offset is stored under this name.
+        prefix: TopicPrefix = topic_part("topic.prefix").required();
         /// Whether TLS is required, and what is verified.
         tls_mode: Named<String> = string("database.sslmode")
             .default("prefer")
@@ -59,247 +52,189 @@ settings! {
     }
 }
 
-fn replication(def: ConfigDef) -> ConfigDef {
-    let slot_name =
-        |name: &str| match name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_')) {
-            true if (1..=63).contains(&name.len()) => Ok(()),
-            _ => Err("A slot name has 1 to 63 lower-case letters, digits and underscores".to_owned()),
+settings! {
+    pub struct PostgresConfig {
+        connection: ConnectionConfig = ConnectionConfig::declaration();
+        .group("Replication");
+        /// The output plugin.
+        _plugin: String = string("plugin.name").default("pgoutput").one_of(&["pgoutput"]);
+        /// The replication slot. Each connector needs its own.
+        slot: String = string("slot.name").default("debezium").high().checked_by(check_slot_name);
+        /// The publication to stream.
+        publication: String = string("publication.name").default("dbz_publication").non_empty();
+        /// Which tables a missing publication gets. filtered also updates an existing one.
+        publication_mode: Named<PublicationMode> = string("publication.autocreate.mode").default("all_tables");
+        /// Whether a new publication reports changes of partitions under their root table.
+        publishes_via_root: Named<bool> = boolean("publish.via.partition.root").default(false);
+        /// TABLE_REGEX:IDENTITY pairs to apply at the start: DEFAULT, FULL, NOTHING or INDEX name.
+        replica_identities: Vec<ReplicaIdentity> = string("replica.identity.autoset.values");
+        /// Whether a new slot is synchronized to standbys, from PostgreSQL 17 on.
+        slot_fails_over: bool = boolean("slot.failover").default(false);
+        /// Whether the slot is dropped when the task stops. Changes until the next start are lost.
+        drops_slot_on_stop: bool = boolean("slot.drop.on.stop").default(false);
+        /// Further options of the plugin, as NAME=VALUE;NAME=VALUE.
+        stream_options: String = string("slot.stream.params").low();
+        /// How often the position is reported to the server, an idle position is stored, and the publication is checked.
+        status_interval: Duration = int("status.update.interval.ms").default(10_000).at_least(1).low();
+        /// With manual, the slot is never advanced.
+        flush_mode: FlushMode = string("lsn.flush.mode").default("connector").low();
+        /// false is the same as lsn.flush.mode=manual.
+        flushes_lsn: bool = boolean("flush.lsn.source").default(true).low();
+        /// trust_slot and trust_greater_lsn continue from a slot that is ahead of the offset.
+        offset_mismatch: OffsetMismatch = string("offset.mismatch.strategy").default("no_validation").low();
+        heartbeat: HeartbeatConfig = HeartbeatConfig::declaration();
+        .group("Selection");
+        /// Regular expressions for the schemas to capture.
+        included_schemas: Named<Patterns> = list("schema.include.list");
+        /// Regular expressions for the schemas to leave out.
+        excluded_schemas: Named<Patterns> = list("schema.exclude.list");
+        table_lists: TableLists = TableLists::declaration("SCHEMA");
+        /// Regular expressions for the prefixes of logical messages to capture.
+        included_messages: Named<Patterns> = list("message.prefix.include.list").low();
+        /// Regular expressions for the prefixes of logical messages to leave out.
+        excluded_messages: Named<Patterns> = list("message.prefix.exclude.list").low();
+        /// Whether PostGIS's table spatial_ref_sys is left out.
+        ignores_builtin: bool = boolean("table.ignore.builtin").default(true).low();
+        /// Operations without events: c, u, d, t (truncate), or none.
+        skipped_operations: SkippedOperations = list("skipped.operations").default("t");
+        /// Whether updates that change no captured column are left out. Needs REPLICA IDENTITY FULL.
+        skips_unchanged: bool = boolean("skip.messages.without.change").default(false);
+        .group("Snapshots");
+        /// When existing rows are read.
+        snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial").high();
+        snapshot: SnapshotConfig = SnapshotConfig::declaration("SCHEMA");
+        /// With shared, the tables' definitions cannot change during the snapshot.
+        locking_mode: LockingMode = string("snapshot.locking.mode").default("none").low();
+        /// How long to wait for those locks.
+        lock_timeout: Duration = long("snapshot.lock.timeout.ms").default(10_000).at_least(0).low();
+        incremental: IncrementalConfig = IncrementalConfig::declaration("SCHEMA");
+        events: EventsConfig = EventsConfig::declaration();
+        .group("Values");
+        /// For numeric and money. precise is Base64 in JSON.
+        decimal_mode: DecimalMode = string("decimal.handling.mode").default("precise");
+        /// For date, time and timestamp.
+        time_mode: TimeMode = string("time.precision.mode").default("adaptive");
+        /// For bytea.
+        binary_mode: BinaryMode = string("binary.handling.mode").default("bytes");
+        /// Microseconds, or an ISO 8601 duration.
+        interval_mode: IntervalMode = string("interval.handling.mode").default("numeric").low();
+        /// For hstore.
+        hstore_mode: HstoreMode = string("hstore.handling.mode").default("json").low();
+        /// The scale of money.
+        money_digits: i32 = short("money.fraction.digits").default(2).low().between(0, 10);
+        /// Whether columns of other types are included, as the bytes of their text.
+        includes_unknown: bool = boolean("include.unknown.datatypes").default(false);
+        /// What replaces an unchanged TOAST value. Bytes follow hex:.
+        placeholder: UnavailableValue = string("unavailable.value.placeholder")
+            .default("__debezium_unavailable_value")
+            .low();
+        /// A value that its schema cannot hold becomes null, or fails the task.
+        conversion_failures: FailureMode = string("event.converting.failure.handling.mode")
+            .default("warn")
+            .low();
+        mappers: Mappers = Mappers::declaration();
+        kafka_signals: KafkaSignalConfig = KafkaSignalConfig::declaration();
+        properties: Properties = originals();
+        .group("Other");
+        .ignore(&Vec::from_iter(IGNORED.split(' ')));
+        .embed("", refused("io.debezium.connector.postgresql.PostgresSourceInfoStructMaker"));
+        .only(
+            "database.sslfactory",
+            "org.postgresql.ssl.NonValidatingFactory",
+            "use database.sslmode and database.sslrootcert."
+        );
+        .only("xmin.fetch.interval.ms", "0", "events do not carry the slot's xmin.");
+        .refuse(&["database.*", "driver.*"], "it is a property of the JDBC driver.");
+    }
+}
+
+choices! {
+    pub enum PublicationMode {
+        AllTables = "all_tables",
+        Filtered = "filtered",
+        NoTables = "no_tables",
+        Disabled = "disabled",
+    }
+}
+
+choices! {
+    pub enum FlushMode {
+        Connector = "connector" | "connector_and_driver",
+        Manual = "manual",
+    }
+}
+
+choices! {
+    pub enum OffsetMismatch {
+        NoValidation = "no_validation",
+        TrustOffset = "trust_offset",
+        TrustSlot = "trust_slot",
+        TrustGreaterLsn = "trust_greater_lsn",
+    }
+}
+
+choices! {
+    pub enum SnapshotMode {
+        Initial = "initial",
+        InitialOnly = "initial_only",
+        Always = "always",
+        WhenNeeded = "when_needed",
+        NoData = "no_data" | "never",
+    }
+}
+
+choices! {
+    pub enum LockingMode {
+        None = "none",
+        Shared = "shared",
+    }
+}
+
+choices! {
+    pub enum IntervalMode {
+        Numeric = "numeric",
+        String = "string",
+    }
+}
+
+choices! {
+    pub enum HstoreMode {
+        Json = "json",
+        Map = "map",
+    }
+}
+
+fn check_slot_name(name: &str) -> Result<(), String> {
+    match name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_')) {
+        true if (1..=63).contains(&name.len()) => Ok(()),
+        _ => Err("A slot name has 1 to 63 lower-case letters, digits and underscores".to_owned()),
+    }
+}
+
+/// An entry of `replica.identity.autoset.values`.
+pub struct ReplicaIdentity {
+    pub tables: Patterns,
+    /// The SQL after `REPLICA IDENTITY`.
+    pub identity: String,
+}
+
+impl FromSetting for ReplicaIdentity {
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        let (tables, identity) = value.text.rsplit_once(':').unwrap_or_default();
+        let (keyword, index) = identity.trim().split_once(' ').unwrap_or((identity.trim(), ""));
+        let identity = match (keyword.to_ascii_uppercase().as_str(), index.trim()) {
+            (keyword @ ("DEFAULT" | "FULL" | "NOTHING"), "") => keyword.to_owned(),
+            ("INDEX", index) if !index.is_empty() => {
+                format!("USING INDEX {}", identifier(&index.to_ascii_lowercase()))
+            }
+            _ => {
+                return Err(
+                    value.invalid("Expected TABLE:DEFAULT, TABLE:FULL, TABLE:NOTHING or TABLE:INDEX NAME")
+                );
+            }
         };
-    let publication_modes = &["all_tables", "filtered", "no_tables", "disabled"];
-    let def =
-        def.group("Replication")
-            .define(choice("plugin.name", &["pgoutput"], "The output plugin."))
-            .define(
-                Setting::string("slot.name")
-                    .default("debezium")
-                    .validator(Validator::Custom(slot_name))
-                    .high()
-                    .doc("The replication slot. Each connector needs its own."),
-            )
-            .define(
-                Setting::string("publication.name")
-                    .default("dbz_publication")
-                    .validator(Validator::NonEmpty)
-                    .doc("The publication to stream."),
-            )
-            .define(choice(
-                "publication.autocreate.mode",
-                publication_modes,
-                "Which tables a missing publication gets. filtered also updates an existing one.",
-            ))
-            .define(flag(
-                "publish.via.partition.root",
-                false,
-                "Whether a new publication reports changes of partitions under their root table.",
-            ))
-            .define(Setting::string("replica.identity.autoset.values").doc(
-                "TABLE_REGEX:IDENTITY pairs to apply at the start: DEFAULT, FULL, NOTHING or INDEX name.",
-            ))
-            .define(flag(
-                "slot.failover",
-                false,
-                "Whether a new slot is synchronized to standbys, from PostgreSQL 17 on.",
-            ))
-            .define(flag(
-                "slot.drop.on.stop",
-                false,
-                "Whether the slot is dropped when the task stops. Changes until the next start are lost.",
-            ))
-            .define(
-                Setting::string("slot.stream.params")
-                    .low()
-                    .doc("Further options of the plugin, as NAME=VALUE;NAME=VALUE."),
-            );
-    slot_position(def)
-}
-
-/// How the slot's position is advanced.
-fn slot_position(def: ConfigDef) -> ConfigDef {
-    let strategies = &["no_validation", "trust_offset", "trust_slot", "trust_greater_lsn"];
-    def.define(
-        Setting::int("status.update.interval.ms")
-            .default(10_000)
-            .at_least(1)
-            .low()
-            .doc("How often the position is reported to the server, an idle position is stored, and the publication is checked."),
-    )
-    .define(
-        choice(
-            "lsn.flush.mode",
-            &["connector", "connector_and_driver", "manual"],
-            "With manual, the slot is never advanced.",
-        )
-        .low(),
-    )
-    .define(flag("flush.lsn.source", true, "false is the same as lsn.flush.mode=manual.").low())
-    .define(
-        choice(
-            "offset.mismatch.strategy",
-            strategies,
-            "trust_slot and trust_greater_lsn continue from a slot that is ahead of the offset.",
-        )
-        .low(),
-    )
-    .define(
-        Setting::int("heartbeat.interval.ms")
-            .default(0)
-            .at_least(0)
-            .doc("How often a heartbeat record is written; 0 for never."),
-    )
-    .define(Setting::string("heartbeat.action.query").low().doc("SQL to run with each heartbeat."))
-}
-
-fn selection(def: ConfigDef) -> ConfigDef {
-    let operations = Validator::OneOfIgnoreCase(&["c", "u", "d", "t", "none"]);
-    def.group("Selection")
-        .define(patterns("schema.include.list", "Regular expressions for the schemas to capture."))
-        .define(patterns("schema.exclude.list", "Regular expressions for the schemas to leave out."))
-        .define(
-            patterns("table.include.list", "Regular expressions for the SCHEMA.TABLE names to capture.")
-                .high(),
-        )
-        .define(patterns(
-            "table.exclude.list",
-            "Regular expressions for the SCHEMA.TABLE names to leave out.",
-        ))
-        .define(patterns(
-            "column.include.list",
-            "Regular expressions for the SCHEMA.TABLE.COLUMN names in values.",
-        ))
-        .define(patterns(
-            "column.exclude.list",
-            "Regular expressions for the SCHEMA.TABLE.COLUMN names to leave out of values.",
-        ))
-        .define(
-            patterns(
-                "message.prefix.include.list",
-                "Regular expressions for the prefixes of logical messages to capture.",
-            )
-            .low(),
-        )
-        .define(
-            patterns(
-                "message.prefix.exclude.list",
-                "Regular expressions for the prefixes of logical messages to leave out.",
-            )
-            .low(),
-        )
-        .define(
-            flag("table.ignore.builtin", true, "Whether PostGIS's table spatial_ref_sys is left out.").low(),
-        )
-        .define(
-            Setting::list("skipped.operations")
-                .default("t")
-                .validator(operations)
-                .doc("Operations without events: c, u, d, t (truncate), or none."),
-        )
-        .define(flag(
-            "skip.messages.without.change",
-            false,
-            "Whether updates that change no captured column are left out. Needs REPLICA IDENTITY FULL.",
-        ))
-}
-
-fn snapshots(def: ConfigDef) -> ConfigDef {
-    let modes = &["initial", "initial_only", "always", "when_needed", "no_data", "never"];
-    def.group("Snapshots")
-        .define(choice("snapshot.mode", modes, "When existing rows are read.").high())
-        .define(patterns(
-            "snapshot.include.collection.list",
-            "Regular expressions for the captured tables that the snapshot reads.",
-        ))
-        .define(
-            Setting::list("snapshot.select.statement.overrides")
-                .low()
-                .doc("The SCHEMA.TABLE names that have a query of their own."),
-        )
-        .define(
-            Setting::string("snapshot.select.statement.overrides.*")
-                .low()
-                .doc("The snapshot's query for one table."),
-        )
-        .define(
-            choice(
-                "snapshot.locking.mode",
-                &["none", "shared"],
-                "With shared, the tables' definitions cannot change during the snapshot.",
-            )
-            .low(),
-        )
-        .define(
-            Setting::long("snapshot.lock.timeout.ms")
-                .default(10_000)
-                .at_least(0)
-                .low()
-                .doc("How long to wait for those locks."),
-        )
-        .define(
-            Setting::list("signal.data.collection")
-                .doc("The SCHEMA.TABLE whose inserted rows start and stop incremental snapshots."),
-        )
-        .define(
-            Setting::list("signal.enabled.channels")
-                .default("source")
-                .one_of(&["source", "kafka"])
-                .low()
-                .doc("Where signals come from."),
-        )
-        .define(
-            Setting::int("incremental.snapshot.chunk.size")
-                .default(1024)
-                .at_least(1)
-                .low()
-                .doc("The rows that an incremental snapshot reads at once."),
-        )
-}
-
-fn values(def: ConfigDef) -> ConfigDef {
-    let time_modes =
-        &["adaptive", "adaptive_time_microseconds", "connect", "isostring", "microseconds", "nanoseconds"];
-    let failure_modes = &["warn", "fail", "skip"];
-    def.group("Values")
-        .define(choice(
-            "decimal.handling.mode",
-            &["precise", "double", "string"],
-            "For numeric and money. precise is Base64 in JSON.",
-        ))
-        .define(choice("time.precision.mode", time_modes, "For date, time and timestamp."))
-        .define(choice("binary.handling.mode", &["bytes", "base64", "base64-url-safe", "hex"], "For bytea."))
-        .define(
-            choice(
-                "interval.handling.mode",
-                &["numeric", "string"],
-                "Microseconds, or an ISO 8601 duration.",
-            )
-            .low(),
-        )
-        .define(choice("hstore.handling.mode", &["json", "map"], "For hstore.").low())
-        .define(
-            Setting::short("money.fraction.digits")
-                .default(2)
-                .validator(Validator::Between(0, 10))
-                .low()
-                .doc("The scale of money."),
-        )
-        .define(flag(
-            "include.unknown.datatypes",
-            false,
-            "Whether columns of other types are included, as the bytes of their text.",
-        ))
-        .define(
-            Setting::string("unavailable.value.placeholder")
-                .default("__debezium_unavailable_value")
-                .low()
-                .doc("What replaces an unchanged TOAST value. Bytes follow hex:."),
-        )
-        .define(
-            choice(
-                "event.converting.failure.handling.mode",
-                failure_modes,
-                "A value that its schema cannot hold becomes null, or fails the task.",
-            )
-            .low(),
-        )
+        Ok(Self { tables: Patterns::new([tables]).map_err(|reason| value.invalid(reason))?, identity })
+    }
 }
 
 /// These tune the Java implementation, or have no effect in Debezium's PostgreSQL connector either.
@@ -316,23 +251,3 @@ const IGNORED: &str = "connection.validation.timeout.ms custom.metric.tags custo
     snapshot.fetch.size snapshot.isolation.mode snapshot.locking.mode.custom.name snapshot.max.threads* \
     snapshot.mode.configuration.based.* snapshot.mode.custom.name snapshot.query.mode.custom.name \
     snapshot.tables.order.by.row.count statistics.metrics.enabled streaming.delay.ms topic.cache.size";
-
-fn ignored(def: ConfigDef) -> ConfigDef {
-    def.group("Other").ignore(&IGNORED.split(' ').collect::<Vec<_>>())
-}
-
-fn refused(def: ConfigDef) -> ConfigDef {
-    let only =
-        |name: &str, default: &str, reason: &str| Setting::string(name).default(default).refused(reason);
-    headwater_change_events::definitions::refused(
-        def,
-        "io.debezium.connector.postgresql.PostgresSourceInfoStructMaker",
-    )
-    .define(only(
-        "database.sslfactory",
-        "org.postgresql.ssl.NonValidatingFactory",
-        "use database.sslmode and database.sslrootcert.",
-    ))
-    .define(only("xmin.fetch.interval.ms", "0", "events do not carry the slot's xmin."))
-    .refuse(&["database.*", "driver.*"], "it is a property of the JDBC driver.")
-}

@@ -75,7 +75,7 @@ impl Changes {
             step: Step::default(),
             recent_xids: VecDeque::new(),
             has_warned_of_toast: false,
-            has_metadata: settings.common.config.boolean("provide.transaction.metadata"),
+            has_metadata: settings.common.events.has_transaction_metadata,
         }
     }
 
@@ -215,8 +215,7 @@ impl Changes {
             return Ok(());
         }
         self.incremental.table_changed(oid);
-        if session.settings.common.skips('t') && !session.settings.common.config.is_set("skipped.operations")
-        {
+        if session.settings.common.skips('t') && !session.settings.common.skipped_operations.is_set {
             let id = &captured.table.id;
             session.context.warn_of_gap(format!(
                 "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."

@@ -42,21 +42,17 @@ impl Stream {
         let settings = &session.settings;
         let sql = "SELECT setting FROM pg_settings WHERE name = 'wal_sender_timeout'";
         let server_timeout = Duration::from_millis(connection.query_one(sql).await?.parse(0)?);
-        let interval = settings.common.duration("status.update.interval.ms");
+        let interval = settings.config.status_interval;
         let mut options = vec![
             ("proto_version", "1".to_owned()),
             ("publication_names", crate::wire::identifier(&settings.publication)),
         ];
         options.extend((connection.major_version() >= 14).then(|| ("messages", "true".to_owned())));
-        let extra = settings
-            .common
-            .config
-            .string("slot.stream.params")
-            .split(';')
-            .filter_map(|pair| pair.split_once('='));
+        let extra = settings.config.stream_options.split(';').filter_map(|pair| pair.split_once('='));
         options.extend(extra.map(|(name, value)| (name.trim(), value.trim().to_owned())));
-        let replication = Replication::start(connection, &settings.slot, position.end(), &options).await?;
-        tracing::info!(connector = session.context.connector_name(), slot = settings.slot, lsn = %position.end(), "streaming changes");
+        let replication =
+            Replication::start(connection, &settings.config.slot, position.end(), &options).await?;
+        tracing::info!(connector = session.context.connector_name(), slot = settings.config.slot, lsn = %position.end(), "streaming changes");
         Ok(Self {
             replication,
             changes: Changes::new(settings, position, incremental),
@@ -70,7 +66,7 @@ impl Stream {
                 interval.min(server_timeout / 4)
             }),
             idle_offsets: Timer::new(interval),
-            heartbeats: Some(settings.common.duration("heartbeat.interval.ms"))
+            heartbeats: Some(settings.config.heartbeat.interval)
                 .filter(|period| !period.is_zero())
                 .map(Timer::new),
         })
@@ -141,7 +137,7 @@ impl Stream {
     }
 
     pub fn signal_topic(&self, session: &Session) -> Option<SignalTopic> {
-        kafka_signals::topic(&session.settings.common.config, &self.changes.incremental.queue)
+        kafka_signals::topic(&session.settings.common, &self.changes.incremental.queue)
     }
 
     pub async fn signal(&mut self, signal: Signal, session: &mut Session) -> Result<()> {
@@ -153,7 +149,7 @@ impl Stream {
             return Ok(());
         }
         batch.records.push(session.events.envelopes.heartbeat());
-        let Some(query) = session.settings.common.config.optional_string("heartbeat.action.query") else {
+        let Some(query) = session.settings.config.heartbeat.query.as_deref() else {
             return Ok(());
         };
         let outcome = session.catalog.connection.query(query).await;

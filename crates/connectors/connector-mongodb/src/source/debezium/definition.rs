@@ -1,9 +1,10 @@
-//! The settings of Debezium's connector. `CommonSettings` reads those that have no field.
+//! The settings of Debezium's connector.
 
 use std::time::Duration;
 
-use headwater_change_events::definitions::{choice, flag, patterns, topic_part};
-use headwater_connect_data::{Config, Named, Secret, choices, settings};
+use headwater_change_events::definitions::{SkippedOperations, TopicPrefix, topic_part};
+use headwater_change_events::{Adjustment, Patterns};
+use headwater_connect_data::{Named, Properties, Secret, choices, settings};
 
 use super::{CONNECTION_STRING, HOSTS};
 use crate::connection::JAVA_CLASS;
@@ -80,10 +81,12 @@ choices! {
 settings! {
     pub struct SourceConfig {
         .group("Connection");
-        .define(topic_part("topic.prefix", "The first part of each topic's name, and the name of the offset.").required());
+        /// The first part of each topic's name, and the name of the offset.
+        prefix: TopicPrefix = topic_part("topic.prefix").required();
         /// The connection string of a replica set or sharded cluster.
         uri: Named<Secret> = string(CONNECTION_STRING).required();
-        .define(list(HOSTS).low().doc("[REPLICA_SET/]HOST:PORT entries, which apply without a connection string."));
+        /// [REPLICA_SET/]HOST:PORT entries, which apply without a connection string.
+        _hosts: Vec<String> = list(HOSTS).low();
         /// The user, unless the connection string has one.
         user: Option<String> = string("mongodb.user");
         /// That user's password.
@@ -117,10 +120,12 @@ settings! {
         renamed_fields: Named<Vec<String>> = list("field.renames");
         /// When existing documents are read.
         snapshot_mode: SnapshotMode = string("snapshot.mode").default("initial");
-        .define(patterns("snapshot.include.collection.list", "The captured collections that a snapshot reads.").low());
+        /// The captured collections that a snapshot reads.
+        snapshot_collections: Patterns = list("snapshot.include.collection.list").low();
         /// The collections whose snapshot has a filter.
         filtered_collections: Named<Vec<String>> = list("snapshot.collection.filter.overrides").low();
-        .define(string("snapshot.collection.filter.overrides.*").low().doc("The filter for one DATABASE.COLLECTION."));
+        /// The filter for one DATABASE.COLLECTION.
+        snapshot_filters: Properties = string("snapshot.collection.filter.overrides.*").low();
         .group("Change stream");
         /// Whether events have the whole document after and before a change.
         capture_mode: CaptureMode = string("capture.mode").default("change_streams_update_full");
@@ -132,13 +137,8 @@ settings! {
         target: Named<Option<String>> = string("capture.target");
         /// Without a snapshot and an offset, the BSON timestamp to start at, as a number.
         start_time: i64 = long("capture.start.op.time").default(-1).low();
-        .define(
-            list("skipped.operations")
-                .one_of(&["c", "u", "d", "t", "none"])
-                .default("t")
-                .low()
-                .doc("The operations that give no event.")
-        );
+        /// The operations that give no event.
+        skipped_operations: SkippedOperations = list("skipped.operations").default("t").low();
         /// More stages for the change stream, as a JSON array.
         pipeline: Named<String> = string("cursor.pipeline").low();
         /// Where those stages are, relative to the connector's filter.
@@ -148,23 +148,20 @@ settings! {
         /// The largest document that skip keeps, in bytes.
         max_document_bytes: Named<i32> = int("cursor.oversize.skip.threshold").default(0).at_least(0).low();
         .group("Events");
-        .define(flag("tombstones.on.delete", true, "Whether a tombstone follows each delete event."));
-        .define(choice(
-            "schema.name.adjustment.mode",
-            &["none", "avro", "avro_unicode"],
-            "How schema names are made valid for Avro."
-        ));
-        .define(flag("extended.headers.enabled", true, "Whether events have the __debezium.context headers.").low());
-        .define(topic_part("topic.delimiter", "What separates the parts of a topic name.").default(".").low());
+        /// Whether a tombstone follows each delete event.
+        has_tombstones: bool = boolean("tombstones.on.delete").default(true);
+        /// How schema names are made valid for Avro.
+        schema_names: Adjustment = string("schema.name.adjustment.mode").default("none");
+        /// Whether events have the __debezium.context headers.
+        has_context_headers: bool = boolean("extended.headers.enabled").default(true).low();
+        /// What separates the parts of a topic name.
+        topic_delimiter: String = topic_part("topic.delimiter").default(".").low();
         /// The time between heartbeat records. Offsets advance without them.
         heartbeat_interval: Duration = int("heartbeat.interval.ms").default(0).at_least(0).low();
-        .define(
-            topic_part("topic.heartbeat.prefix", "The first part of the heartbeat topic's name.")
-                .default("__debezium-heartbeat")
-                .low()
-        );
-        .define(topic_part("topic.heartbeat.name", "The whole name of the heartbeat topic.").low());
-        untyped: Config = untyped();
+        /// The first part of the heartbeat topic's name.
+        heartbeat_prefix: String = topic_part("topic.heartbeat.prefix").default("__debezium-heartbeat").low();
+        /// The whole name of the heartbeat topic.
+        heartbeat_topic: Option<String> = topic_part("topic.heartbeat.name").low();
         .group("Other");
         .refuse(&["converters", "post.processors"], JAVA_CLASS);
         .refuse(&["signal.data.collection"], SIGNALS);

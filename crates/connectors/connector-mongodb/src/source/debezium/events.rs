@@ -199,10 +199,10 @@ impl Events {
     }
 
     fn describe(&self, database: &str, name: &str) -> Collection {
-        let topic = self.settings.topic(&[self.settings.prefix(), database, name]);
+        let topic = self.settings.topic(&[self.settings.prefix.as_str(), database, name]);
         let named = |kind| {
             SchemaBuilder::structure()
-                .name(self.settings.schema_names.schema_name(&format!("{topic}.{kind}")))
+                .name(self.settings.events.schema_names.schema_name(&format!("{topic}.{kind}")))
         };
         let envelope = named("Envelope")
             .field("before", json())
@@ -264,7 +264,7 @@ impl Events {
 
 impl Format for Events {
     fn partition(&self) -> Fields {
-        Fields::new().with("server_id", self.settings.prefix())
+        Fields::new().with("server_id", self.settings.prefix.as_str())
     }
 
     fn position(&self, offset: &Fields) -> Result<Option<Position>> {

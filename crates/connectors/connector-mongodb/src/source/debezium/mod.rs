@@ -6,6 +6,7 @@ mod fields;
 
 use std::collections::BTreeMap;
 
+use headwater_change_events::definitions::EventsConfig;
 use headwater_change_events::{CommonSettings, Filter, Patterns};
 use headwater_connect_data::{ConfigProblem, Named, Properties};
 use headwater_connector_api::{Context, Problem};
@@ -24,15 +25,6 @@ use fields::FieldRules;
 const CONNECTION_STRING: &str = "mongodb.connection.string";
 
 const HOSTS: &str = "mongodb.hosts";
-/// The settings that `CommonSettings` reads for the connectors of SQL databases.
-const TABLE_SETTINGS: &[&str] = &[
-    "snapshot.select.statement.overrides",
-    "table.include.list",
-    "table.exclude.list",
-    "column.include.list",
-    "column.exclude.list",
-    "message.key.columns",
-];
 
 /// Which documents are captured.
 struct Selection {
@@ -66,7 +58,7 @@ pub fn implied_settings(properties: &Properties) -> Properties {
 
 pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Source, Problem> {
     let config = &SourceConfig::declaration().parse(properties)?;
-    let settings = CommonSettings::new(config.untyped.clone().allow_undefined(TABLE_SETTINGS))?;
+    let settings = common(config);
     let selection = Selection {
         databases: name_filter(config, &config.included_databases, &config.excluded_databases)?,
         collections: name_filter(config, &config.included_collections, &config.excluded_collections)?,
@@ -82,6 +74,24 @@ pub(super) fn parse(properties: &Properties, context: &Context) -> Result<Source
         heartbeat_interval: Some(config.heartbeat_interval).filter(|interval| !interval.is_zero()),
         format: Box::new(Events::new(config, settings, selection, context)),
     })
+}
+
+fn common(config: &SourceConfig) -> CommonSettings {
+    CommonSettings {
+        prefix: config.prefix.0.clone(),
+        snapshot_tables: config.snapshot_collections.clone(),
+        skipped_operations: config.skipped_operations.clone(),
+        events: EventsConfig {
+            has_tombstones: config.has_tombstones,
+            schema_names: config.schema_names,
+            has_context_headers: config.has_context_headers,
+            topic_delimiter: config.topic_delimiter.clone(),
+            heartbeat_prefix: config.heartbeat_prefix.clone(),
+            heartbeat_topic: config.heartbeat_topic.clone(),
+            ..EventsConfig::default()
+        },
+        ..CommonSettings::default()
+    }
 }
 
 /// Builds the connection settings. Options in the connection string take precedence.
@@ -134,7 +144,8 @@ fn snapshot_filters(config: &SourceConfig) -> Result<BTreeMap<String, Document>,
         let name = format!("{}.{collection}", config.filtered_collections.name);
         Ok((
             collection.to_owned(),
-            parse_document(config.untyped.string(&name)).map_err(|reason| invalid(&name, reason))?,
+            parse_document(config.snapshot_filters.get(collection).map_or("", |text| text.trim()))
+                .map_err(|reason| invalid(&name, reason))?,
         ))
     };
     config.filtered_collections.iter().map(filter).collect()
