@@ -14,9 +14,6 @@ const ALWAYS_CHECKED: &[&str] = &["crates/shell/link", "crates/shell/tls"];
 /// Large crates that still have cycles, each with the number of imports that are part of one. The numbers may only fall.
 const WITH_CYCLES: &[(&str, usize)] = &[
     ("crates/apps/tools", 3),
-    ("crates/connectors/connector-mirror", 2),
-    ("crates/connectors/connector-mysql", 81),
-    ("crates/connectors/connector-postgres", 14),
     ("crates/core/controller", 68),
     ("crates/core/group", 39),
     ("crates/core/log", 10),

@@ -46,6 +46,11 @@ impl Flow {
         (is_selected || is_heartbeats) && self.naming.may_mirror(topic)
     }
 
+    /// The target's partition that has the copy of `source`.
+    pub(crate) fn remote_partition(&self, source: &TopicPartition) -> TopicPartition {
+        TopicPartition { topic: self.naming.remote(&source.topic), partition: source.partition }
+    }
+
     /// Whether the copies must equal the source's topics. Transforms can change, drop and reroute records.
     pub(crate) fn is_migration(&self) -> bool {
         self.config.topics.is_migration && self.config.transforms.is_empty()

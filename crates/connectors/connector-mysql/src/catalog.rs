@@ -7,11 +7,12 @@ use headwater_connect_data::{Record, Result};
 
 use crate::binlog::{self, Changed};
 use crate::events::Source;
+use crate::history::{Schemas, TableChange};
 use crate::offset::Position;
-use crate::schema::{Definition, Schemas, TableChange, TableId};
+use crate::schema::{Definition, TableId};
 use crate::schema_changes::database_statements;
 use crate::server::Connection;
-use crate::task::Session;
+use crate::session::Session;
 
 pub struct Entry {
     pub id: TableId,

@@ -1,4 +1,4 @@
-//! The connector's two classes.
+//! What the worker calls: validation, the start of the task, and changes of offsets.
 
 use headwater_change_events::partition;
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
@@ -7,24 +7,11 @@ use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
+use crate::class::BinlogConnector;
 use crate::inspection;
 use crate::offset::Offset;
 use crate::settings::{Settings, config_def};
 use crate::task::Task;
-
-/// Captures the changes of one server, with one task. The class chooses only names and defaults: each works with both servers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BinlogConnector {
-    MySql,
-    MariaDb,
-}
-
-impl BinlogConnector {
-    /// The connector type's name in change events.
-    pub(crate) fn short_name(self) -> &'static str {
-        ["mysql", "mariadb"][self as usize]
-    }
-}
 
 #[async_trait]
 impl Connector for BinlogConnector {

@@ -1,14 +1,13 @@
-//! The block `source` of MySQL and MariaDB, and change events with it.
+//! The block `source` of MySQL and MariaDB.
 
 use std::sync::Arc;
 
-use headwater_change_events::{Change, Envelopes, SnapshotMarker, source_schema};
+use headwater_change_events::{Envelopes, SnapshotMarker, source_schema};
 use headwater_connect_data::SchemaType::{Int32, Int64, String as Text};
-use headwater_connect_data::{Record, Schema, Struct, Value};
+use headwater_connect_data::{Schema, Struct, Value};
 use headwater_connector_api::Context;
 
 use crate::settings::Settings;
-use crate::table::Table;
 
 /// The fields of a change event's `source` block that vary between events.
 #[derive(Clone, Debug, Default)]
@@ -46,21 +45,6 @@ impl Events {
             envelopes: Envelopes::new(connector, &settings.common, context),
             source_schema: source_schema.build(),
         }
-    }
-
-    /// Appends the event, and the tombstone of a delete.
-    pub fn push(
-        &self,
-        table: &Table,
-        change: Change,
-        source: &Source,
-        transaction: Value,
-        records: &mut Vec<Record>,
-    ) {
-        let (operation, source) =
-            (change.operation, self.source(source, &table.id.database, table.id.name.clone().into()));
-        let record = self.envelopes.change(&table.topic, &table.envelope, change, source, transaction);
-        self.envelopes.push(record, operation, records);
     }
 
     pub fn source(&self, source: &Source, database: &Arc<str>, table: Value) -> Value {

@@ -1,6 +1,6 @@
 //! MySQL and MariaDB change data capture, as Debezium's `MySqlConnector` and `MariaDbConnector`: a snapshot, then the binary log.
 //!
-//! `binlog` reads events and row images. The log has no column names, so `ddl` parses its statements and `schema` keeps each table's
+//! `binlog` reads events and row images. The log has no column names, so `ddl` parses its statements and `history` keeps each table's
 //! definition as of the position. `types` and `table` turn cells into values, and `events` and `schema_changes` make records.
 //! `startup` decides from the stored `offset` whether a `task` begins with a `snapshot` or with the `stream`.
 //!
@@ -15,16 +15,20 @@
 
 mod binlog;
 mod catalog;
+mod class;
 mod connector;
 mod ddl;
 mod events;
 mod gtid;
+mod history;
 mod inspection;
 mod offset;
+mod reader;
 mod schema;
 mod schema_changes;
 mod selection;
 mod server;
+mod session;
 mod settings;
 mod snapshot;
 mod startup;
@@ -36,4 +40,4 @@ mod tests;
 mod types;
 mod verification;
 
-pub use connector::BinlogConnector;
+pub use class::BinlogConnector;

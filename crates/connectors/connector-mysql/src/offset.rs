@@ -7,8 +7,6 @@ use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::Fields;
 
 use crate::gtid::GtidSet;
-use crate::server::Server;
-use crate::settings::Settings;
 
 const SERVER: &str = "headwater_server";
 const COUNT_PREFIX: &str = "transaction_data_collection_order_";
@@ -26,12 +24,6 @@ impl Position {
     /// Whether it is not after this place in the same server's log. The number in a file's name can get more digits.
     pub fn is_reached_at(&self, file: &str, offset: u64) -> bool {
         (self.file.len(), &*self.file, self.offset) <= (file.len(), file, offset)
-    }
-
-    /// The set by which to request the log, which also works on another server after a failover.
-    pub fn usable_gtids(&self, settings: &Settings, server: &Server) -> Option<&GtidSet> {
-        let is_wanted = server.has_gtids && !settings.config.ignores_gtids;
-        self.gtids.as_ref().filter(|set| is_wanted && !set.is_empty())
     }
 }
 

@@ -6,7 +6,8 @@ use headwater_connect_data::{Record, Schema, SchemaBuilder, Struct, Value};
 
 use crate::ddl::Statement;
 use crate::events::{Events, Source};
-use crate::schema::{Column, Definition, TableChange, quoted};
+use crate::history::TableChange;
+use crate::schema::{Column, Definition, quoted};
 use crate::settings::Settings;
 
 pub struct SchemaChanges {

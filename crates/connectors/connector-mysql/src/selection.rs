@@ -5,8 +5,8 @@ use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::Fields;
 
 use crate::server::Connection;
+use crate::session::Session;
 use crate::settings::Settings;
-use crate::task::Session;
 
 /// The offset's field: a JSON object of those [`SETTINGS`] that are set.
 pub const FIELD: &str = "headwater_selection";

@@ -1,6 +1,5 @@
 //! Queries: what kind of server it is, the position of its log, and its catalog.
 
-use std::borrow::Cow;
 use std::collections::HashMap;
 use std::sync::Arc;
 
@@ -9,13 +8,11 @@ use headwater_database::{Cell, Dialect};
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Value};
 
-use crate::binlog::Query;
 use crate::ddl::{Session, Statement};
 use crate::gtid::GtidSet;
 use crate::offset::Position;
 use crate::schema::{Definition, TableId};
 use crate::settings::Settings;
-use crate::types::Charset;
 
 /// The empty mode gives SHOW CREATE TABLE its usual form, and CHAR no padding.
 const SETUP: &str = "SET sql_mode = '', sql_quote_show_create = 1";
@@ -150,7 +147,7 @@ pub struct Server {
     pub is_mariadb: bool,
     pub has_gtids: bool,
     version: (u32, u32),
-    folds_names: bool,
+    pub folds_names: bool,
     variables: HashMap<String, String>,
     /// The character set names, by collation id.
     pub charsets: HashMap<u16, String>,
@@ -200,18 +197,9 @@ impl Server {
         TableId::new(database, name, self.folds_names)
     }
 
-    /// The text of a statement in the log, and its meaning.
-    pub fn statement<'a>(&self, query: &'a Query) -> (Cow<'a, str>, Statement) {
-        let charset = |collation| self.charsets.get(&collation).map_or("", String::as_str);
-        let sql = Charset::named(charset(query.client_collation)).decode(&query.sql);
-        let sql = sql.unwrap_or_else(|| String::from_utf8_lossy(&query.sql));
-        let session = Session {
-            database: &query.database,
-            sql_mode: query.sql_mode,
-            server_charset: charset(query.server_collation),
-            folds_names: self.folds_names,
-        };
-        let statement = Statement::parse(&sql, session);
-        (sql, statement)
+    /// The GTID set by which to request the log, which also works on another server after a failover.
+    pub fn usable_gtids<'a>(&self, settings: &Settings, position: &'a Position) -> Option<&'a GtidSet> {
+        let is_wanted = self.has_gtids && !settings.config.ignores_gtids;
+        position.gtids.as_ref().filter(|set| is_wanted && !set.is_empty())
     }
 }

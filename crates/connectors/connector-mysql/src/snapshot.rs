@@ -21,8 +21,8 @@ use crate::events::Source;
 use crate::offset::{Cursor, Offset, Position};
 use crate::schema::{Family, is_same_name, quoted};
 use crate::server::{Connection, driver_error};
+use crate::session::Session;
 use crate::table::Table;
-use crate::task::Session;
 use crate::types::{Cell, DateTime};
 
 /// An unknown column or table: it was dropped or renamed after the snapshot began.
@@ -286,7 +286,13 @@ impl Reader {
     fn push(&mut self, HeldRow { scan, row: (key, after), .. }: HeldRow, marker: SnapshotMarker) {
         self.source.snapshot = Some(marker);
         let change = Change::new(Operation::Read, key, Value::Null, after);
-        self.session.events.push(&scan.table, change, &self.source, Value::Null, &mut self.batch.records);
+        scan.table.push_event(
+            &self.session.events,
+            change,
+            &self.source,
+            Value::Null,
+            &mut self.batch.records,
+        );
     }
 
     async fn send(&mut self, cursor: Option<Cursor>) {

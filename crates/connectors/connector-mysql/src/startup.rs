@@ -7,12 +7,13 @@ use mysql_async::prelude::Queryable as _;
 
 use crate::binlog::{self, Changed};
 use crate::catalog::Catalog;
+use crate::history::Schemas;
 use crate::offset::{Cursor, Offset, Position, Progress};
-use crate::schema::{Definition, Schemas};
+use crate::schema::Definition;
 use crate::server::{Connection, driver_error};
+use crate::session::Session;
 use crate::settings::{LockingMode, SnapshotMode};
 use crate::snapshot::Snapshot;
-use crate::task::Session;
 
 /// The errors for a missing privilege.
 const ACCESS_DENIED: [u16; 3] = [1044, 1045, 1227];
@@ -90,7 +91,7 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
     }
     let position = &offset.position;
     if let Some(stored) = offset.server.as_deref().filter(|stored| *stored != server.identity())
-        && position.usable_gtids(settings, server).is_none()
+        && server.usable_gtids(settings, position).is_none()
     {
         return Ok(Some(format!(
             "Without GTIDs the position belongs to the server {stored}, and this is {}.",
@@ -98,7 +99,7 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
         )));
     }
     // MySQL itself checks only the transactions of its own UUID.
-    if let Some(gtids) = position.usable_gtids(settings, server).filter(|_| !server.is_mariadb) {
+    if let Some(gtids) = server.usable_gtids(settings, position).filter(|_| !server.is_mariadb) {
         let [unknown] =
             connection.row(&format!("SELECT GTID_SUBTRACT('{gtids}', @@global.gtid_executed)")).await?;
         if !unknown.is_empty() {

@@ -2,11 +2,16 @@
 
 use std::sync::Arc;
 
-use headwater_change_events::{ColumnDescription, ConversionFailures, KeyedRow, Mapper, envelope_schema};
-use headwater_connect_data::{Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
+use headwater_change_events::{
+    Change, ColumnDescription, ConversionFailures, KeyedRow, Mapper, envelope_schema,
+};
+use headwater_connect_data::{
+    Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+};
 
+use crate::events::{Events, Source};
 use crate::schema::{Column, Definition, TableId};
-use crate::task::Session;
+use crate::session::Session;
 use crate::types::{Cell, Kind};
 
 /// Built once for each definition of a table, because converters cache by the identity of a schema.
@@ -111,6 +116,21 @@ impl Table {
             });
         }
         Ok(Struct::from_values(projection.schema.clone(), values))
+    }
+
+    /// Appends the event, and the tombstone of a delete.
+    pub fn push_event(
+        &self,
+        events: &Events,
+        change: Change,
+        source: &Source,
+        transaction: Value,
+        records: &mut Vec<Record>,
+    ) {
+        let (operation, source) =
+            (change.operation, events.source(source, &self.id.database, self.id.name.clone().into()));
+        let record = events.envelopes.change(&self.topic, &self.envelope, change, source, transaction);
+        events.envelopes.push(record, operation, records);
     }
 }
 

@@ -12,25 +12,17 @@ use headwater_connector_api::{
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::events::Events;
+use crate::history::Schemas;
 use crate::offset::Offset;
-use crate::schema::Schemas;
 use crate::schema_changes::SchemaChanges;
 use crate::server::{Connection, Server};
+use crate::session::Session;
 use crate::settings::Settings;
 use crate::snapshot::Snapshot;
 use crate::stream::Stream;
 use crate::{inspection, selection, startup};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The state shared by the snapshot and streaming phases of a task.
-pub struct Session {
-    pub settings: Settings,
-    pub server: Server,
-    pub context: Context,
-    pub events: Events,
-    pub schema_changes: Option<SchemaChanges>,
-}
 
 enum Phase {
     Snapshot(Snapshot, Offset),

@@ -11,15 +11,16 @@ use headwater_connector_api::tables::{CapturedTable, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait};
 use tokio::sync::mpsc::Sender;
 
+use crate::class::BinlogConnector;
 use crate::events::{Events, Source};
+use crate::history::Schemas;
 use crate::offset::Offset;
-use crate::schema::Schemas;
 use crate::server::{Connection, Server};
+use crate::session::Session;
 use crate::settings::{LockingMode, Settings};
+use crate::startup;
 use crate::table::Table;
-use crate::task::Session;
 use crate::types::Cell;
-use crate::{BinlogConnector, startup};
 
 const LOCKING: &str = "snapshot.locking.mode";
 
@@ -58,7 +59,8 @@ impl SourceTables for BinlogConnector {
     ) -> Result<()> {
         let (_, Session { settings, server, .. }) =
             connect(Settings::parse(*self, properties, context)?, context).await?;
-        let has_gtids = Offset::parse(task_position)?.position.usable_gtids(&settings, &server).is_some();
+        let position = Offset::parse(task_position)?.position;
+        let has_gtids = server.usable_gtids(&settings, &position).is_some();
         if server.is_mariadb || has_gtids || settings.config.locking_mode != LockingMode::None {
             return Ok(());
         }
@@ -82,7 +84,7 @@ impl SourceTables for BinlogConnector {
         require_same_server(end.server.as_deref(), session.server.identity())?;
         let mut own = scan_properties(properties, tables);
         // Without GTIDs, only the lock ensures that MySQL's snapshot sees every transaction that was streamed.
-        if end.position.usable_gtids(&session.settings, &session.server).is_none()
+        if session.server.usable_gtids(&session.settings, &end.position).is_none()
             && session.settings.config.locking_mode != LockingMode::None
         {
             own.insert(LOCKING.to_owned(), "minimal".to_owned());

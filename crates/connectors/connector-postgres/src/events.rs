@@ -1,11 +1,7 @@
-//! Debezium's records: PostgreSQL's block `source`, and logical messages.
-
-use std::sync::{Arc, LazyLock};
+//! Debezium's records: change events and logical messages.
 
 use headwater_change_events::values::BinaryMode;
-use headwater_change_events::{
-    Change, Envelopes, SnapshotMarker, Topic, now_us, source_schema, transaction_block_schema,
-};
+use headwater_change_events::{Change, Envelopes, Topic, now_us, transaction_block_schema};
 use headwater_connect_data::SchemaType::{Int64, String as Text};
 use headwater_connect_data::{Record, Schema, Struct, Value};
 use headwater_connector_api::Context;
@@ -13,31 +9,9 @@ use headwater_connector_api::Context;
 use crate::catalog::TableId;
 use crate::offset::Transaction;
 use crate::settings::Settings;
+use crate::source::{SOURCE, Source};
 use crate::table::Table;
 use crate::wire::Lsn;
-
-/// The fields of a change event's `source` block that vary between events.
-#[derive(Clone, Debug, Default)]
-pub struct Source {
-    pub time_us: i64,
-    pub snapshot: Option<SnapshotMarker>,
-    pub last_commit: Option<Lsn>,
-    pub lsn: Option<Lsn>,
-    pub xid: Option<i64>,
-    pub origin: Option<(Arc<str>, Lsn)>,
-}
-
-pub static SOURCE: LazyLock<Schema> = LazyLock::new(|| {
-    source_schema("postgresql")
-        .field("schema", Schema::string())
-        .field("table", Schema::string())
-        .field("txId", Schema::optional(Int64))
-        .field("lsn", Schema::optional(Int64))
-        .field("xmin", Schema::optional(Int64))
-        .field("origin", Schema::optional(Text))
-        .field("origin_lsn", Schema::optional(Int64))
-        .build()
-});
 
 /// The block `transaction` of an event at `lsn` that is the `order`-th of its table.
 pub fn transaction_block(transaction: &Transaction, lsn: Lsn, order: i64) -> Value {

@@ -13,11 +13,10 @@ use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::{Progress, Signal};
 
 use crate::catalog::TableId;
-use crate::events::Source;
 use crate::publication::published_part;
-use crate::stream::ColumnValues;
-use crate::table::{Columns, Table};
-use crate::task::Session;
+use crate::session::Session;
+use crate::source::Source;
+use crate::table::{ColumnValues, Columns, Table};
 use crate::wire::{Cell, Lsn, Row, literal};
 
 /// The table that the incremental snapshot is reading.

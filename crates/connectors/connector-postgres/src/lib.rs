@@ -15,14 +15,17 @@
 mod catalog;
 mod connector;
 mod coverage;
+mod end_position;
 mod events;
 mod incremental;
 mod inspection;
 mod offset;
 mod publication;
+mod session;
 mod settings;
 mod setup;
 mod snapshot;
+mod source;
 mod startup;
 mod stream;
 mod table;

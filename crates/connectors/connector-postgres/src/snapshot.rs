@@ -15,10 +15,11 @@ use md5::{Digest as _, Md5};
 use tracing::info;
 
 use crate::catalog::{Catalog, TableEntry, TableId};
-use crate::events::{Events, Source};
+use crate::events::Events;
 use crate::offset::{RowAddress, SnapshotCursor, snapshot_fields};
 use crate::publication::{Publication, published_part};
 use crate::settings::{LockingMode, Settings};
+use crate::source::Source;
 use crate::table::{Columns, Table};
 use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row, literal};
 

@@ -7,10 +7,13 @@ use headwater_connect_data::{Result, Schema, SchemaAndValue, SchemaBuilder, Sche
 use headwater_connector_api::Context;
 
 use crate::catalog::{ColumnDefinition, TableDefinition, TableId};
-use crate::events::SOURCE;
 use crate::settings::Settings;
+use crate::source::SOURCE;
 use crate::types::{Kind, default_value, length_and_scale};
 use crate::wire::{Cell, identifier};
+
+/// Indexes of columns, with their text.
+pub type ColumnValues = Vec<(usize, Option<String>)>;
 
 /// Built once for each definition of a table, because converters cache by the identity of a schema.
 pub struct Table {

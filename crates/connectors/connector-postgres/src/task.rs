@@ -14,29 +14,21 @@ use tracing::info;
 
 use crate::catalog::Catalog;
 use crate::coverage::Monitor;
+use crate::end_position::end_position;
 use crate::events::Events;
 use crate::incremental::Incremental;
 use crate::inspection;
 use crate::offset::{Offset, Position};
+use crate::session::Session;
 use crate::settings::Settings;
 use crate::setup::{Occasion, Setup};
 use crate::snapshot::Snapshot;
 use crate::startup::{self, Start};
 use crate::stream::Stream;
 use crate::timeline::Timeline;
-use crate::verification;
 use crate::wire::Connection;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The state shared by the snapshot and streaming phases of a task.
-pub struct Session {
-    pub settings: Arc<Settings>,
-    pub context: Context,
-    /// On a second connection, because a snapshot or the stream occupies the first.
-    pub catalog: Catalog,
-    pub events: Events,
-}
 
 enum Phase {
     Snapshot(Box<Snapshot>),
@@ -291,7 +283,7 @@ impl SourceTask for Task {
     }
 
     async fn end_position(&mut self) -> Result<Option<Fields>> {
-        let outcome = verification::end_position(&mut self.session.catalog).await;
+        let outcome = end_position(&mut self.session.catalog).await;
         self.note(outcome).map(Some)
     }
 

@@ -1,4 +1,4 @@
-//! Reads the captured tables for a comparison with their topics, and tells when the stream has caught up.
+//! Reads the captured tables for a comparison with their topics.
 
 use std::sync::Arc;
 
@@ -11,20 +11,17 @@ use headwater_connector_api::tables::{CapturedTable, SourceTables};
 use headwater_connector_api::{Context, Fields, async_trait};
 use tokio::sync::mpsc::Sender;
 
-use crate::PostgresConnector;
 use crate::catalog::Catalog;
-use crate::events::{Events, Source};
+use crate::connector::PostgresConnector;
+use crate::end_position::{SERVER, server_identity};
+use crate::events::Events;
 use crate::publication::{Publication, published_part};
 use crate::settings::Settings;
 use crate::snapshot::Snapshot;
+use crate::source::Source;
 use crate::startup::begin_snapshot;
 use crate::table::{Columns, Table};
-use crate::wire::{Cell, Lsn};
-
-/// Added to the time within which PostgreSQL flushes an asynchronous commit.
-const FLUSH_MARGIN_US: i64 = 2_000_000;
-/// The field of an end position that has [`server_identity`].
-const SERVER: &str = "server";
+use crate::wire::Cell;
 
 #[async_trait]
 impl SourceTables for PostgresConnector {
@@ -92,27 +89,4 @@ impl SourceTables for PostgresConnector {
         snapshot.finish().0.close().await;
         Ok(())
     }
-}
-
-/// Queries see an asynchronous commit before it is flushed, so this is the end of the log in memory. Other records may stay there, but
-/// a commit is flushed within three times `wal_writer_delay`.
-pub async fn end_position(catalog: &mut Catalog) -> Result<Fields> {
-    let sql = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END, setting::int8 * 3000
-        FROM pg_settings WHERE name = 'wal_writer_delay'";
-    let row = catalog.connection.query_one(sql).await?;
-    let flushed_us = now_us() + row.parse::<i64>(1)? + FLUSH_MARGIN_US;
-    let position = Fields::new().with("lsn", row.parse::<Lsn>(0)?.signed()).with("flushed_us", flushed_us);
-    Ok(position.with(SERVER, server_identity(catalog).await?))
-}
-
-/// The microsecond of the server's start, because a standby has the system identifier and the timeline of its primary.
-async fn server_identity(catalog: &mut Catalog) -> Result<String> {
-    let row = catalog.connection.query_one("SELECT extract(epoch FROM pg_postmaster_start_time())").await?;
-    Ok(row.text(0).to_owned())
-}
-
-/// Whether the stream has reached `position`, which comes from [`end_position`].
-pub async fn is_reached(position: &Fields, streamed: Lsn, catalog: &mut Catalog) -> Result<bool> {
-    Ok(Some(streamed.signed()) >= position.integer("lsn")
-        || (Some(now_us()) > position.integer("flushed_us") && streamed >= catalog.end_of_log().await?))
 }

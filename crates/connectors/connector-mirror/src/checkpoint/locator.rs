@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use headwater_client::TopicPartition;
 use headwater_connector_api::Result;
 
-use super::remote_partition;
 use crate::cluster::Cluster;
 use crate::flow::Flow;
 use crate::offset_map::{Gap, Location};
@@ -59,7 +58,7 @@ impl Locator {
             return Ok(Some(*known));
         }
         let mut consumed = self.source.scan(partition, gap.upstream_start..gap.upstream).await?;
-        let remote = remote_partition(flow, partition);
+        let remote = flow.remote_partition(partition);
         let mut copies = self.target.scan(&remote, gap.downstream_start..gap.downstream_end).await?;
         let mut translation = Translation { offset: gap.downstream_start, is_exact: true };
         while translation.is_exact
@@ -101,7 +100,7 @@ impl Locator {
         let Some(record) = self.source.first(partition, gap.upstream..gap.upstream_end).await? else {
             return Ok(remember(&mut self.presence, key, gap.downstream_end >= target_start));
         };
-        let remote = remote_partition(flow, partition);
+        let remote = flow.remote_partition(partition);
         let mut copies = self.target.scan(&remote, gap.downstream_start..gap.downstream_end).await?;
         let mut is_present = false;
         while !is_present && let Some(copy) = copies.next().await? {

@@ -65,10 +65,6 @@ pub(crate) async fn group_offsets(
     Ok(offsets.into_iter().flatten().filter(|(_, committed)| committed.offset >= 0).collect())
 }
 
-pub(crate) fn remote_partition(flow: &Flow, source: &TopicPartition) -> TopicPartition {
-    TopicPartition { topic: flow.naming.remote(&source.topic), partition: source.partition }
-}
-
 #[async_trait]
 impl Connector for MirrorCheckpoint {
     fn class(&self) -> &'static str {

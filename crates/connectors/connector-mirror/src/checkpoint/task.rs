@@ -10,7 +10,7 @@ use headwater_connector_api::{Context, Fields, Result, SourceBatch, SourceTask, 
 
 use super::locator::Locator;
 use super::store::{CheckpointMap, Checkpoints, Syncs};
-use super::{PendingOffsets, group_offsets, has_members, list_groups, remote_partition};
+use super::{PendingOffsets, group_offsets, has_members, list_groups};
 use crate::cluster::Cluster;
 use crate::flow::{Extent, Flow, Timer, internal_record, now_ms};
 use crate::formats::Checkpoint;
@@ -91,7 +91,7 @@ impl CheckpointTask {
         offsets.retain(|source, _| flow.mirrors(&source.topic));
         let mut checkpoints = Vec::new();
         for (source, committed) in offsets {
-            let key = (group.id.clone(), remote_partition(flow, &source));
+            let key = (group.id.clone(), flow.remote_partition(&source));
             let Some(&Extent { start, end }) = self.round.extents.get(&key.1) else { continue };
             let upstream = committed.offset;
             // Syncs can be newer than the round's end offsets. Those of a deleted topic are older, and beyond its end too.

@@ -8,7 +8,7 @@ use headwater_connector_api::Result;
 
 use super::monitor::{Mirrored, Monitor};
 use super::{GroupState, Status};
-use crate::checkpoint::{PendingOffsets, group_offsets, has_members, list_groups, remote_partition};
+use crate::checkpoint::{PendingOffsets, group_offsets, has_members, list_groups};
 use crate::cluster::Cluster;
 
 impl Monitor {
@@ -54,7 +54,7 @@ impl Monitor {
     ) -> Result<GroupState> {
         // The task commits before it writes a checkpoint, so the checkpoints are read first.
         let checkpoints = Vec::from_iter(offsets.keys().map(|partition| {
-            let key = (group.to_owned(), remote_partition(&self.flow, partition));
+            let key = (group.to_owned(), self.flow.remote_partition(partition));
             self.checkpoints.state().get(&key).map(|it| (it.upstream, it.downstream))
         }));
         let commits =
@@ -62,7 +62,7 @@ impl Monitor {
         let mut differences = Vec::new();
         for ((partition, upstream), checkpoint) in offsets.iter().zip(checkpoints) {
             let upstream = upstream.offset;
-            let remote = remote_partition(&self.flow, partition);
+            let remote = self.flow.remote_partition(partition);
             let (Some(&Mirrored { source, target: Some(target), next_offset }), Some(committed)) =
                 (partitions.get(partition), commits.get(&remote).map(|it| it.offset))
             else {

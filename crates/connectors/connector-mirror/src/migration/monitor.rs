@@ -10,7 +10,6 @@ use headwater_connector_api::{Properties, Result, SourceOffsets};
 use super::settings::Comparison;
 use super::{Progress, Status, context, fail_on_warning, omissions, partition_mismatch};
 use crate::checkpoint::locator::Locator;
-use crate::checkpoint::remote_partition;
 use crate::checkpoint::store::{Checkpoints, Syncs};
 use crate::cluster::Cluster;
 use crate::flow::{Extent, Flow, Timer, now_ms};
@@ -170,7 +169,7 @@ impl Monitor {
         status.is_settled = sources.len() == status.progress.partitions;
         let mut partitions = BTreeMap::new();
         for (partition, &source) in &sources {
-            let remote = remote_partition(&self.flow, partition);
+            let remote = self.flow.remote_partition(partition);
             let target = targets.get(&remote).copied();
             let position = Position::read(stored.get(&source_partition(&self.flow, partition)));
             // The task has not yet noticed a recreated or truncated topic, or the deletion of unread records.

@@ -7,7 +7,7 @@ use headwater_connector_api::{Properties, Result};
 
 use super::settings::Comparison;
 use super::{Outcome, context, fail_on_warning};
-use crate::checkpoint::{self, remote_partition};
+use crate::checkpoint;
 use crate::cluster::Cluster;
 use crate::scanner::{Scan, Scanner};
 use crate::source::topics::{self, Admins};
@@ -37,7 +37,7 @@ pub async fn verify(connector: &Properties) -> Result<Outcome> {
     let mut target_scanner = Scanner::new(&flow, Cluster::Target)?;
     let mut outcome = Outcome::for_topics(&flow, &topics, &copies);
     for (partition, source) in sources {
-        let remote = remote_partition(&flow, &partition);
+        let remote = flow.remote_partition(&partition);
         let Some(target) = targets.get(&remote) else { continue };
         let is_compacted = retention.get(&partition.topic).is_some_and(|it| it.is_compacted);
         let summarize = async |scan: Scan<'_>| {

@@ -20,7 +20,6 @@ use super::syncs::SyncWriter;
 use super::topic_settings::{self, SettingRules};
 use super::topics::{self, Admins};
 use super::{acls, source_partition};
-use crate::checkpoint::remote_partition;
 use crate::cluster::Cluster;
 use crate::flow::{Flow, POLL_TIMEOUT, Timer, client_settings, now_ms};
 use crate::formats::partition;
@@ -130,7 +129,7 @@ impl MirrorTask {
         let extents = topics::extents(&self.flow, self.admins.of(Cluster::Target), &copies).await?;
         let mut scanner = Scanner::new(&self.flow, Cluster::Target)?;
         for (partition, stored) in self.positions.clone() {
-            let remote = remote_partition(&self.flow, &partition);
+            let remote = self.flow.remote_partition(&partition);
             let Some((copy, extent)) = copies.get(&remote.topic).zip(extents.get(&remote)) else {
                 return Err(ConnectError::retriable(format!("The target does not have {remote} yet.")));
             };

@@ -1,13 +1,18 @@
 //! The events of both servers, as far as they matter for change capture.
 
+use std::borrow::Cow;
+
 use headwater_change_events::Operation;
 use headwater_change_events::time::SECOND_US;
 use mysql_async::binlog::BinlogChecksumAlg;
 use mysql_async::binlog::events::{Event, GtidEvent, QueryEvent, StatusVarVal};
 
-use super::{Reader, Rows};
-use crate::ddl::SqlMode;
+use super::Rows;
+use crate::ddl::{Session, SqlMode, Statement};
 use crate::gtid::Gtid;
+use crate::reader::Reader;
+use crate::server::Server;
+use crate::types::Charset;
 
 /// The CRC-32 of any bytes that end with their own CRC-32.
 const CRC_RESIDUE: u32 = 0x2144_df1c;
@@ -56,6 +61,23 @@ pub struct Query {
     pub sql_mode: SqlMode,
     pub client_collation: u16,
     pub server_collation: u16,
+}
+
+impl Query {
+    /// The text of a statement in the log, and its meaning.
+    pub fn statement(&self, server: &Server) -> (Cow<'_, str>, Statement) {
+        let charset = |collation| server.charsets.get(&collation).map_or("", String::as_str);
+        let sql = Charset::named(charset(self.client_collation)).decode(&self.sql);
+        let sql = sql.unwrap_or_else(|| String::from_utf8_lossy(&self.sql));
+        let session = Session {
+            database: &self.database,
+            sql_mode: self.sql_mode,
+            server_charset: charset(self.server_collation),
+            folds_names: server.folds_names,
+        };
+        let statement = Statement::parse(&sql, session);
+        (sql, statement)
+    }
 }
 
 impl<'a> Message<'a> {

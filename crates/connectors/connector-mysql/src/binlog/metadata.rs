@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::iter::from_fn;
 
-use super::Reader;
+use crate::reader::Reader;
 use crate::schema::{Column, Family};
 use crate::types::Charset;
 

@@ -2,8 +2,6 @@
 
 mod event;
 mod metadata;
-pub mod packed;
-mod reader;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -16,7 +14,6 @@ use mysql_async::binlog::events::Event;
 use mysql_async::{BinlogStream, BinlogStreamRequest};
 
 pub use event::{Message, Query, extent, time_us};
-pub use reader::Reader;
 pub use rows::{Layout, Rows, TableMap};
 
 use crate::gtid::GtidSet;
@@ -81,7 +78,7 @@ impl Binlog {
         if server_id == 0 {
             request = request.with_non_blocking();
         }
-        request = match position.usable_gtids(settings, server) {
+        request = match server.usable_gtids(settings, position) {
             Some(GtidSet::MySql(set)) => request.with_gtid().with_gtid_set(set.sids()?),
             Some(state @ GtidSet::MariaDb(_)) => {
                 connection.run(&format!("SET @slave_connect_state = '{state}'")).await?;
@@ -110,7 +107,7 @@ pub async fn changed_since(settings: &Settings, server: &Server, position: &Posi
     let (mut binlog, mut changed) = (Binlog::open(settings, server, position, 0).await?, BTreeSet::new());
     while let Some(event) = binlog.next().await? {
         if let Some(Message::Query(query)) = Message::parse(&event) {
-            changed.extend(server.statement(&query).1.targets());
+            changed.extend(query.statement(server).1.targets());
         }
     }
     Ok(Changed(changed))

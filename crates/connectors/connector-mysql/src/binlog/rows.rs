@@ -5,9 +5,9 @@
 use headwater_change_events::time::SECOND_US;
 
 use super::metadata::Metadata;
-use super::{Reader, packed};
+use crate::reader::Reader;
 use crate::schema::{Definition, Family, is_same_name};
-use crate::types::{Cell, DateTime};
+use crate::types::{Cell, DateTime, packed};
 
 /// How a column is stored in a row image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,8 +3,9 @@
 use headwater_testkit::{Random, seeds};
 
 use super::*;
+use crate::reader::Reader;
 use crate::schema::Column;
-use crate::types::{Cell, json};
+use crate::types::{Cell, json, packed};
 
 #[test]
 fn decimals_are_read_as_the_server_documents_them() {

@@ -1,8 +1,9 @@
-//! Reads the statements that change the definition of a table. Everything here is pure.
+//! Parses and applies the statements that change the definition of a table. Everything here is pure.
 //!
 //! The server has accepted each statement, so the parser does not validate. It skips the clauses that do not affect columns or the
 //! key. `sqlparser` would instead reject each clause that it does not know.
 
+mod alter;
 mod columns;
 mod lexer;
 mod parser;

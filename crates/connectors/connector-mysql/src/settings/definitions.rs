@@ -12,7 +12,7 @@ use headwater_change_events::{Mappers, Patterns};
 use headwater_connect_data::{ConfigDef, Named, Properties, Secret, choices, settings};
 use headwater_connector_api::FilePath;
 
-use crate::connector::BinlogConnector;
+use crate::class::BinlogConnector;
 
 pub fn config_def(class: BinlogConnector) -> ConfigDef {
     BinlogConfig::declaration(class).config_def()

@@ -10,7 +10,7 @@ use headwater_database::{Address, Password, ServerSettings, TlsSettings};
 use definitions::{BinlogConfig, ConnectionConfig, UnsignedMode};
 pub use definitions::{LockingMode, SnapshotMode, config_def};
 
-use crate::connector::BinlogConnector;
+use crate::class::BinlogConnector;
 use crate::schema::TableId;
 use crate::types::Modes;
 

@@ -13,11 +13,12 @@ use super::transactions::Transactions;
 use crate::binlog::{Message, Query, Rows, TableMap, extent, malformed, time_us};
 use crate::ddl::{Alteration, Statement};
 use crate::events::Source;
+use crate::history::Schemas;
 use crate::offset::Offset;
-use crate::schema::{Schemas, TableId};
+use crate::schema::TableId;
 use crate::schema_changes::part_of;
+use crate::session::Session;
 use crate::table::Table;
-use crate::task::Session;
 
 pub struct Changes {
     pub transactions: Transactions,
@@ -172,7 +173,7 @@ impl Changes {
 
     fn statement(&mut self, query: &Query, schemas: &mut Schemas, batch: &mut Batch) -> Result<()> {
         let session = self.session.clone();
-        let (sql, statement) = session.server.statement(query);
+        let (sql, statement) = query.statement(&session.server);
         match &statement {
             Statement::Truncate(id) if session.settings.captures(id) => {
                 self.incremental.table_changed(id);
@@ -282,7 +283,7 @@ impl Changes {
             let order = *counts.entry(table.id.to_string()).and_modify(|count| *count += 1).or_insert(1);
             transaction_block(id, counts.values().sum(), order)
         });
-        self.session.events.push(table, change, &self.source, block.into(), &mut batch.records);
+        table.push_event(&self.session.events, change, &self.source, block.into(), &mut batch.records);
     }
 }
 

@@ -16,12 +16,13 @@ use mysql_async::prelude::Queryable as _;
 use super::key_range::KeyRange;
 use super::tables::Tables;
 use crate::events::Source;
+use crate::history::Schemas;
 use crate::offset::Position;
-use crate::schema::{Schemas, TableId, quoted};
+use crate::schema::{TableId, quoted};
 use crate::server::{Connection, driver_error};
+use crate::session::Session;
 use crate::snapshot::cell;
 use crate::table::Table;
-use crate::task::Session;
 use crate::types::Cell;
 
 /// The table that the incremental snapshot is reading.
@@ -160,7 +161,7 @@ impl Incremental {
         current.sent_rows += chunk.rows.len() as u64;
         for (key, after) in chunk.rows.into_iter().flatten() {
             let change = Change::new(Operation::Read, key, Value::Null, after);
-            session.events.push(&current.table, change, &source, Value::Null, &mut batch.records);
+            current.table.push_event(&session.events, change, &source, Value::Null, &mut batch.records);
         }
         session.context.set_progress(Some(Progress {
             description: format!("incremental snapshot of {}", current.table.id),
@@ -185,7 +186,7 @@ pub async fn locking_clause(
         // Outside a transaction this is the position of the last commit.
         let (file, offset) = connection.committed_offset().await?;
         streamed.is_reached_at(&file, offset)
-    } else if let Some(gtids) = streamed.usable_gtids(&session.settings, &session.server) {
+    } else if let Some(gtids) = session.server.usable_gtids(&session.settings, streamed) {
         connection.row::<1>(&format!("SELECT GTID_SUBSET('{gtids}', @@global.gtid_executed)")).await? == ["1"]
     } else {
         return Ok(Some("LOCK IN SHARE MODE"));

@@ -16,11 +16,11 @@ use headwater_connector_api::{Signal, SignalTopic};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::binlog::{Binlog, Message, malformed};
+use crate::history::Schemas;
 use crate::inspection;
 use crate::offset::{Offset, Position};
-use crate::schema::Schemas;
 use crate::server::{Connection, Server};
-use crate::task::Session;
+use crate::session::Session;
 use changes::Changes;
 
 /// While only other tables change, the position is stored this often, so that the server can purge its log.

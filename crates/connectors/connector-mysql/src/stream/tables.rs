@@ -7,12 +7,13 @@ use headwater_change_events::definitions::FailureMode;
 use headwater_connect_data::{ConnectError, Result};
 
 use crate::binlog::{self, Layout, TableMap};
+use crate::history::Schemas;
 use crate::offset::Position;
-use crate::schema::{Definition, Schemas, TableId};
+use crate::schema::{Definition, TableId};
 use crate::server::Connection;
+use crate::session::Session;
 use crate::settings::SnapshotMode;
 use crate::table::Table;
-use crate::task::Session;
 
 /// A table gets a new number each time that the server opens it.
 const MAX_MAPPINGS: usize = 4096;

@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use headwater_change_events::values::BinaryMode;
 
-use super::DateTime;
-use crate::binlog::{Reader, packed};
+use super::{DateTime, packed};
+use crate::reader::Reader;
 
 /// The maximum nesting depth of a JSON value. MySQL's own limit is 100.
 const MAX_DEPTH: usize = 150;

@@ -3,6 +3,7 @@
 mod charset;
 mod defaults;
 pub mod json;
+pub mod packed;
 
 use std::borrow::Cow;
 use std::net::{Ipv4Addr, Ipv6Addr};

@@ -9,9 +9,9 @@ use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
 use super::problems;
 use crate::catalog::TableId;
 use crate::incremental;
+use crate::session::Session;
 use crate::settings::{Settings, SnapshotMode};
 use crate::setup::{Occasion, Setup};
-use crate::task::Session;
 
 const HISTORY: &str = "headwater_tables";
 const PARTITIONS: &str = "headwater_partitions";

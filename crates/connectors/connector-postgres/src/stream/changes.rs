@@ -8,13 +8,14 @@ use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
 
 use super::rows::{complete_from_old, reread_unchanged};
 use crate::catalog::{TableDefinition, TableId};
-use crate::events::{Source, transaction_block};
+use crate::events::transaction_block;
 use crate::incremental::Incremental;
 use crate::inspection::TOAST_WARNING;
 use crate::offset::{Position, Step, Transaction};
+use crate::session::Session;
 use crate::settings::Settings;
+use crate::source::Source;
 use crate::table::{Columns, Table};
-use crate::task::Session;
 use crate::wire::pgoutput::{Message, Relation, RowChange, RowOperation};
 use crate::wire::{Cell, Lsn};
 

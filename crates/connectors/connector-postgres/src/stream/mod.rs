@@ -9,13 +9,12 @@ use headwater_change_events::{Batch, SnapshotRequest, Timer, kafka_signals, now_
 use headwater_connect_data::Result;
 use headwater_connector_api::{Fields, Signal, SignalTopic};
 
+use crate::end_position::is_reached;
 use crate::incremental::Incremental;
 use crate::offset::Position;
-use crate::task::Session;
-use crate::verification::is_reached;
+use crate::session::Session;
 use crate::wire::{Connection, Lsn, Replication, ReplicationMessage, pgoutput};
 use changes::Changes;
-pub use rows::ColumnValues;
 
 pub struct Stream {
     replication: Replication,

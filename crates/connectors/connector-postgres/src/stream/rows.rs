@@ -2,12 +2,9 @@
 
 use headwater_connect_data::Result;
 
-use crate::table::Table;
-use crate::task::Session;
+use crate::session::Session;
+use crate::table::{ColumnValues, Table};
 use crate::wire::{Cell, literal};
-
-/// Indexes of columns, with their text.
-pub type ColumnValues = Vec<(usize, Option<String>)>;
 
 /// The old row has them under REPLICA IDENTITY FULL, and always if they belong to the key.
 pub fn complete_from_old<'a>(new: &mut [Cell<'a>], old: Option<&[Cell<'a>]>) {

@@ -3,6 +3,7 @@ use headwater_testkit::{Random, seeds};
 
 use super::*;
 use crate::ddl::{Session, SqlMode, Statement};
+use crate::schema::Column;
 
 const START: &str = "CREATE DATABASE d; CREATE TABLE t (a int PRIMARY KEY, b text)";
 

@@ -1,16 +1,9 @@
-//! The definitions of tables as of a position in the binary log. Everything here is pure.
-
-mod alter;
-mod history;
-#[cfg(test)]
-mod tests;
+//! The definitions of tables and columns. Everything here is pure.
 
 use std::fmt;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-
-pub use history::{Schemas, TableChange};
 
 /// Identifies a table, or a database if the table name is empty.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -3,6 +3,9 @@
 //! Each definition is the offset of a source partition of its own. A worker without transactions does not store several offsets
 //! atomically, so an entry has a version and the previous definition, and the position names the version that it belongs to.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::BTreeMap;
 use std::mem;
 use std::sync::Arc;
@@ -11,8 +14,8 @@ use headwater_change_events::partition;
 use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Fields, SourceOffsets};
 
-use super::{Definition, TableId};
 use crate::ddl::{Alteration, Statement, new_name};
+use crate::schema::{Definition, TableId};
 
 /// The effect of a DDL statement on one table or database.
 #[derive(Debug)]

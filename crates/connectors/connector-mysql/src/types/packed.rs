@@ -4,8 +4,8 @@ use std::fmt::Write as _;
 
 use headwater_change_events::time::SECOND_US;
 
-use super::Reader;
-use crate::types::DateTime;
+use super::DateTime;
+use crate::reader::Reader;
 
 pub const TIMESTAMP: u8 = 7;
 pub const DATE: u8 = 10;

@@ -1,7 +1,7 @@
 //! Applies the clauses of one statement to a definition, in the server's order.
 
-use super::{Column, Definition, UniqueIndex, is_same_name};
-use crate::ddl::{Alteration, Place};
+use super::{Alteration, Place};
+use crate::schema::{Column, Definition, UniqueIndex, is_same_name};
 
 impl Definition {
     /// Applies ALTER TABLE clauses. `None` if they do not fit the stored definition, which means that it was wrong.
