@@ -271,7 +271,7 @@ pub(super) const ROWS: &[Row] = &[
     },
     Row {
         folder: "crates/connectors/connector-salesforce",
-        ours: &["connect-data", "connector-api", "http-client", "tls"],
+        ours: &["connect-data", "connector-api", "http-client", "tls", "base"],
         others: &["base64", "rustls", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {

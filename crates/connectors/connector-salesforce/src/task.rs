@@ -1,8 +1,10 @@
 //! A round, in steps of at most one batch.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_connect_data::{ConnectError, Record, Result, SchemaAndValue};
 use headwater_connector_api::{Context, Progress, SourceBatch, SourceTask, async_trait};
 use serde::Deserialize;
@@ -72,8 +74,8 @@ pub(crate) struct Task {
     context: Context,
     round: Option<Round>,
     next_round: Instant,
-    /// The pause after the next failed round.
-    backoff: Duration,
+    /// The pauses after failed rounds.
+    retry_delays: Delays,
     /// The longest range of a query, after one has timed out.
     max_range_ms: Option<i64>,
 }
@@ -85,8 +87,7 @@ impl SourceTask for Task {
         match self.step().await {
             Err(error) if error.is_retriable() => {
                 self.context.set_retrying(Some(error));
-                self.next_round = Instant::now() + self.backoff.min(self.settings.interval);
-                self.backoff = (self.backoff * 2).min(MAX_BACKOFF);
+                self.next_round = Instant::now() + self.retry_delays.next_delay().min(self.settings.interval);
                 Ok(SourceBatch::default())
             }
             outcome => outcome,
@@ -103,13 +104,14 @@ impl Task {
             context,
             round: None,
             next_round: Instant::now(),
-            backoff: FIRST_BACKOFF,
+            retry_delays: Delays::new(FIRST_BACKOFF, MAX_BACKOFF)
+                .with_jitter(RandomState::new().hash_one(())),
             max_range_ms: None,
         }
     }
 
     fn end_outage(&mut self) {
-        self.backoff = FIRST_BACKOFF;
+        self.retry_delays.reset();
         self.context.set_retrying(None);
     }
 

@@ -1,7 +1,9 @@
 //! Waits between the attempts of one request.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
 
+use headwater_base::backoff::Backoff;
 use headwater_connector_api::PutContext;
 
 const MAX_BACKOFF: Duration = Duration::from_secs(10);
@@ -10,14 +12,15 @@ const MAX_RETRY_AFTER: Duration = Duration::from_secs(60);
 /// The total wait after which a request is not repeated, for the same reason.
 const MAX_TOTAL_WAIT: Duration = Duration::from_secs(60);
 
-/// Exponential back-off for a few attempts.
+/// Exponential back-off with jitter for a few attempts.
 ///
 /// The worker retries every outage without limit, but it restarts the task, which rebalances its group. A few attempts in the
 /// connector avoid that after a single 429 or 503.
 #[derive(Clone, Copy, Debug)]
 pub struct Retries {
-    remaining: u32,
-    backoff: Duration,
+    max_retries: u32,
+    failures: u32,
+    backoff: Backoff,
     waited: Duration,
 }
 
@@ -25,7 +28,9 @@ impl Retries {
     /// At most `max_retries` attempts after the first. The back-off doubles each time.
     #[must_use]
     pub fn new(max_retries: u32, backoff: Duration) -> Self {
-        Self { remaining: max_retries, backoff, waited: Duration::ZERO }
+        let first = backoff.min(MAX_RETRY_AFTER);
+        let backoff = Backoff::new(first.as_millis() as u64, first.max(MAX_BACKOFF).as_millis() as u64);
+        Self { max_retries, failures: 0, backoff, waited: Duration::ZERO }
     }
 
     /// Waits after a failed attempt, and returns whether to make another. `retry_after` is obeyed after the last attempt too,
@@ -45,12 +50,12 @@ impl Retries {
 
     fn next(&mut self, retry_after: Option<Duration>) -> (Duration, bool) {
         let requested = retry_after.unwrap_or_default().min(MAX_RETRY_AFTER);
-        if self.remaining == 0 || self.waited >= MAX_TOTAL_WAIT {
+        if self.failures == self.max_retries || self.waited >= MAX_TOTAL_WAIT {
             return (requested, false);
         }
-        let wait = requested.max(self.backoff.min(MAX_RETRY_AFTER));
-        self.remaining -= 1;
-        self.backoff = self.backoff.saturating_mul(2).min(MAX_BACKOFF).max(self.backoff);
+        self.failures += 1;
+        let backoff_ms = self.backoff.after(self.failures, RandomState::new().hash_one(()));
+        let wait = requested.max(Duration::from_millis(backoff_ms));
         self.waited += wait;
         (wait, true)
     }
@@ -61,12 +66,26 @@ mod tests {
     use super::*;
 
     #[test]
+    fn tasks_with_the_same_settings_retry_at_different_times() {
+        let waits = [Retries::new(1, Duration::from_secs(1)); 20].map(|mut retries| retries.next(None));
+        assert!(waits.iter().any(|wait| *wait != waits[0]), "{waits:?}");
+    }
+
+    #[test]
     fn the_wait_doubles_obeys_retry_after_and_is_bounded() {
         let seconds = Duration::from_secs;
         let mut retries = Retries::new(3, seconds(1));
         let waits = [None, None, Some(7), Some(2), None].map(|after| retries.next(after.map(seconds)));
-        let expected = [(1, true), (2, true), (7, true), (2, false), (0, false)];
-        assert_eq!(waits, expected.map(|(wait, is_repeated)| (seconds(wait), is_repeated)));
+        let expected = [
+            (800..=1200, true),
+            (1600..=2400, true),
+            (7000..=7000, true),
+            (2000..=2000, false),
+            (0..=0, false),
+        ];
+        for ((wait, is_repeated), (range_ms, expects_repeat)) in waits.into_iter().zip(expected) {
+            assert!(range_ms.contains(&wait.as_millis()) && is_repeated == expects_repeat, "{waits:?}");
+        }
 
         let mut retries = Retries::new(u32::MAX, seconds(1));
         assert_eq!(retries.next(Some(seconds(86_400))), (MAX_RETRY_AFTER, true));
