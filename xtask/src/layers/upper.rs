@@ -136,17 +136,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/database",
         ours: &["macros", "connect-data", "tls"],
-        others: &[
-            "base64",
-            "bytes",
-            "futures-util",
-            "mysql_async",
-            "rusqlite",
-            "socket2",
-            "tokio",
-            "tokio-postgres",
-            "tokio-rustls",
-        ],
+        others: &["base64", "bytes", "futures-util", "mysql_async", "rusqlite", "socket2", "thiserror", "tokio", "tokio-postgres", "tokio-rustls"],
     },
     Row {
         folder: "crates/services/registry-converters",

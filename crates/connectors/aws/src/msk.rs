@@ -65,7 +65,7 @@ impl MskSigner {
 
     /// A token that is valid for 15 minutes.
     pub async fn token(&self) -> Result<String> {
-        let credential = self.credentials.get_credential().await.map_err(|error| connect_error(&error))?;
+        let credential = self.credentials.get_credential().await.map_err(|error| connect_error(&error).with_source(error))?;
         let url = presigned_url(&credential, &self.region, Timestamp::now());
         Ok(URL_SAFE_NO_PAD.encode(url + "&User-Agent=headwater%2F" + env!("CARGO_PKG_VERSION")))
     }

@@ -31,7 +31,7 @@ pub(crate) async fn blocking<R: Send + 'static>(
 ) -> Result<R> {
     tokio::task::spawn_blocking(work)
         .await
-        .map_err(|error| ConnectError::fatal(format!("File access failed: {error}")))?
+        .map_err(|error| ConnectError::fatal(format!("File access failed: {error}")).with_source(error))?
 }
 
 /// A full disk or a lost mount can pass; the other causes need a person.

@@ -1,7 +1,7 @@
 //! The two clusters of a mirror.
 
 use headwater_client::Error;
-use headwater_connect_data::{ConnectError, choices};
+use headwater_connect_data::{ConnectError, ErrorKind, choices};
 
 choices! {
     #[derive(Default)]
@@ -23,6 +23,7 @@ impl Cluster {
     /// A client's error as a connector's, with this cluster's name.
     pub(crate) fn error(self, error: Error) -> ConnectError {
         let message = format!("The {} cluster: {error:#}", self.name());
-        if error.retriable() { ConnectError::retriable(message) } else { ConnectError::fatal(message) }
+        let kind = if error.retriable() { ErrorKind::Retriable } else { ErrorKind::Fatal };
+ConnectError::new(kind, message).with_source(error)
     }
 }

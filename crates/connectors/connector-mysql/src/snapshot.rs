@@ -152,7 +152,7 @@ impl Scan {
     fn error(&self, error: mysql_async::Error) -> ConnectError {
         let error = match error {
             mysql_async::Error::Server(it) if DEFINITION_CHANGED.contains(&it.code) && !self.is_custom => {
-                ConnectError::retriable(it.message)
+                ConnectError::retriable(&it.message).with_source(it)
             }
             other => driver_error(other),
         };

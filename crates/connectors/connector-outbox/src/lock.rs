@@ -48,13 +48,13 @@ impl TableLock {
             Self::Session(release) => Ok(connection.run(release).await?),
             Self::File(file) => file
                 .unlock()
-                .map_err(|error| ConnectError::fatal(format!("Cannot release the outbox's lock: {error}"))),
+                .map_err(|error| ConnectError::fatal(format!("Cannot release the outbox's lock: {error}")).with_source(error)),
         }
     }
 }
 
 fn lock_file(path: &Path) -> Result<Option<TableLock>> {
-    let failed = |error| ConnectError::fatal(format!("Cannot lock {}: {error}", path.display()));
+    let failed = |error| ConnectError::fatal(format!("Cannot lock {}: {error}", path.display())).with_source(error);
     let file = File::options().create(true).append(true).open(path).map_err(failed)?;
     match file.try_lock() {
         Ok(()) => Ok(Some(TableLock::File(file))),

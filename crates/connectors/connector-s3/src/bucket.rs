@@ -154,7 +154,7 @@ impl Bucket {
             builder = builder.with_checksum_algorithm(checksum);
         }
         let store = with_encryption(builder, config).build();
-        store.map(Self).map_err(|error| ConnectError::config(error.to_string()))
+        store.map(Self).map_err(|error| ConnectError::config(error.to_string()).with_source(error))
     }
 
     /// Finds wrong credentials, a wrong region and a missing bucket.

@@ -68,7 +68,7 @@ impl Grant {
         let message = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
         let signature = signer
             .sign(message.as_bytes())
-            .map_err(|why| ConnectError::fatal(format!("Cannot sign a JWT: {why}")))?;
+            .map_err(|why| ConnectError::fatal(format!("Cannot sign a JWT: {why}")).with_source(why))?;
         let assertion = format!("{message}.{}", URL_SAFE_NO_PAD.encode(signature));
         Ok(vec![
             ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer".to_owned()),

@@ -2,7 +2,7 @@
 
 use std::{fmt, io};
 
-use headwater_connect_data::ConnectError;
+use headwater_connect_data::{ConnectError, ErrorKind as ConnectErrorKind};
 
 /// The result of a database operation.
 pub type Result<T> = std::result::Result<T, Error>;
@@ -18,17 +18,15 @@ pub enum ErrorKind {
     Fatal,
 }
 
-/// A failed database operation.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Error {
-    kind: ErrorKind,
-    message: String,
-}
+/// A failed database operation. Its source is the driver's error.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(transparent)]
+pub struct Error(ConnectError);
 
 impl Error {
     /// An error of this kind.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self { kind, message: message.into() }
+        Self(match kind { ErrorKind::Outage => ConnectError::retriable(message), ErrorKind::BadRow => ConnectError::data(message), ErrorKind::Fatal => ConnectError::fatal(message) })
     }
 
     /// An error that needs a change of the configuration or of the database.
@@ -65,54 +63,45 @@ impl Error {
 
     /// The error's class, which determines how the caller handles it.
     #[must_use]
-    pub fn kind(&self) -> ErrorKind {
-        self.kind
-    }
+    pub fn kind(&self) -> ErrorKind { match self.0.kind() { ConnectErrorKind::Retriable => ErrorKind::Outage, ConnectErrorKind::Data => ErrorKind::BadRow, ConnectErrorKind::Config | ConnectErrorKind::Fatal => ErrorKind::Fatal } }
 
     /// The same error, with the operation that failed before its message.
     #[must_use]
     pub fn context(self, operation: impl fmt::Display) -> Self {
-        Self::new(self.kind, format!("{operation}: {}", self.message))
+        Self(self.0.context(operation)) }
+
+pub(crate) fn with_source(self, source: impl std::error::Error + Send + Sync + 'static) -> Self { Self(self.0.with_source(source))
     }
 }
 
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
 
-impl std::error::Error for Error {}
+
+
 
 impl From<Error> for ConnectError {
     fn from(error: Error) -> Self {
-        match error.kind {
-            ErrorKind::Outage => Self::retriable(error.message),
-            ErrorKind::BadRow => Self::data(error.message),
-            ErrorKind::Fatal => Self::fatal(error.message),
-        }
+        error.0
     }
 }
 
-impl From<io::Error> for Error {
-    fn from(error: io::Error) -> Self {
-        // rustls reports a rejected certificate inside an IO error. Retrying does not change the certificate.
+impl From<io::Error> for Error { fn from(error: io::Error) -> Self { classify_io(&error).with_source(error) } }
+
+fn classify_io(error: &io::Error) -> Error {
+// rustls reports a rejected certificate inside an IO error. Retrying does not change the certificate.
         match error.get_ref().and_then(|cause| cause.downcast_ref::<tokio_rustls::rustls::Error>()) {
-            Some(cause) => Self::fatal(format!("TLS failed: {cause}")),
-            None => Self::outage(error.to_string()),
-        }
-    }
-}
+            Some(cause) => Error::fatal(format!("TLS failed: {cause}")),
+            None => Error::outage(error.to_string()),
+        }}
 
 impl From<tokio_postgres::Error> for Error {
     fn from(error: tokio_postgres::Error) -> Self {
         if let Some(response) = error.as_db_error() {
-            return Self::from_sqlstate(response.code().code(), response.message());
+            return Self::from_sqlstate(response.code().code(), response.message()).with_source(error);
         }
         let cause = std::error::Error::source(&error);
         let is_outage = error.is_closed() || cause.is_some_and(is_network_error);
         let message = cause.map_or_else(|| error.to_string(), |cause| format!("{error}: {cause}"));
-        Self::new(if is_outage { ErrorKind::Outage } else { ErrorKind::Fatal }, message)
+        Self::new(if is_outage { ErrorKind::Outage } else { ErrorKind::Fatal }, message).with_source(error)
     }
 }
 
@@ -125,23 +114,22 @@ fn is_network_error(cause: &(dyn std::error::Error + 'static)) -> bool {
 impl From<mysql_async::Error> for Error {
     fn from(error: mysql_async::Error) -> Self {
         use mysql_async::{DriverError, Error as MySql, IoError};
-        match error {
+        match &error {
             MySql::Server(response) => {
                 let message = format!("{} (error {})", response.message, response.code);
                 Self::new(mysql_kind(response.code, &response.state), message)
             }
-            MySql::Io(IoError::Io(cause)) if is_packet_too_large(&cause) => {
+            MySql::Io(IoError::Io(cause)) if is_packet_too_large(cause) => {
                 Self::bad_row("the statement is larger than the server's max_allowed_packet")
             }
-            MySql::Io(IoError::Io(cause)) => cause.into(),
+            MySql::Io(IoError::Io(cause)) => classify_io(cause),
             MySql::Io(IoError::Tls(cause)) => Self::fatal(format!("TLS failed: {cause}")),
             MySql::Driver(DriverError::LocalInfile(_)) => Self::fatal("LOAD DATA LOCAL INFILE is disabled"),
             MySql::Driver(cause @ (DriverError::ConnectionClosed | DriverError::PacketOutOfOrder)) => {
                 Self::outage(cause.to_string())
             }
             MySql::Driver(cause) => Self::fatal(cause.to_string()),
-            other => Self::fatal(other.to_string()),
-        }
+            other => Self::fatal(other.to_string()), }.with_source(error)
     }
 }
 
@@ -173,7 +161,7 @@ impl From<rusqlite::Error> for Error {
             Some(Code::ConstraintViolation | Code::TypeMismatch | Code::TooBig) => ErrorKind::BadRow,
             _ => ErrorKind::Fatal,
         };
-        Self::new(kind, error.to_string())
+        Self::new(kind, error.to_string()).with_source(error)
     }
 }
 
@@ -183,7 +171,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn outages_bad_rows_and_mistakes_are_told_apart() {
+fn the_drivers_error_is_the_source_of_the_connectors_error() {
+let error = ConnectError::from(Error::from(rusqlite::Error::QueryReturnedNoRows).context("Cannot read"));
+assert_eq!(error.to_string(), "Cannot read: Query returned no rows");
+assert_eq!(error.find_source(), Some(&rusqlite::Error::QueryReturnedNoRows));
+
+let reset = mysql_async::Error::from(io::Error::from(io::ErrorKind::ConnectionReset));
+let error = ConnectError::from(Error::from(reset));
+assert!(error.is_retriable());
+assert_eq!(error.find_source().map(io::Error::kind), Some(io::ErrorKind::ConnectionReset));
+}
+
+#[test]
+fn error_codes_are_classified_as_outage_bad_row_or_fatal() {
         for (code, kind) in [
             ("57P01", Outage),
             ("40P01", Outage),

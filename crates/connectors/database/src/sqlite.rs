@@ -98,7 +98,7 @@ where
 {
     Ok(tokio::task::spawn_blocking(work)
         .await
-        .map_err(|error| Error::fatal(format!("SQLite's thread failed: {error}")))??)
+        .map_err(|error| Error::fatal(format!("SQLite's thread failed: {error}")).with_source(error))??)
 }
 
 /// Keeps a configured query within its database: `ATTACH`, `VACUUM INTO` and some pragmas name other files.

@@ -60,7 +60,7 @@ fn sqlite(rest: &str, resolve: ResolveFile<'_>) -> Result<PathBuf> {
     }
     let resolved = resolve(Path::new(path)).map_err(Error::fatal)?;
     // SQLite would read a relative name that begins with `file:` as a URI.
-    std::path::absolute(resolved).map_err(|error| Error::fatal(format!("cannot resolve {path}: {error}")))
+    std::path::absolute(resolved).map_err(|error| Error::fatal(format!("cannot resolve {path}: {error}")).with_source(error))
 }
 
 fn server(

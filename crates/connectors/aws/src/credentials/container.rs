@@ -58,7 +58,7 @@ impl Issuer for Agent {
             Some(path) => Some(
                 tokio::fs::read_to_string(path)
                     .await
-                    .map_err(|error| ConnectError::retriable(format!("Cannot read {path}: {error}")))?,
+                    .map_err(|error| ConnectError::retriable(format!("Cannot read {path}: {error}")).with_source(error))?,
             ),
             None => container.token.clone(),
         };

@@ -140,7 +140,7 @@ fn items(json: &str) -> Result<Vec<&str>> {
 
 fn elements(array: &str) -> Result<Vec<&str>> {
     let elements: Vec<&RawValue> =
-        serde_json::from_str(array).map_err(|why| ConnectError::fatal(format!("Invalid JSON: {why}")))?;
+        serde_json::from_str(array).map_err(|why| ConnectError::fatal(format!("Invalid JSON: {why}")).with_source(why))?;
     Ok(elements.into_iter().map(RawValue::get).collect())
 }
 

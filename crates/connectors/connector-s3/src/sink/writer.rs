@@ -301,7 +301,7 @@ async fn upload_set(
         let Some(OpenFile { key, format, encoder, .. }) = file else { continue };
         let encoded = tokio::task::spawn_blocking(|| encoder.finish()).await;
         let bytes =
-            encoded.map_err(|error| ConnectError::fatal(format!("Cannot encode {key}: {error}")))??;
+            encoded.map_err(|error| ConnectError::fatal(format!("Cannot encode {key}: {error}")).with_source(error))??;
         let upload = bucket.upload(key, bytes.into(), settings.part_size, tags.clone()).await?;
         files[index] = Some(File { format, schema: schemas[index], upload });
     }
@@ -319,5 +319,5 @@ fn schema_json(schema: &Schema) -> Result<Box<RawValue>> {
     let mut text = Vec::new();
     json::write_schema(&mut text, Some(schema), json::Options::default())?;
     serde_json::from_slice(&text)
-        .map_err(|error| ConnectError::fatal(format!("Cannot store a schema: {error}")))
+        .map_err(|error| ConnectError::fatal(format!("Cannot store a schema: {error}")).with_source(error))
 }

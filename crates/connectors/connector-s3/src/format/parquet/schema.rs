@@ -81,5 +81,5 @@ fn node(name: &str, schema: &Schema, is_optional: bool) -> Result<TypePtr> {
 }
 
 fn built(node: Result<Type, ParquetError>) -> Result<TypePtr> {
-    node.map(Arc::new).map_err(|error| ConnectError::data(error.to_string()))
+    node.map(Arc::new).map_err(|error| ConnectError::data(error.to_string()).with_source(error))
 }
