@@ -136,7 +136,18 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/database",
         ours: &["macros", "connect-data", "tls"],
-        others: &["base64", "bytes", "futures-util", "mysql_async", "rusqlite", "socket2", "thiserror", "tokio", "tokio-postgres", "tokio-rustls"],
+        others: &[
+            "base64",
+            "bytes",
+            "futures-util",
+            "mysql_async",
+            "rusqlite",
+            "socket2",
+            "thiserror",
+            "tokio",
+            "tokio-postgres",
+            "tokio-rustls",
+        ],
     },
     Row {
         folder: "crates/services/registry-converters",
@@ -182,7 +193,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-outbox",
         ours: &["connect-data", "connector-api", "database", "http-client", "base"],
-        others: &["regex", "ring", "serde_json", "tokio"],
+        others: &["regex", "ring", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/aws",
@@ -242,7 +253,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-datagen",
         ours: &["connect-data", "connector-api", "registry-converters"],
-        others: &["regex-syntax", "serde_json", "tokio"],
+        others: &["regex-syntax", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-http",
@@ -252,12 +263,12 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-lambda",
         ours: &["connect-data", "connector-api", "aws", "http-client"],
-        others: &["serde_json"],
+        others: &["serde_json", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-mirror",
         ours: &["connect-data", "connector-api", "client", "aws", "base"],
-        others: &["regex", "tokio"],
+        others: &["regex", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-salesforce",

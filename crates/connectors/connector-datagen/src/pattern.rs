@@ -22,7 +22,10 @@ pub(crate) enum Pattern {
 
 impl Pattern {
     pub fn parse(regex: &str) -> Result<Self> {
-        Self::from_hir(&regex_syntax::parse(regex).map_err(|error| ConnectError::config(error.to_string()).with_source(error))?)
+        Self::from_hir(
+            &regex_syntax::parse(regex)
+                .map_err(|error| ConnectError::config(error.to_string()).with_source(error))?,
+        )
     }
 
     pub fn letters(length: Range<i64>) -> Self {

@@ -36,6 +36,7 @@ impl Task {
         let stored = |name| offsets.get(&partition)?.integer(name);
         let seed = settings.seed.map_or_else(|| RandomState::new().hash_one(0), i64::cast_unsigned);
         let seed_of_task = (0..context.task_id()).fold(seed, |seed, _| Random(seed).next_u64());
+        tracing::info!(iteration = stored(ITERATION), "generating records");
         Self {
             generation: stored(GENERATION).unwrap_or(0),
             iteration: stored(ITERATION).unwrap_or(0).max(0),

@@ -55,6 +55,7 @@ impl Function {
             Ok(response) => response,
             Err(error) => return Exchange::without_response(count, Err(error)),
         };
+        tracing::debug!(records = count, status = response.status.as_u16(), "invoked the function");
         let result = match response.header("x-amz-function-error") {
             _ if !response.status.is_success() => Err(refusal(&response)),
             Some(_) => Err(function_error(&response)),

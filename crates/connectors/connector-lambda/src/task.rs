@@ -28,6 +28,7 @@ pub(crate) fn start(config: &LambdaConfig, context: Context) -> Result<Box<dyn S
         on_error: config.on_error,
         context: context.clone(),
     };
+    tracing::info!(function = config.function, invocation = %config.invocation_type, "invoking a function");
     Ok(Box::new(Delivery::new(invoker, Retries::new(MAX_RETRIES, FIRST_BACKOFF), &config.reporter, context)))
 }
 

@@ -24,6 +24,6 @@ impl Cluster {
     pub(crate) fn error(self, error: Error) -> ConnectError {
         let message = format!("The {} cluster: {error:#}", self.name());
         let kind = if error.retriable() { ErrorKind::Retriable } else { ErrorKind::Fatal };
-ConnectError::new(kind, message).with_source(error)
+        ConnectError::new(kind, message).with_source(error)
     }
 }

@@ -160,6 +160,14 @@ impl Flow {
                     ..NewTopic::new(name)
                 })
                 .await
+                .inspect(|()| {
+                    tracing::info!(
+                        connector = self.context.connector_name(),
+                        cluster = cluster.name(),
+                        topic = name,
+                        "created an internal topic"
+                    )
+                })
         };
         match create.await {
             Err(error) if !error.is(ErrorCode::TopicAlreadyExists) => {

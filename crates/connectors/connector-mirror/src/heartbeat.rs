@@ -67,6 +67,7 @@ impl SourceConnector for MirrorHeartbeat {
         let config = HeartbeatConfig::declaration().parse(properties)?;
         let flow = Flow::new(&config.flow, &context);
         flow.ensure_internal_topic(Cluster::Target, HEARTBEATS_TOPIC, &config.replicas).await?;
+        tracing::info!(topic = HEARTBEATS_TOPIC, "writing heartbeats");
         let timer = Timer::new(config.interval);
         Ok(Box::new(HeartbeatTask { naming: flow.naming, timer }))
     }

@@ -46,15 +46,16 @@ impl TableLock {
     pub(crate) async fn release(&self, connection: &mut Connection) -> Result<()> {
         match self {
             Self::Session(release) => Ok(connection.run(release).await?),
-            Self::File(file) => file
-                .unlock()
-                .map_err(|error| ConnectError::fatal(format!("Cannot release the outbox's lock: {error}")).with_source(error)),
+            Self::File(file) => file.unlock().map_err(|error| {
+                ConnectError::fatal(format!("Cannot release the outbox's lock: {error}")).with_source(error)
+            }),
         }
     }
 }
 
 fn lock_file(path: &Path) -> Result<Option<TableLock>> {
-    let failed = |error| ConnectError::fatal(format!("Cannot lock {}: {error}", path.display())).with_source(error);
+    let failed =
+        |error| ConnectError::fatal(format!("Cannot lock {}: {error}", path.display())).with_source(error);
     let file = File::options().create(true).append(true).open(path).map_err(failed)?;
     match file.try_lock() {
         Ok(()) => Ok(Some(TableLock::File(file))),

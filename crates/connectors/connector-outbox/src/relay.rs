@@ -55,6 +55,7 @@ impl Relay {
                 settings.table
             )));
         };
+        tracing::info!(table = %settings.table, "acquired the outbox's lock");
         let mut relay = Self {
             connection,
             outbox,
@@ -77,6 +78,7 @@ impl Relay {
             };
             relay.recover(&Receipt::from_offset(offset).ok_or_else(invalid)?).await?;
         }
+        tracing::info!(table = %relay.settings.table, "relaying rows");
         Ok(relay)
     }
 
@@ -88,6 +90,7 @@ impl Relay {
             return Ok(());
         }
         if Receipt::of(&unsent) == *receipt {
+            tracing::info!(rows = unsent.len(), "completing a batch that the previous task sent");
             return self.outbox.settle(&mut self.connection, &receipt.sequences).await;
         }
         self.context.warn(format!("The table {} has other rows under the numbers of the last sent batch. They are sent as new rows.", self.settings.table));
@@ -223,6 +226,8 @@ impl SourceTask for Relay {
 
     async fn stop(&mut self) {
         // If this fails, closing the connection releases the lock.
-        let _ = self.lock.release(&mut self.connection).await;
+        if self.lock.release(&mut self.connection).await.is_ok() {
+            tracing::info!(table = %self.settings.table, "released the outbox's lock");
+        }
     }
 }

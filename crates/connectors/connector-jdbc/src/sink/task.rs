@@ -60,6 +60,7 @@ impl Task {
             true => Connection::open_or_create(&settings.database).await?,
             false => Connection::open(&settings.database).await?,
         };
+        info!(dialect = ?connection.dialect(), "connected to the target database");
         Ok(Self {
             settings,
             context,

@@ -84,6 +84,10 @@ impl SourceConnector for JdbcSource {
             None => tables::assigned(properties, settings.database.dialect())?,
         };
         let connection = Connection::open(&settings.database).await?;
+        for subject in &subjects {
+            let offset = offsets.get(&subject.partition()).map(tracing::field::display);
+            tracing::info!(mode = %settings.mode, offset, "polling {subject}");
+        }
         let pollers = subjects.into_iter().map(|subject| Poller::new(subject, offsets, &settings)).collect();
         Ok(Box::new(Task::spawn(connection, pollers, settings, context)))
     }

@@ -52,6 +52,7 @@ impl CheckpointTask {
         let admins = Admins::new(&flow)?;
         let emitted = std::mem::take(&mut *Checkpoints::open(&flow, &config.replicas).await?.state());
         let groups = list_groups(&config.groups, admins.of(Cluster::Source)).await?;
+        tracing::info!(groups = groups.len(), checkpoints = emitted.len(), "translating group offsets");
         Ok(Self {
             syncs: Syncs::open(&flow).await?,
             locator: flow.config.topics.is_migration.then(|| Locator::new(&flow)).transpose()?,
@@ -144,6 +145,7 @@ impl CheckpointTask {
                     .tolerate(Cluster::Target, &format!("Cannot commit offsets for group {group}"), outcome)?
                     .is_some()
                 {
+                    tracing::debug!(group, partitions = due.len(), "committed offsets in the target");
                     self.committed.extend(due.iter().map(|it| (key(it), it.downstream)));
                 }
             }

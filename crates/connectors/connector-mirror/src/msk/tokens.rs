@@ -31,8 +31,8 @@ pub(crate) fn client(mut settings: Properties, context: &Context) -> Result<Base
     };
     let signer = MskSigner::new(text("bootstrap.servers"), &options, context)?;
     settings.retain(|name, _| !name.starts_with("sasl."));
-    let base =
-        BaseConfig::from_properties(&settings).map_err(|error| ConnectError::config(format!("{error:#}")).with_source(error))?;
+    let base = BaseConfig::from_properties(&settings)
+        .map_err(|error| ConnectError::config(format!("{error:#}")).with_source(error))?;
     Ok(base.token_provider(Tokens(signer)))
 }
 

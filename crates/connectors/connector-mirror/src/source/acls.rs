@@ -31,11 +31,12 @@ pub(super) async fn sync(flow: &Flow, admins: &Admins) -> Result<()> {
     if acls.is_empty() {
         return Ok(());
     }
+    let count = acls.len();
     let created = admins.target.run(async move |admin| {
         admin.create_acls(acls).await?.into_iter().try_for_each(|(_, outcome)| outcome)
     });
-    flow.tolerate(Cluster::Target, "Cannot create ACLs (sync.topic.acls.enabled)", created.await.flatten())
-        .map(drop)
+    let created = created.await.flatten().inspect(|()| tracing::info!(count, "copied ACLs to the target"));
+    flow.tolerate(Cluster::Target, "Cannot create ACLs (sync.topic.acls.enabled)", created).map(drop)
 }
 
 fn of_target(flow: &Flow, mut acl: AclBinding) -> Option<AclBinding> {

@@ -12,6 +12,7 @@ use headwater_client::shared::{Codec, SharedAdmin};
 use headwater_client::{ConsumedRecord, Error, Target};
 use tokio::time::sleep;
 
+use super::topic_settings;
 use crate::flow::Flow;
 
 pub(crate) const COMPRESSION: &str = "compression.type";
@@ -117,7 +118,7 @@ fn number(value: &str) -> i64 {
 
 /// Sets a topic's setting, and waits until every broker reports it.
 pub(super) async fn change(admin: &SharedAdmin, topic: &str, name: &str, value: &str) -> Result<(), Error> {
-    admin.set_topic_config(topic, &[(name, Some(value))]).await?;
+    topic_settings::set(admin, topic, &[(name, Some(value))]).await?;
     let resource = DescribeConfigsResource {
         resource_type: ResourceType::Topic as i8,
         resource_name: topic.to_owned(),

@@ -13,6 +13,7 @@ use headwater_connector_api::{
 };
 use tokio::task::JoinSet;
 use tokio::time::sleep;
+use tracing::Instrument as _;
 
 use super::limits::{self, COMPRESSION, Limits, Obstacle};
 use super::position::{Position, is_other_topic};
@@ -107,6 +108,7 @@ impl MirrorTask {
         }
         task.apply_reset_policy(offsets).await?;
         task.seek(&existing).await?;
+        tracing::info!(topics = task.topics.len(), partitions = task.positions.len(), "mirroring records");
         Ok(task)
     }
 
@@ -332,7 +334,7 @@ fn copy_settings_and_acls(
     let mut settings_timer = Timer::new(config.settings_interval);
     let mut acls_timer = Timer::new(config.acls_interval.filter(|_| flow.context.task_id() == 0));
     let (flow, admins, mut tasks) = (Arc::clone(flow), Arc::clone(admins), JoinSet::new());
-    tasks.spawn(async move {
+    let copy = async move {
         // An outage must not stop the records. The next interval tries again.
         let warn = |error: ConnectError| flow.context.warn(error.to_string());
         loop {
@@ -344,6 +346,7 @@ fn copy_settings_and_acls(
             }
             settings_timer.wait().await;
         }
-    });
+    };
+    tasks.spawn(copy.in_current_span());
     tasks
 }

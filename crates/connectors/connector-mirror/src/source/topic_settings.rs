@@ -143,15 +143,28 @@ async fn alter(
     topic: &str,
     changes: &[(&str, Option<&str>)],
 ) -> Result<(), Error> {
-    match admin.set_topic_config(topic, changes).await {
+    match set(admin, topic, changes).await {
         Err(error) if is_refusal(&error) => {}
         outcome => return outcome,
     }
     for change in changes {
-        match admin.set_topic_config(topic, &[*change]).await {
+        match set(admin, topic, &[*change]).await {
             Err(error) if is_refusal(&error) => warn_refused(flow, change.0, &error),
             outcome => outcome?,
         }
+    }
+    Ok(())
+}
+
+/// Changes settings of a target topic. `None` restores a setting's default.
+pub(super) async fn set(
+    admin: &SharedAdmin,
+    topic: &str,
+    changes: &[(&str, Option<&str>)],
+) -> Result<(), Error> {
+    admin.set_topic_config(topic, changes).await?;
+    for (setting, value) in changes {
+        tracing::info!(topic, setting, value, "changed a topic setting in the target");
     }
     Ok(())
 }

@@ -6,6 +6,7 @@ use headwater_client::admin::{NewTopic, OffsetSpec};
 use headwater_client::shared::SharedAdmin;
 use headwater_client::{Error, ErrorCode, TopicPartition, Uuid};
 use headwater_connector_api::{ConnectError, Result};
+use tracing::info;
 
 use super::topic_settings::{self, SettingRules};
 use crate::cluster::Cluster;
@@ -131,7 +132,18 @@ pub(super) async fn prepare_target(
     for (remote, topic) in topics {
         let outcome = match (existing.get(&remote), settings.get(&topic.name)) {
             (Some(it), _) if it.partition_count >= topic.partition_count => Ok(()),
-            (Some(_), _) => admins.target.create_partitions(&remote, topic.partition_count).await,
+            (Some(_), _) => {
+                let partitions = topic.partition_count;
+                let added = admins.target.create_partitions(&remote, partitions).await;
+                added.inspect(|()| {
+                    info!(
+                        connector = flow.context.connector_name(),
+                        topic = remote,
+                        partitions,
+                        "added partitions in the target"
+                    )
+                })
+            }
             (None, Some(settings)) => {
                 let configs = rules.of_new_topic(settings);
                 let new =
@@ -169,7 +181,15 @@ async fn create(
                 Some(error) => return Err(error),
             }
         }
-        outcome = admin.create_topic(topic).await;
+        outcome = admin.create_topic(topic.clone()).await;
+    }
+    if outcome.is_ok() {
+        info!(
+            connector = flow.context.connector_name(),
+            topic = topic.name,
+            partitions = topic.partitions,
+            "created a topic in the target"
+        );
     }
     outcome.or_else(|error| if error.is(ErrorCode::TopicAlreadyExists) { Ok(()) } else { Err(error) })
 }
