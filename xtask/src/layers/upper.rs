@@ -139,8 +139,10 @@ pub(super) const ROWS: &[Row] = &[
         others: &[
             "base64",
             "bytes",
+            "data-encoding",
             "futures-util",
             "mysql_async",
+            "percent-encoding",
             "rusqlite",
             "socket2",
             "thiserror",
@@ -162,7 +164,17 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/change-events",
         ours: &["java", "connect-data", "connector-api"],
-        others: &["base64", "md-5", "regex", "ring", "serde", "serde_json", "tokio", "tracing"],
+        others: &[
+            "base64",
+            "data-encoding",
+            "md-5",
+            "regex",
+            "ring",
+            "serde",
+            "serde_json",
+            "tokio",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/connectors/connector-postgres",
@@ -193,12 +205,22 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-outbox",
         ours: &["connect-data", "connector-api", "database", "http-client", "base"],
-        others: &["regex", "ring", "serde_json", "tokio", "tracing"],
+        others: &["data-encoding", "regex", "ring", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/aws",
         ours: &["connect-data", "connector-api", "http-client"],
-        others: &["base64", "jiff", "object_store", "ring", "serde_json", "thiserror", "tokio", "tracing"],
+        others: &[
+            "base64",
+            "data-encoding",
+            "jiff",
+            "object_store",
+            "ring",
+            "serde_json",
+            "thiserror",
+            "tokio",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/connectors/connector-mysql",

@@ -90,14 +90,20 @@ impl Aws {
     /// Signs and sends a POST to an encoded path, and returns the response whatever its status is.
     pub async fn post(&self, path: &str, headers: HeaderMap, body: Vec<u8>) -> Result<Response> {
         let url = parse_url(&format!("{}{path}", self.endpoint))?;
-        let credential = self.credentials.get_credential().await.map_err(|error| connect_error(&error).with_source(error))?;
+        let credential = self
+            .credentials
+            .get_credential()
+            .await
+            .map_err(|error| connect_error(&error).with_source(error))?;
         let mut request = HttpRequest::new(body.into());
         *request.method_mut() = Method::POST;
         *request.uri_mut() = url.as_str().parse().map_err(|_| ConnectError::config("The URL is invalid"))?;
         *request.headers_mut() = headers;
         let signed =
             AwsAuthorizer::new(&credential, self.service, &self.region).try_authorize(&mut request, None);
-        signed.map_err(|error| ConnectError::fatal(format!("Cannot sign a request: {error}")).with_source(error))?;
+        signed.map_err(|error| {
+            ConnectError::fatal(format!("Cannot sign a request: {error}")).with_source(error)
+        })?;
         let (head, body) = request.into_parts();
         let body = body.as_bytes().cloned().expect("the body was made from a vector");
         self.client.send(self.client.request(Method::POST, url).headers(head.headers).body(body)).await

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use data_encoding::HEXLOWER;
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Context;
 use headwater_http_client::push_encoded;
@@ -65,7 +66,11 @@ impl MskSigner {
 
     /// A token that is valid for 15 minutes.
     pub async fn token(&self) -> Result<String> {
-        let credential = self.credentials.get_credential().await.map_err(|error| connect_error(&error).with_source(error))?;
+        let credential = self
+            .credentials
+            .get_credential()
+            .await
+            .map_err(|error| connect_error(&error).with_source(error))?;
         let url = presigned_url(&credential, &self.region, Timestamp::now());
         Ok(URL_SAFE_NO_PAD.encode(url + "&User-Agent=headwater%2F" + env!("CARGO_PKG_VERSION")))
     }
@@ -112,16 +117,12 @@ pub(crate) fn presigned_url(credential: &AwsCredential, region: &str, now: Times
     }
     query.push_str("&X-Amz-SignedHeaders=host");
 
-    let sha256 = |text: &str| hex(digest::digest(&digest::SHA256, text.as_bytes()).as_ref());
+    let sha256 = |text: &str| HEXLOWER.encode(digest::digest(&digest::SHA256, text.as_bytes()).as_ref());
     let sign = |key: Vec<u8>, text: &str| {
         hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), text.as_bytes()).as_ref().to_vec()
     };
     let request = format!("GET\n/\n{query}\nhost:{host}\n\nhost\n{}", sha256(""));
     let key = scope.split('/').fold(format!("AWS4{}", credential.secret_key).into_bytes(), sign);
     let signature = sign(key, &format!("{ALGORITHM}\n{time}\n{scope}\n{}", sha256(&request)));
-    format!("https://{host}/?{query}&X-Amz-Signature={}", hex(&signature))
-}
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    format!("https://{host}/?{query}&X-Amz-Signature={}", HEXLOWER.encode(&signature))
 }

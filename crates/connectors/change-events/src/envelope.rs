@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use headwater_connect_data::SchemaType::{Int64, String as Text};
 use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaBuilder, Struct, Value};
-use headwater_connector_api::{Context, Fields};
+use headwater_connector_api::{Context, Fields, now_us};
 use ring::rand::{SecureRandom as _, SystemRandom};
 
 use crate::settings::CommonSettings;
@@ -289,11 +288,6 @@ impl Envelopes {
 /// The source partition under which a connector for a SQL database stores its position.
 pub fn partition(prefix: &str) -> Fields {
     Fields::new().with("server", prefix)
-}
-
-/// Microseconds since 1970-01-01.
-pub fn now_us() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as i64)
 }
 
 /// The values of a change event's `ts_ms`, `ts_us` and `ts_ns` fields.

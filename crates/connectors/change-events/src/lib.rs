@@ -25,7 +25,7 @@ mod warnings;
 
 pub use batch::{Batch, POLL_WAIT, Timer};
 pub use envelope::{
-    Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic, envelope_schema, now_us,
+    Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic, envelope_schema,
     partition, source_schema, times, transaction_block, transaction_block_schema,
 };
 pub use headwater_connect_data::transforms::Adjustment;

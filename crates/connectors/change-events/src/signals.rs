@@ -224,8 +224,10 @@ impl Signal {
     }
 
     fn parse(data: &str) -> Result<Self> {
-        let signal: Self = serde_json::from_str(if data.is_empty() { "{}" } else { data })
-            .map_err(|error| ConnectError::data(format!("its data is invalid: {error}")).with_source(error))?;
+        let signal: Self =
+            serde_json::from_str(if data.is_empty() { "{}" } else { data }).map_err(|error| {
+                ConnectError::data(format!("its data is invalid: {error}")).with_source(error)
+            })?;
         if signal.r#type.as_ref().is_some_and(|kind| !kind.eq_ignore_ascii_case("incremental")) {
             return Err(ConnectError::data("only incremental snapshots are supported"));
         }

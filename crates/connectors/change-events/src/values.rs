@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use headwater_connect_data::bigdecimal::RoundingMode;
 use headwater_connect_data::bigdecimal::num_bigint::BigInt;
 use headwater_connect_data::{BigDecimal, Schema, SchemaBuilder, SchemaType, Value, choices};
@@ -107,14 +108,11 @@ pub fn vector_schema(item: SchemaType, name: &str) -> SchemaBuilder {
 }
 
 pub fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digit = |byte: u8| char::from(byte).to_digit(16).map(|digit| digit as u8);
-    let (pairs, []) = text.as_bytes().as_chunks::<2>() else { return None };
-    pairs.iter().map(|[high, low]| Some(digit(*high)? << 4 | digit(*low)?)).collect()
+    HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok()
 }
 
 pub fn to_hex(bytes: &[u8]) -> String {
-    let digit = |nibble: u8| char::from(b"0123456789abcdef"[usize::from(nibble)]);
-    bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 0xf)]).collect()
+    HEXLOWER.encode(bytes)
 }
 
 /// Formats bytes as a UUID, after setting the version and variant bits.

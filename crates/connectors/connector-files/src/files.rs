@@ -10,9 +10,9 @@ use headwater_connector_api::{ConnectError, Context, FilePath, Problem, Result};
 pub(crate) const BATCH_BYTES: u64 = 1 << 20;
 
 /// State that is used only on blocking threads.
-pub(crate) struct Blocking<T>(Arc<Mutex<T>>);
+pub(crate) struct BlockingState<T>(Arc<Mutex<T>>);
 
-impl<T: Send + 'static> Blocking<T> {
+impl<T: Send + 'static> BlockingState<T> {
     pub fn new(state: T) -> Self {
         Self(Arc::new(Mutex::new(state)))
     }

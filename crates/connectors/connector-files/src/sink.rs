@@ -12,7 +12,7 @@ use headwater_connector_api::{
     SinkRecord, SinkTask, async_trait,
 };
 
-use crate::files::{self, Blocking, io_error};
+use crate::files::{self, BlockingState, io_error};
 
 const STANDARD_OUTPUT: &str = "/dev/stdout";
 
@@ -60,12 +60,12 @@ impl SinkConnector for FileStreamSink {
         let Settings { file } = Settings::declaration().parse(properties)?;
         files::check_file_setting(file.as_ref(), &context, STANDARD_OUTPUT)?;
         let Some(name) = file else {
-            return Ok(Box::new(Blocking::new(Output::Standard)));
+            return Ok(Box::new(BlockingState::new(Output::Standard)));
         };
         let open = move || {
             Ok(Output::File(append_to(&name.resolve(&context)?).map_err(io_error("open", &name))?, name))
         };
-        Ok(Box::new(Blocking::new(files::blocking(open).await?)))
+        Ok(Box::new(BlockingState::new(files::blocking(open).await?)))
     }
 }
 
@@ -96,7 +96,7 @@ fn ignore_unsupported(synced: io::Result<()>) -> io::Result<()> {
 }
 
 #[async_trait]
-impl SinkTask for Blocking<Output> {
+impl SinkTask for BlockingState<Output> {
     /// One write for all records, so that the lines of several tasks do not mix.
     async fn put(&mut self, records: &[SinkRecord], _: &mut BadRecords) -> Result<Durable> {
         let mut text = String::new();

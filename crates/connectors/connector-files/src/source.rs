@@ -12,7 +12,7 @@ use headwater_connector_api::{
 };
 use tokio::sync::mpsc;
 
-use crate::files::{self, Blocking, io_error};
+use crate::files::{self, BlockingState, io_error};
 use crate::lines::{Lines, Units};
 use crate::tail::{CHECKSUM, INODE, Tail, position_of, record};
 
@@ -90,7 +90,7 @@ impl SourceConnector for FileStreamSource {
         let Settings { file, topic, batch_size } = Settings::declaration().parse(properties)?;
         files::check_file_setting(file.as_ref(), &context, STANDARD_INPUT)?;
         Ok(match file {
-            Some(file) => Box::new(Blocking::new(Tail::new(file, topic, batch_size, offsets, context)?)),
+            Some(file) => Box::new(BlockingState::new(Tail::new(file, topic, batch_size, offsets, context)?)),
             None => Box::new(StandardInput::start(topic, batch_size)),
         })
     }
@@ -126,7 +126,7 @@ impl SourceConnector for FileStreamSource {
 }
 
 #[async_trait]
-impl SourceTask for Blocking<Tail> {
+impl SourceTask for BlockingState<Tail> {
     async fn poll(&mut self) -> Result<SourceBatch> {
         let batch = self.run(Tail::next_batch).await?;
         if batch.offsets.is_empty() {

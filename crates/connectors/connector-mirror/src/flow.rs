@@ -1,7 +1,7 @@
 //! What the three connectors share: the two clusters, their clients, and which topics go from one to the other.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use headwater_client::admin::{IsolationLevel, NewTopic, OffsetSpec};
 use headwater_client::shared::{BaseConfig, SharedAdmin};
@@ -320,8 +320,4 @@ pub(crate) fn internal_record(topic: &str, key: Vec<u8>, value: Vec<u8>, timesta
         timestamp_ms: Some(timestamp_ms),
         ..Record::new(topic, bytes(key), bytes(value))
     }
-}
-
-pub(crate) fn now_ms() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |elapsed| elapsed.as_millis() as i64)
 }

@@ -3,11 +3,11 @@
 use headwater_connect_data::ConfigDef;
 use headwater_connector_api::{
     Connector, Context, Fields, Problem, Properties, Result, SourceBatch, SourceConnector, SourceOffsets,
-    SourceTask, async_trait,
+    SourceTask, async_trait, now_ms,
 };
 
 use crate::cluster::Cluster;
-use crate::flow::{Flow, Timer, internal_record, now_ms};
+use crate::flow::{Flow, Timer, internal_record};
 use crate::formats;
 use crate::naming::{HEARTBEATS_TOPIC, Naming};
 use crate::settings::{self, HeartbeatConfig};

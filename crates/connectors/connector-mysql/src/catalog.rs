@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use headwater_connect_data::{Record, Result};
 
-use crate::binlog::{self, Changed};
+use crate::binlog::{self, ChangedTables};
 use crate::events::Source;
 use crate::history::{Schemas, TableChange};
 use crate::offset::Position;
@@ -58,15 +58,15 @@ impl Catalog {
         connection: &mut Connection,
         session: &Session,
         position: &Position,
-    ) -> Result<Changed> {
+    ) -> Result<ChangedTables> {
         let end = connection.position(&session.server).await?;
         if !session.settings.streams() || (&end.file, end.offset) == (&position.file, position.offset) {
-            return Ok(Changed::default());
+            return Ok(ChangedTables::default());
         }
         binlog::changed_since(&session.settings, &session.server, position).await
     }
 
-    pub fn schemas(&self, without: &Changed) -> Schemas {
+    pub fn schemas(&self, without: &ChangedTables) -> Schemas {
         let database =
             |charset: &String| Arc::new(Definition { charset: charset.clone(), ..Definition::default() });
         let databases = self.databases.iter().map(|(id, (charset, _))| (id, database(charset)));

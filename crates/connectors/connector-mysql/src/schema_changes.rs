@@ -1,8 +1,9 @@
 //! The records of the schema change topic.
 
-use headwater_change_events::{Topic, now_us};
+use headwater_change_events::Topic;
 use headwater_connect_data::SchemaType::{Boolean, Int32, Int64, String as Text};
 use headwater_connect_data::{Record, Schema, SchemaBuilder, Struct, Value};
+use headwater_connector_api::now_us;
 
 use crate::ddl::Statement;
 use crate::events::{Events, Source};

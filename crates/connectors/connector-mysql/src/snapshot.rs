@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, Fuse, FutureExt as _};
 use headwater_change_events::time::SECOND_US;
-use headwater_change_events::{Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotMarker, now_us};
+use headwater_change_events::{Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotMarker};
 use headwater_connect_data::{ConnectError, Record, Result, Value};
-use headwater_connector_api::Progress;
+use headwater_connector_api::{Progress, now_us};
 use mysql_async::Value as Wire;
 use mysql_async::consts::ColumnType;
 use mysql_async::prelude::Queryable as _;
@@ -15,7 +15,7 @@ use tokio::sync::mpsc;
 use tokio::time::sleep;
 use tracing::info;
 
-use crate::binlog::Changed;
+use crate::binlog::ChangedTables;
 use crate::catalog::{Catalog, Entry};
 use crate::events::Source;
 use crate::offset::{Cursor, Offset, Position};
@@ -92,7 +92,7 @@ impl Snapshot {
             held: None,
             rows: 0,
             searched: seen,
-            changed: Changed::default(),
+            changed: ChangedTables::default(),
         };
         Ok(Self { reader: reader.run(connection, lock, scans).boxed().fuse(), chunks, connection_id })
     }
@@ -178,7 +178,7 @@ struct Reader {
     rows: u64,
     /// The log has been searched for DDL from the transaction's start up to here.
     searched: Position,
-    changed: Changed,
+    changed: ChangedTables,
 }
 
 impl Reader {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_connect_data::{ConnectError, Result};
 use mysql_async::prelude::Queryable as _;
 
-use crate::binlog::{self, Changed};
+use crate::binlog::{self, ChangedTables};
 use crate::catalog::Catalog;
 use crate::history::Schemas;
 use crate::offset::{Cursor, Offset, Position, Progress};
@@ -147,7 +147,7 @@ async fn recover(
 ) -> Result<()> {
     let catalog = Catalog::read(connection, session).await?;
     let changed = match session.settings.config.snapshot_mode {
-        SnapshotMode::Recovery => Changed::default(),
+        SnapshotMode::Recovery => ChangedTables::default(),
         _ => Catalog::changed_since(connection, session, &offset.position).await?,
     };
     schemas.replace(&catalog.schemas(&changed));

@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use headwater_change_events::now_us;
 use headwater_change_events::verification::{
     captured_table, require_same_server, require_stream, scan_properties,
 };
 use headwater_connect_data::{ConnectError, Properties, Record, Result, Value};
 use headwater_connector_api::tables::{CapturedTable, SourceTables};
-use headwater_connector_api::{Context, Fields, async_trait};
+use headwater_connector_api::{Context, Fields, async_trait, now_us};
 use tokio::sync::mpsc::Sender;
 
 use crate::class::BinlogConnector;

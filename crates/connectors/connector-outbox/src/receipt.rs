@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use data_encoding::HEXLOWER;
 use headwater_connector_api::Fields;
 
 use crate::event::Event;
@@ -33,7 +34,7 @@ impl Receipt {
                 digest.update(part);
             }
         }
-        let digest = digest.finish().as_ref()[..16].iter().map(|byte| format!("{byte:02x}")).collect();
+        let digest = HEXLOWER.encode(&digest.finish().as_ref()[..16]);
         Self { sequences: events.iter().map(|event| event.sequence).collect(), digest }
     }
 

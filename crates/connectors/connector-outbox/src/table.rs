@@ -1,5 +1,6 @@
 //! The outbox table: its definition, and every statement that the relay runs on it.
 
+use data_encoding::HEXLOWER;
 use headwater_connect_data::{ConnectError, Named, Result};
 use headwater_database::{Cell, Column, ColumnType, Connection, Dialect, Row, Table, TableName};
 
@@ -307,7 +308,7 @@ impl Outbox {
 /// Binary ids, such as MySQL's `BINARY(16)`, are written in hexadecimal.
 fn text(cell: Cell) -> Option<String> {
     match cell {
-        Cell::Bytes(bytes) => Some(bytes.iter().map(|byte| format!("{byte:02x}")).collect()),
+        Cell::Bytes(bytes) => Some(HEXLOWER.encode(&bytes)),
         other => other.into_text(),
     }
 }

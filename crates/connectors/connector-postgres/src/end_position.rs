@@ -1,8 +1,7 @@
 //! The end of the log at the start of a verification, and whether the stream has reached it.
 
-use headwater_change_events::now_us;
 use headwater_connect_data::Result;
-use headwater_connector_api::Fields;
+use headwater_connector_api::{Fields, now_us};
 
 use crate::catalog::Catalog;
 use crate::wire::Lsn;

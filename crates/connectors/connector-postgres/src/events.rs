@@ -1,10 +1,10 @@
 //! Debezium's records: change events and logical messages.
 
 use headwater_change_events::values::BinaryMode;
-use headwater_change_events::{Change, Envelopes, Topic, now_us, transaction_block_schema};
+use headwater_change_events::{Change, Envelopes, Topic, transaction_block_schema};
 use headwater_connect_data::SchemaType::{Int64, String as Text};
 use headwater_connect_data::{Record, Schema, Struct, Value};
-use headwater_connector_api::Context;
+use headwater_connector_api::{Context, now_us};
 
 use crate::catalog::TableId;
 use crate::offset::Transaction;

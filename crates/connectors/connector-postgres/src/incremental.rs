@@ -7,10 +7,10 @@
 use std::collections::HashMap;
 
 use headwater_change_events::{
-    Batch, Change, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals, now_us,
+    Batch, Change, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::{Progress, Signal};
+use headwater_connector_api::{Progress, Signal, now_us};
 
 use crate::catalog::TableId;
 use crate::publication::published_part;
@@ -20,7 +20,7 @@ use crate::table::{ColumnValues, Columns, Table};
 use crate::wire::{Cell, Lsn, Row, literal};
 
 /// The table that the incremental snapshot is reading.
-struct Current {
+struct TableScan {
     table: Table,
     /// The columns by which the table's rows are sorted.
     order: Vec<usize>,
@@ -30,7 +30,7 @@ struct Current {
     rows: u64,
 }
 
-impl Current {
+impl TableScan {
     /// The columns that tell whether a change is to a row of the chunk.
     fn identity(&self) -> &[usize] {
         if self.table.unique_columns.is_empty() { &self.order } else { &self.table.unique_columns }
@@ -48,7 +48,7 @@ struct Chunk {
 #[derive(Default)]
 pub struct Incremental {
     pub queue: SnapshotQueue,
-    current: Option<Current>,
+    current: Option<TableScan>,
     chunk: Option<Chunk>,
 }
 
@@ -210,7 +210,7 @@ pub async fn can_read(id: &TableId, session: &mut Session) -> Result<bool> {
         && table.columns.iter().all(|column| column.is_required || !table.key.contains(&column.name)))
 }
 
-async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<Current> {
+async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableScan> {
     let is_requested = |id: &TableId| id.to_string() == request.table && session.settings.captures(id);
     let entry = session.catalog.tables().await?.into_iter().find(|entry| is_requested(&entry.id));
     let entry = entry.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
@@ -228,5 +228,5 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<Curren
             "It needs a primary key, or a surrogate-key that is unique and NOT NULL.",
         ));
     }
-    Ok(Current { table, order, row_filter, estimated_rows: entry.estimated_rows, rows: 0 })
+    Ok(TableScan { table, order, row_filter, estimated_rows: entry.estimated_rows, rows: 0 })
 }

@@ -9,7 +9,7 @@ use headwater_connector_api::Problem;
 use crate::catalog::Catalog;
 use crate::coverage;
 use crate::settings::Settings;
-use crate::setup::{Occasion, Setup};
+use crate::setup::{Setup, SetupPhase};
 use crate::wire::Row;
 
 pub const TOAST_WARNING: &str =
@@ -50,7 +50,7 @@ pub async fn validate(settings: &Settings) -> Result<Vec<Problem>> {
                 format!("Cannot open a replication connection: {error}"),
             )),
         }
-        match setup.plan(Occasion::Start) {
+        match setup.plan(SetupPhase::Start) {
             Ok(plan) => problems.extend(coverage::problems(&setup, &plan.publication)),
             Err(error) => problems.push(Problem::error("publication.autocreate.mode", error.message())),
         }

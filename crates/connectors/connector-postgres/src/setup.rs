@@ -23,7 +23,7 @@ pub struct Setup<'a> {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Occasion {
+pub enum SetupPhase {
     Start,
     /// A running task removes no table, and alters only those that it adds.
     Interval,
@@ -59,13 +59,8 @@ impl<'a> Setup<'a> {
     }
 
     /// Runs the plan, and reads the result.
-    pub async fn apply(
-        &mut self,
-        catalog: &mut Catalog,
-        occasion: Occasion,
-        context: &Context,
-    ) -> Result<()> {
-        let statements = self.plan(occasion)?.statements;
+    pub async fn apply(&mut self, catalog: &mut Catalog, phase: SetupPhase, context: &Context) -> Result<()> {
+        let statements = self.plan(phase)?.statements;
         if statements.is_empty() {
             return Ok(());
         }
@@ -76,7 +71,7 @@ impl<'a> Setup<'a> {
         *self = Self { new_tables, ..Self::read(catalog, self.settings).await? };
         match outcome {
             Ok(_) => info!(connector = context.connector_name(), sql, "changed the source database"),
-            Err(error) if self.plan(occasion)?.statements == statements => {
+            Err(error) if self.plan(phase)?.statements == statements => {
                 return Err(error.context(format_args!(
                     "Cannot prepare the publication {} with {sql}",
                     self.settings.publication
@@ -89,13 +84,13 @@ impl<'a> Setup<'a> {
     }
 
     /// Plans the creation or repair of the publication. Planning changes nothing, so validation uses it too.
-    pub fn plan(&self, occasion: Occasion) -> Result<Plan> {
+    pub fn plan(&self, phase: SetupPhase) -> Result<Plan> {
         let mut plan = match &self.publication {
-            None => self.create(occasion)?,
-            Some(existing) => self.repair(existing, occasion)?,
+            None => self.create(phase)?,
+            Some(existing) => self.repair(existing, phase)?,
         };
         let blocked: Vec<_> =
-            self.newly_blocked(&plan.publication, occasion).map(|table| table.id.to_string()).collect();
+            self.newly_blocked(&plan.publication, phase).map(|table| table.id.to_string()).collect();
         if !blocked.is_empty() {
             return Err(ConnectError::fatal(format!(
                 "The publication {} would make UPDATE and DELETE fail on tables without a usable replica identity: {}. Give them a primary key \
@@ -106,7 +101,7 @@ impl<'a> Setup<'a> {
             )));
         }
         for table in &self.tables {
-            let identity = self.identity(table, &plan.publication, occasion);
+            let identity = self.identity(table, &plan.publication, phase);
             if identity != table.replica_identity {
                 plan.statements
                     .push(format!("ALTER TABLE {} REPLICA IDENTITY {identity}", table.id.quoted()));
@@ -115,10 +110,11 @@ impl<'a> Setup<'a> {
         Ok(plan)
     }
 
-    fn create(&self, occasion: Occasion) -> Result<Plan> {
-        let Settings { publication: name, publication_mode: mode, common, .. } = self.settings;
+    fn create(&self, phase: SetupPhase) -> Result<Plan> {
+        let Settings { publication: name, config, common, .. } = self.settings;
+        let mode = config.publication_mode.value;
         let mut publication = Publication {
-            has_all_tables: *mode == PublicationMode::AllTables,
+            has_all_tables: mode == PublicationMode::AllTables,
             is_via_root: self.wants_root(),
             has_generated_columns: self.major_version >= 18,
             // By default TRUNCATE is published but skipped, as in Debezium.
@@ -127,11 +123,11 @@ impl<'a> Setup<'a> {
             ..Publication::default()
         };
         publication.operations = publication.required_operations(self.settings);
-        if !self.settings.config.publication_mode.is_set {
-            let blocks_none = self.newly_blocked(&publication, occasion).next().is_none();
+        if !config.publication_mode.is_set {
+            let blocks_none = self.newly_blocked(&publication, phase).next().is_none();
             publication.has_all_tables = blocks_none;
         }
-        let tables = match (mode, self.add_captured(&mut publication, occasion)) {
+        let tables = match (mode, self.add_captured(&mut publication, phase)) {
             (PublicationMode::Disabled, _) => {
                 return Err(ConnectError::fatal(format!(
                     "The publication {name} does not exist, and publication.autocreate.mode is disabled."
@@ -154,23 +150,24 @@ impl<'a> Setup<'a> {
         Ok(Plan { statements, publication })
     }
 
-    fn repair(&self, existing: &Publication, occasion: Occasion) -> Result<Plan> {
-        let Settings { publication: name, publication_mode: mode, .. } = self.settings;
-        if *mode == PublicationMode::Filtered && existing.has_all_tables {
+    fn repair(&self, existing: &Publication, phase: SetupPhase) -> Result<Plan> {
+        let Settings { publication: name, config, .. } = self.settings;
+        let mode = config.publication_mode.value;
+        if mode == PublicationMode::Filtered && existing.has_all_tables {
             return Err(ConnectError::fatal(format!(
                 "The publication {name} is for all tables, so publication.autocreate.mode=filtered cannot change it. Choose another publication.name."
             )));
         }
         let mut publication = existing.clone();
         let mut clauses = Vec::new();
-        if existing.is_created_by_connector && !existing.may_be_shared && *mode != PublicationMode::Disabled {
+        if existing.is_created_by_connector && !existing.may_be_shared && mode != PublicationMode::Disabled {
             publication.operations = existing.required_operations(self.settings);
             publication.is_via_root |= self.wants_root();
             if options(&publication) != options(existing) {
                 clauses.push(format!("SET ({})", options(&publication)));
             }
         }
-        if occasion == Occasion::Start
+        if phase == SetupPhase::Start
             && existing.is_managed(self.settings)
             && !existing.may_be_shared
             && self.captured().next().is_some()
@@ -180,15 +177,14 @@ impl<'a> Setup<'a> {
             });
             clauses.extend(table_list(unused).map(|names| format!("DROP TABLE {names}")));
         }
-        clauses
-            .extend(self.add_captured(&mut publication, occasion).map(|names| format!("ADD TABLE {names}")));
+        clauses.extend(self.add_captured(&mut publication, phase).map(|names| format!("ADD TABLE {names}")));
         let statements =
             clauses.iter().map(|clause| format!("ALTER PUBLICATION {} {clause}", identifier(name))).collect();
         Ok(Plan { statements, publication })
     }
 
     /// Adds the captured tables that a managed publication lacks, and returns their list. A new table waits for a replica identity.
-    fn add_captured(&self, publication: &mut Publication, occasion: Occasion) -> Option<String> {
+    fn add_captured(&self, publication: &mut Publication, phase: SetupPhase) -> Option<String> {
         if !publication.is_managed(self.settings) {
             return None;
         }
@@ -196,7 +192,7 @@ impl<'a> Setup<'a> {
             self.captured().filter(|it| it.is_logged && publication.delivery(it).is_none()).collect();
         publication.tables.extend(missing.iter().map(|table| (table.id.oid, Member::default())));
         let blocked: BTreeSet<u32> = self
-            .newly_blocked(publication, occasion)
+            .newly_blocked(publication, phase)
             .flat_map(|table| table.lineage())
             .map(|id| id.oid)
             .collect();
@@ -221,7 +217,7 @@ impl<'a> Setup<'a> {
     }
 
     /// The table's planned REPLICA IDENTITY. PostgreSQL does not pass it on to partitions, so the connector does.
-    fn identity<'t>(&'t self, table: &'t TableEntry, planned: &Publication, occasion: Occasion) -> &'t str {
+    fn identity<'t>(&'t self, table: &'t TableEntry, planned: &Publication, phase: SetupPhase) -> &'t str {
         let is_added = planned.delivery(table).is_some()
             && self.publication.as_ref().is_none_or(|it| it.delivery(table).is_none());
         let wanted = table.lineage().find_map(|id| {
@@ -235,7 +231,7 @@ impl<'a> Setup<'a> {
                 .then_some(identity)
         });
         wanted
-            .filter(|_| table.is_logged && (occasion == Occasion::Start || is_added))
+            .filter(|_| table.is_logged && (phase == SetupPhase::Start || is_added))
             .unwrap_or(&table.replica_identity)
     }
 
@@ -245,9 +241,9 @@ impl<'a> Setup<'a> {
             .is_some_and(|it| it.blocks_writes(table, &table.replica_identity, self.major_version))
     }
 
-    fn newly_blocked(&self, planned: &Publication, occasion: Occasion) -> impl Iterator<Item = &TableEntry> {
+    fn newly_blocked(&self, planned: &Publication, phase: SetupPhase) -> impl Iterator<Item = &TableEntry> {
         self.tables.iter().filter(move |table| {
-            planned.blocks_writes(table, self.identity(table, planned, occasion), self.major_version)
+            planned.blocks_writes(table, self.identity(table, planned, phase), self.major_version)
                 && !self.is_blocked(table)
         })
     }

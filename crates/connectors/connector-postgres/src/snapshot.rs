@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use headwater_change_events::values::to_hex;
-use headwater_change_events::{Batch, Change, Operation, SnapshotMarker, now_us};
+use headwater_change_events::{Batch, Change, Operation, SnapshotMarker};
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::{Context, Fields, Progress};
+use headwater_connector_api::{Context, Fields, Progress, now_us};
 use md5::{Digest as _, Md5};
 use tracing::info;
 

@@ -21,7 +21,7 @@ use crate::inspection;
 use crate::offset::{Offset, Position};
 use crate::session::Session;
 use crate::settings::Settings;
-use crate::setup::{Occasion, Setup};
+use crate::setup::{Setup, SetupPhase};
 use crate::snapshot::Snapshot;
 use crate::startup::{self, Start};
 use crate::stream::Stream;
@@ -90,7 +90,9 @@ impl Task {
         let mut session = Session { events: Events::new(&settings, &context), settings, context, catalog };
         match start {
             _ if !session.settings.streams() => {}
-            Start::Stream(_) if continued.is_some() => coverage.check(&mut session, Occasion::Start).await?,
+            Start::Stream(_) if continued.is_some() => {
+                coverage.check(&mut session, SetupPhase::Start).await?
+            }
             // The publication must exist before the slot does, because the plugin looks it up as of each change.
             _ => coverage.prepare(&mut session).await?,
         }

@@ -37,5 +37,6 @@ pub(crate) fn parse(key: &str) -> Result<Path> {
             key.len()
         )));
     }
-    Path::parse(key).map_err(|error| ConnectError::data(format!("Invalid object key: {error}")).with_source(error))
+    Path::parse(key)
+        .map_err(|error| ConnectError::data(format!("Invalid object key: {error}")).with_source(error))
 }

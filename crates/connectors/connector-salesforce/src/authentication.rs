@@ -1,11 +1,9 @@
 //! The OAuth flows that need no browser.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use headwater_connect_data::{ConnectError, Named, Result, Secret};
-use headwater_connector_api::{Context, Problem};
+use headwater_connector_api::{Context, Problem, now_ms};
 use headwater_tls::{Identity, MAX_STORE_BYTES};
 use rustls::SignatureScheme;
 use rustls::client::ResolvesClientCert as _;
@@ -61,8 +59,7 @@ impl Grant {
             Self::Fixed(form) => return Ok(form.clone()),
             Self::Jwt { client, user, signer } => (client, user, signer),
         };
-        let expiry =
-            SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() + ASSERTION_LIFETIME_S;
+        let expiry = now_ms().cast_unsigned() / 1000 + ASSERTION_LIFETIME_S;
         let parts =
             [json!({"alg": "RS256"}), json!({"iss": client, "sub": user, "aud": audience, "exp": expiry})];
         let message = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");

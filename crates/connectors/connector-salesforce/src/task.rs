@@ -34,14 +34,14 @@ const SECOND_MS: i64 = 1000;
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct DeleteLog {
-    deleted_records: Vec<Deleted>,
+    deleted_records: Vec<DeletedRecord>,
     earliest_date_available: Option<String>,
     latest_date_covered: Option<String>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Deleted {
+struct DeletedRecord {
     id: String,
     deleted_date: String,
 }
@@ -213,7 +213,7 @@ impl Task {
         }
         let covered_ms = log.latest_date_covered.as_deref().map_or(Ok(end_ms), time)?;
         let end_ms = self.end_of_round(covered_ms, end_ms, now_ms);
-        let entry = |it: Deleted| Ok(Cursor { time_ms: time(&it.deleted_date)?, id: it.id });
+        let entry = |it: DeletedRecord| Ok(Cursor { time_ms: time(&it.deleted_date)?, id: it.id });
         let mut deletes = log.deleted_records.into_iter().map(entry).collect::<Result<Vec<_>>>()?;
         deletes.retain(|it| it.time_ms < end_ms && cursor.as_ref().is_some_and(|cursor| it > cursor));
         deletes.sort_unstable();

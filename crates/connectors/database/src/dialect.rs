@@ -2,7 +2,8 @@
 
 use std::fmt::Write as _;
 
-use crate::cell::{hex, hex_byte};
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
+
 use crate::{Cell, TableName};
 
 /// A variant of SQL.
@@ -85,16 +86,16 @@ impl Dialect {
             (Cell::Integer(number), _) => number.to_string(),
             (Cell::Float(number), _) if number.is_finite() => format!("{number:?}"),
             (Cell::Float(number), _) => format!("'{number}'"),
-            (Cell::Bytes(bytes), Self::Postgres) => format!("decode('{}', 'hex')", hex(bytes)),
-            (Cell::Bytes(bytes), _) => format!("x'{}'", hex(bytes)),
+            (Cell::Bytes(bytes), Self::Postgres) => format!("decode('{}', 'hex')", HEXLOWER.encode(bytes)),
+            (Cell::Bytes(bytes), _) => format!("x'{}'", HEXLOWER.encode(bytes)),
             (Cell::Text(text), Self::Postgres) => {
                 format!("E'{}'", text.replace('\\', "\\\\").replace('\'', "''"))
             }
             (Cell::Text(text), Self::MySql) if text.contains(['\\', '\0']) => {
-                format!("_utf8mb4 x'{}'", hex(text.as_bytes()))
+                format!("_utf8mb4 x'{}'", HEXLOWER.encode(text.as_bytes()))
             }
             (Cell::Text(text), Self::Sqlite) if text.contains('\0') => {
-                format!("CAST(x'{}' AS TEXT)", hex(text.as_bytes()))
+                format!("CAST(x'{}' AS TEXT)", HEXLOWER.encode(text.as_bytes()))
             }
             (Cell::Text(text), _) => format!("'{}'", text.replace('\'', "''")),
         }
@@ -106,8 +107,7 @@ impl Dialect {
         match cell {
             Cell::Bytes(bytes) => Some(bytes),
             Cell::Text(text) if self == Self::Postgres => {
-                let pairs = text.strip_prefix("\\x")?.as_bytes().chunks(2);
-                pairs.map(|pair| hex_byte(pair.first().copied(), pair.get(1).copied())).collect()
+                HEXLOWER_PERMISSIVE.decode(text.strip_prefix("\\x")?.as_bytes()).ok()
             }
             other => other.into_text().map(String::into_bytes),
         }

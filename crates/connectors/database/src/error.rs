@@ -26,7 +26,11 @@ pub struct Error(ConnectError);
 impl Error {
     /// An error of this kind.
     pub fn new(kind: ErrorKind, message: impl Into<String>) -> Self {
-        Self(match kind { ErrorKind::Outage => ConnectError::retriable(message), ErrorKind::BadRow => ConnectError::data(message), ErrorKind::Fatal => ConnectError::fatal(message) })
+        Self(match kind {
+            ErrorKind::Outage => ConnectError::retriable(message),
+            ErrorKind::BadRow => ConnectError::data(message),
+            ErrorKind::Fatal => ConnectError::fatal(message),
+        })
     }
 
     /// An error that needs a change of the configuration or of the database.
@@ -63,20 +67,24 @@ impl Error {
 
     /// The error's class, which determines how the caller handles it.
     #[must_use]
-    pub fn kind(&self) -> ErrorKind { match self.0.kind() { ConnectErrorKind::Retriable => ErrorKind::Outage, ConnectErrorKind::Data => ErrorKind::BadRow, ConnectErrorKind::Config | ConnectErrorKind::Fatal => ErrorKind::Fatal } }
+    pub fn kind(&self) -> ErrorKind {
+        match self.0.kind() {
+            ConnectErrorKind::Retriable => ErrorKind::Outage,
+            ConnectErrorKind::Data => ErrorKind::BadRow,
+            ConnectErrorKind::Config | ConnectErrorKind::Fatal => ErrorKind::Fatal,
+        }
+    }
 
     /// The same error, with the operation that failed before its message.
     #[must_use]
     pub fn context(self, operation: impl fmt::Display) -> Self {
-        Self(self.0.context(operation)) }
+        Self(self.0.context(operation))
+    }
 
-pub(crate) fn with_source(self, source: impl std::error::Error + Send + Sync + 'static) -> Self { Self(self.0.with_source(source))
+    pub(crate) fn with_source(self, source: impl std::error::Error + Send + Sync + 'static) -> Self {
+        Self(self.0.with_source(source))
     }
 }
-
-
-
-
 
 impl From<Error> for ConnectError {
     fn from(error: Error) -> Self {
@@ -84,14 +92,19 @@ impl From<Error> for ConnectError {
     }
 }
 
-impl From<io::Error> for Error { fn from(error: io::Error) -> Self { classify_io(&error).with_source(error) } }
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Self {
+        classify_io(&error).with_source(error)
+    }
+}
 
 fn classify_io(error: &io::Error) -> Error {
-// rustls reports a rejected certificate inside an IO error. Retrying does not change the certificate.
-        match error.get_ref().and_then(|cause| cause.downcast_ref::<tokio_rustls::rustls::Error>()) {
-            Some(cause) => Error::fatal(format!("TLS failed: {cause}")),
-            None => Error::outage(error.to_string()),
-        }}
+    // rustls reports a rejected certificate inside an IO error. Retrying does not change the certificate.
+    match error.get_ref().and_then(|cause| cause.downcast_ref::<tokio_rustls::rustls::Error>()) {
+        Some(cause) => Error::fatal(format!("TLS failed: {cause}")),
+        None => Error::outage(error.to_string()),
+    }
+}
 
 impl From<tokio_postgres::Error> for Error {
     fn from(error: tokio_postgres::Error) -> Self {
@@ -129,7 +142,9 @@ impl From<mysql_async::Error> for Error {
                 Self::outage(cause.to_string())
             }
             MySql::Driver(cause) => Self::fatal(cause.to_string()),
-            other => Self::fatal(other.to_string()), }.with_source(error)
+            other => Self::fatal(other.to_string()),
+        }
+        .with_source(error)
     }
 }
 
@@ -171,19 +186,20 @@ mod tests {
     use super::*;
 
     #[test]
-fn the_drivers_error_is_the_source_of_the_connectors_error() {
-let error = ConnectError::from(Error::from(rusqlite::Error::QueryReturnedNoRows).context("Cannot read"));
-assert_eq!(error.to_string(), "Cannot read: Query returned no rows");
-assert_eq!(error.find_source(), Some(&rusqlite::Error::QueryReturnedNoRows));
+    fn the_drivers_error_is_the_source_of_the_connectors_error() {
+        let error =
+            ConnectError::from(Error::from(rusqlite::Error::QueryReturnedNoRows).context("Cannot read"));
+        assert_eq!(error.to_string(), "Cannot read: Query returned no rows");
+        assert_eq!(error.find_source(), Some(&rusqlite::Error::QueryReturnedNoRows));
 
-let reset = mysql_async::Error::from(io::Error::from(io::ErrorKind::ConnectionReset));
-let error = ConnectError::from(Error::from(reset));
-assert!(error.is_retriable());
-assert_eq!(error.find_source().map(io::Error::kind), Some(io::ErrorKind::ConnectionReset));
-}
+        let reset = mysql_async::Error::from(io::Error::from(io::ErrorKind::ConnectionReset));
+        let error = ConnectError::from(Error::from(reset));
+        assert!(error.is_retriable());
+        assert_eq!(error.find_source().map(io::Error::kind), Some(io::ErrorKind::ConnectionReset));
+    }
 
-#[test]
-fn error_codes_are_classified_as_outage_bad_row_or_fatal() {
+    #[test]
+    fn error_codes_are_classified_as_outage_bad_row_or_fatal() {
         for (code, kind) in [
             ("57P01", Outage),
             ("40P01", Outage),

@@ -239,5 +239,6 @@ pub(crate) fn read_limited(path: &Path) -> io::Result<Vec<u8>> {
 
 /// The contents of a file of certificates or keys.
 pub(crate) fn read_tls_file(path: &Path) -> Result<Vec<u8>> {
-    read_limited(path).map_err(|error| Error::fatal(format!("cannot read {}: {error}", path.display())).with_source(error))
+    read_limited(path)
+        .map_err(|error| Error::fatal(format!("cannot read {}: {error}", path.display())).with_source(error))
 }

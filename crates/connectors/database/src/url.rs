@@ -5,6 +5,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use percent_encoding::percent_decode_str;
+
 use crate::{Address, Database, Error, Password, Result, ServerSettings, TlsMode};
 
 /// Turns the name of a file into the path to open, or says why the file is not allowed.
@@ -60,7 +62,8 @@ fn sqlite(rest: &str, resolve: ResolveFile<'_>) -> Result<PathBuf> {
     }
     let resolved = resolve(Path::new(path)).map_err(Error::fatal)?;
     // SQLite would read a relative name that begins with `file:` as a URI.
-    std::path::absolute(resolved).map_err(|error| Error::fatal(format!("cannot resolve {path}: {error}")).with_source(error))
+    std::path::absolute(resolved)
+        .map_err(|error| Error::fatal(format!("cannot resolve {path}: {error}")).with_source(error))
 }
 
 fn server(
@@ -215,14 +218,11 @@ fn unsupported(name: &str) -> Error {
 /// Decodes `%XX`. Java's drivers also read `+` as a space.
 fn decode(text: &str, plus_is_space: bool) -> Result<String> {
     let invalid = || Error::fatal("the database URL has invalid percent-encoding: write % as %25");
-    let mut bytes = text.bytes();
-    let mut decoded = Vec::with_capacity(text.len());
-    while let Some(byte) = bytes.next() {
-        decoded.push(match byte {
-            b'%' => crate::cell::hex_byte(bytes.next(), bytes.next()).ok_or_else(invalid)?,
-            b'+' if plus_is_space => b' ',
-            other => other,
-        });
+    // The decoder would keep a malformed escape as text.
+    let is_escape = |rest: &str| rest.bytes().take(2).filter(u8::is_ascii_hexdigit).count() == 2;
+    if !text.split('%').skip(1).all(is_escape) {
+        return Err(invalid());
     }
-    String::from_utf8(decoded).map_err(|_| invalid())
+    let text = if plus_is_space { &text.replace('+', " ") } else { text };
+    String::from_utf8(percent_decode_str(text).collect()).map_err(|_| invalid())
 }

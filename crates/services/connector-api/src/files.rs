@@ -80,7 +80,8 @@ mod tests {
 
     #[test]
     fn only_paths_that_resolve_into_an_allowed_directory_pass() -> io::Result<()> {
-        let root = std::env::temp_dir().join(format!("headwater-file-access-{}", std::process::id()));
+        let temporary = headwater_testkit::TempDir::new("file-access");
+        let root: &Path = &temporary;
         for directory in ["files/log", "files-2", "outside"] {
             fs::create_dir_all(root.join(directory))?;
         }
@@ -97,6 +98,6 @@ mod tests {
             let error = access.resolve(Path::new(path)).expect_err(path);
             assert!(error.message().contains(&files.display().to_string()), "{error}");
         }
-        fs::remove_dir_all(root)
+        Ok(())
     }
 }

@@ -17,6 +17,7 @@
 
 #![warn(missing_docs)]
 
+mod clock;
 mod connector;
 mod context;
 mod file_path;
@@ -36,6 +37,7 @@ mod warnings;
 pub use async_trait::async_trait;
 pub use headwater_connect_data::{ConnectError, Properties, Result};
 
+pub use clock::{now_ms, now_us};
 pub use connector::{Connector, Plugin};
 pub use context::{Context, Progress, Report};
 pub use file_path::FilePath;

@@ -99,7 +99,10 @@ impl Client {
     /// # Errors
     /// The proxy's URL is invalid.
     pub fn new(options: &Options) -> Result<Self> {
-        let invalid = |error: reqwest::Error| { let error = error.without_url(); ConnectError::config(causes(&error)).with_source(error) };
+        let invalid = |error: reqwest::Error| {
+            let error = error.without_url();
+            ConnectError::config(causes(&error)).with_source(error)
+        };
         let tls = Arc::unwrap_or_clone(headwater_tls::Connector::rustls_config(&options.tls.0));
         let mut builder = reqwest::Client::builder()
             .tls_backend_preconfigured(tls)
@@ -139,7 +142,7 @@ impl Client {
     pub async fn send(&self, request: RequestBuilder) -> Result<Response> {
         let mut request = request.build().map_err(|error| {
             let error = error.without_url();
-ConnectError::fatal(format!("The HTTP request is invalid: {}", causes(&error))).with_source(error)
+            ConnectError::fatal(format!("The HTTP request is invalid: {}", causes(&error))).with_source(error)
         })?;
         let mut redirects = 0;
         loop {

@@ -40,26 +40,24 @@ impl Container {
     }
 
     pub(super) fn issuer(self, client: Client) -> impl Issuer {
-        Agent { container: self, client }
+        ContainerProvider { container: self, client }
     }
 }
 
-struct Agent {
+struct ContainerProvider {
     container: Container,
     client: Client,
 }
 
 #[async_trait]
-impl Issuer for Agent {
+impl Issuer for ContainerProvider {
     async fn issue(&self) -> Result<(AwsCredential, Timestamp)> {
         let Self { container, client } = self;
         // The file's content changes.
         let token = match &container.token_file {
-            Some(path) => Some(
-                tokio::fs::read_to_string(path)
-                    .await
-                    .map_err(|error| ConnectError::retriable(format!("Cannot read {path}: {error}")).with_source(error))?,
-            ),
+            Some(path) => Some(tokio::fs::read_to_string(path).await.map_err(|error| {
+                ConnectError::retriable(format!("Cannot read {path}: {error}")).with_source(error)
+            })?),
             None => container.token.clone(),
         };
         let request = client.request(Method::GET, container.url.clone());

@@ -152,7 +152,9 @@ fn provider_of(builder: AmazonS3Builder, client: Client) -> Result<AwsCredential
     let retry = RetryConfig { max_retries: 1, ..RetryConfig::default() };
     let store =
         builder.with_bucket_name("unused").with_retry(retry).with_http_connector(Transport(client)).build();
-    store.map(|store| store.credentials().clone()).map_err(|error| ConnectError::config(error.to_string()).with_source(error))
+    store
+        .map(|store| store.credentials().clone())
+        .map_err(|error| ConnectError::config(error.to_string()).with_source(error))
 }
 
 /// Names the source in a provider's errors.
@@ -169,7 +171,9 @@ impl CredentialProvider for Named {
     async fn get_credential(&self) -> object_store::Result<Arc<AwsCredential>> {
         self.inner.get_credential().await.map_err(|error| {
             store_error(
-                connect_error(&error).with_source(error).context(format_args!("Cannot get AWS credentials from {}", self.name)),
+                connect_error(&error)
+                    .with_source(error)
+                    .context(format_args!("Cannot get AWS credentials from {}", self.name)),
             )
         })
     }

@@ -13,12 +13,12 @@ const MAX_COMPARED_BYTES: u64 = 16 << 20;
 
 /// A file's inode and modification time, which show whether it was written or replaced.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Stamp {
+pub(super) struct FileStamp {
     inode: i64,
     modified_us: i64,
 }
 
-impl Stamp {
+impl FileStamp {
     pub fn of(metadata: &Metadata) -> Self {
         let modified_us = metadata.mtime().wrapping_mul(1_000_000).wrapping_add(metadata.mtime_nsec() / 1000);
         Self { inode: metadata.ino().cast_signed(), modified_us }
@@ -42,7 +42,7 @@ pub(super) struct Cursor {
     checksum: Option<u32>,
     /// The checksum of all bytes read from the file.
     digest: Option<u32>,
-    stamp: Stamp,
+    stamp: FileStamp,
 }
 
 impl Cursor {
@@ -60,7 +60,7 @@ impl Cursor {
             open_row: place("row_position", "row_line"),
             checksum: offset.integer("checksum").map(|checksum| checksum as u32),
             digest: offset.integer("digest").map(|digest| digest as u32),
-            stamp: Stamp { inode: number("inode"), modified_us: number("modified_us") },
+            stamp: FileStamp { inode: number("inode"), modified_us: number("modified_us") },
         })
     }
 
@@ -86,7 +86,7 @@ impl Cursor {
         {
             return Ok(false);
         }
-        let stamp = Stamp::of(metadata);
+        let stamp = FileStamp::of(metadata);
         let is_large_append =
             stamp.inode == self.stamp.inode && (MAX_COMPARED_BYTES..metadata.len()).contains(&position);
         match self.digest.filter(|_| stamp != self.stamp && !is_large_append) {
@@ -108,6 +108,6 @@ impl Cursor {
             None => checksum::extend(checksum::EMPTY, file, 0..next.position)?,
         };
         let checksum = Some(checksum::of_ends(file, next.position)?);
-        Ok(Self { next, open_row, checksum, digest: Some(digest), stamp: Stamp::of(metadata) })
+        Ok(Self { next, open_row, checksum, digest: Some(digest), stamp: FileStamp::of(metadata) })
     }
 }

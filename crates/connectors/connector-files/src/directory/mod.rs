@@ -19,7 +19,7 @@ use headwater_connector_api::{
 };
 use regex::Regex;
 
-use crate::files::{self, Blocking, io_error};
+use crate::files::{self, BlockingState, io_error};
 use cursor::Cursor;
 use scanner::Scanner;
 
@@ -134,7 +134,7 @@ impl SourceConnector for DirectorySource {
         let settings = Settings::declaration().parse(properties)?;
         let idle_wait = settings.poll_interval.min(MAX_IDLE_WAIT);
         Ok(Box::new(Task {
-            scanner: Blocking::new(Scanner::new(settings, offsets.clone(), context)),
+            scanner: BlockingState::new(Scanner::new(settings, offsets.clone(), context)),
             idle_wait,
         }))
     }
@@ -153,7 +153,7 @@ impl SourceConnector for DirectorySource {
 }
 
 struct Task {
-    scanner: Blocking<Scanner>,
+    scanner: BlockingState<Scanner>,
     idle_wait: Duration,
 }
 

@@ -9,7 +9,7 @@ use headwater_connect_data::{ErrorKind, Schema};
 use headwater_connector_api::{Context, Fields, Progress, Result, SourceBatch, SourceOffsets};
 
 use super::Settings;
-use super::cursor::{Cursor, Stamp};
+use super::cursor::{Cursor, FileStamp};
 use super::reader::Reader;
 use super::upload::Upload;
 use crate::files::{self, io_error};
@@ -21,7 +21,7 @@ pub(super) struct Scanner {
     pending: BTreeSet<String>,
     last_scan: Option<Instant>,
     /// The size and stamp of the files that have been read to their end.
-    finished: HashMap<String, (u64, Stamp)>,
+    finished: HashMap<String, (u64, FileStamp)>,
     /// Converters cache by a schema's identity, so files with the same header share one.
     schema: Option<Schema>,
     skipped_rows: i64,
@@ -84,7 +84,7 @@ impl Scanner {
             let Some(metadata) = entry.path().metadata().ok().filter(std::fs::Metadata::is_file) else {
                 continue;
             };
-            let stamp = (metadata.len(), Stamp::of(&metadata));
+            let stamp = (metadata.len(), FileStamp::of(&metadata));
             if earlier.remove(&name) == Some(stamp) {
                 self.finished.insert(name, stamp);
             } else {
@@ -112,7 +112,7 @@ impl Scanner {
             settings: &self.settings,
             context: &self.context,
         };
-        let stamp = (metadata.len(), Stamp::of(&metadata));
+        let stamp = (metadata.len(), FileStamp::of(&metadata));
         let rows = match reader.read(stored, &mut self.schema) {
             Err(error) if self.settings.skips_bad_rows() && error.kind() == ErrorKind::Data => {
                 self.context.warn(format!("{name} is skipped until it changes. {error}"));

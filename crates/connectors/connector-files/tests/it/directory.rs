@@ -7,9 +7,9 @@ use headwater_connector_api::suite::{SourceFixture, check_source};
 use headwater_connector_api::{Context, Fields, Properties, SourceConnector, SourceOffsets, SourceTask};
 use headwater_connector_files::DirectorySource;
 
-use crate::{Scratch, properties};
+use crate::{TestDirectory, properties};
 
-fn settings(scratch: &Scratch, more: &[(&str, &str)]) -> Properties {
+fn settings(scratch: &TestDirectory, more: &[(&str, &str)]) -> Properties {
     let directory = scratch.path("");
     let common =
         [("directory", &*directory), ("topic", "t"), ("poll.interval.ms", "1"), ("file.minimum.age.ms", "0")];
@@ -17,7 +17,7 @@ fn settings(scratch: &Scratch, more: &[(&str, &str)]) -> Properties {
 }
 
 /// Items go into files of 70, alternately CSV in UTF-16 with a cell of two lines, and JSON Lines.
-struct Items(Scratch);
+struct Items(TestDirectory);
 
 impl SourceFixture for Items {
     fn properties(&self) -> Properties {
@@ -47,10 +47,10 @@ fn utf16(text: &str) -> Vec<u8> {
 
 #[tokio::test]
 async fn it_passes_the_suite() {
-    check_source(&DirectorySource, &mut Items(Scratch::new())).await;
+    check_source(&DirectorySource, &mut Items(TestDirectory::new())).await;
 }
 
-async fn start(scratch: &Scratch, more: &[(&str, &str)]) -> (Box<dyn SourceTask>, Context) {
+async fn start(scratch: &TestDirectory, more: &[(&str, &str)]) -> (Box<dyn SourceTask>, Context) {
     let context = scratch.context();
     (
         DirectorySource
@@ -75,7 +75,7 @@ async fn drain(task: &mut Box<dyn SourceTask>) -> Vec<String> {
 }
 
 async fn read(name: &str, bytes: &[u8], more: &[(&str, &str)]) -> Vec<String> {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     scratch.append(name, bytes);
     drain(&mut start(&scratch, more).await.0).await
 }
@@ -140,7 +140,7 @@ async fn a_bad_row_is_named_after_the_rows_before_it() {
 
 #[tokio::test]
 async fn tolerated_rows_are_skipped_and_counted() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     scratch.append("a.jsonl", "{\"a\":1}\nbad\n{\"a\":3}\n");
     let (mut task, context) = start(&scratch, &[("errors.tolerance", "all")]).await;
     assert_eq!(drain(&mut task).await, ["{a=1}", "{a=3}"]);
@@ -150,7 +150,7 @@ async fn tolerated_rows_are_skipped_and_counted() {
 
 #[tokio::test]
 async fn a_row_that_is_being_written_waits() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     let (mut task, _) = start(&scratch, &[("file.minimum.age.ms", "3600000")]).await;
     for (piece, expected) in [
         ("a,", None),
@@ -165,7 +165,7 @@ async fn a_row_that_is_being_written_waits() {
 
 #[tokio::test]
 async fn a_replaced_file_is_read_from_its_start() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     let (mut task, _) = start(&scratch, &[]).await;
     for rows in [&["1"][..], &["2", "3"], &["4"]] {
         std::fs::write(scratch.path("a.csv"), format!("a\n{}\n", rows.join("\n"))).unwrap();
@@ -178,7 +178,7 @@ async fn a_replaced_file_is_read_from_its_start() {
 
 #[tokio::test]
 async fn hidden_files_and_links_out_of_the_allowed_directory_are_skipped() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     for name in ["../private.csv", ".hidden.csv", "~$lock.csv", "a.csv.part", "b.csv"] {
         scratch.append(name, format!("name\n{name}\n"));
     }
@@ -190,7 +190,7 @@ async fn hidden_files_and_links_out_of_the_allowed_directory_are_skipped() {
 
 #[tokio::test]
 async fn a_last_row_that_grows_is_written_again_with_a_warning() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     let (mut task, context) = start(&scratch, &[]).await;
     for (piece, expected) in
         [("a,b\n2,12", "Struct{a=2,b=12}"), ("500", "Struct{a=2,b=12500}"), ("\n3,4\n", "Struct{a=3,b=4}")]
@@ -203,7 +203,7 @@ async fn a_last_row_that_grows_is_written_again_with_a_warning() {
 
 #[tokio::test]
 async fn a_change_in_the_middle_of_a_file_is_found_and_an_equal_copy_is_not_read_again() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     let (mut task, _) = start(&scratch, &[]).await;
     let rows = "1.00\n".repeat(2000);
     for (price, count) in [("10.00", 4001), ("10.00", 0), ("99.00", 4001)] {
@@ -215,7 +215,7 @@ async fn a_change_in_the_middle_of_a_file_is_found_and_an_equal_copy_is_not_read
 
 #[tokio::test]
 async fn offsets_with_and_without_a_digest_stay_valid() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     scratch.append("a.csv", "a\n1\n2\n");
     let released = Fields::new().with("position", 4).with("line", 2).with("checksum", 1_044_080_957_u32);
     let current = released.clone().with("digest", 4_238_587_817_u32).with("inode", 1).with("modified_us", 1);
@@ -236,7 +236,7 @@ async fn a_number_that_would_be_rounded_is_a_bad_row() {
 
 #[tokio::test]
 async fn a_tolerated_bad_file_does_not_stop_the_directory() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     for (name, text) in [("a.csv", "a,a\n1,2\n"), ("b.csv", "PK\x03\x04"), ("c.csv", "a\n3\n")] {
         scratch.append(name, text);
     }
@@ -253,7 +253,7 @@ async fn a_stalled_upload_gives_no_incomplete_row() {
         ("a.csv", "a\n\"x\n", "y\"\n", "Struct{a=x\ny}"),
         ("a.jsonl", "{\"a\":12", "500}", "{a=12500}"),
     ] {
-        let scratch = Scratch::new();
+        let scratch = TestDirectory::new();
         let (mut task, context) = start(&scratch, &[("file.upload.timeout.ms", "3600000")]).await;
         scratch.append(name, head);
         assert_eq!(drain(&mut task).await, [""; 0]);
@@ -268,7 +268,7 @@ async fn a_stalled_upload_gives_no_incomplete_row() {
 async fn a_renamed_file_does_not_wait_for_the_upload_timeout() {
     use std::os::unix::fs::MetadataExt as _;
 
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     scratch.append("a.csv", "a\n1");
     headwater_testkit::wait_until("a rename after the clock tick of the write", || {
         std::fs::rename(scratch.path("a.csv"), scratch.path(".a")).unwrap();

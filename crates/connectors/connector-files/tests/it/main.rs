@@ -11,9 +11,9 @@ use headwater_connector_api::{Context, FileAccess, Properties};
 use headwater_testkit::TempDir;
 
 /// A temporary directory, whose subdirectory `allowed` is the only one that connectors may use.
-struct Scratch(TempDir);
+struct TestDirectory(TempDir);
 
-impl Scratch {
+impl TestDirectory {
     fn new() -> Self {
         let scratch = Self(TempDir::new("files"));
         std::fs::create_dir_all(scratch.path("")).unwrap();

@@ -9,9 +9,9 @@ use headwater_connector_api::{
 };
 use headwater_connector_files::{FileStreamSink, FileStreamSource};
 
-use crate::{Scratch, properties};
+use crate::{TestDirectory, properties};
 
-struct Numbers(Scratch);
+struct Numbers(TestDirectory);
 
 impl SourceFixture for Numbers {
     fn properties(&self) -> Properties {
@@ -48,12 +48,12 @@ impl SinkFixture for Numbers {
 
 #[tokio::test]
 async fn the_source_passes_the_suite() {
-    check_source(&FileStreamSource, &mut Numbers(Scratch::new())).await;
+    check_source(&FileStreamSource, &mut Numbers(TestDirectory::new())).await;
 }
 
 #[tokio::test]
 async fn the_sink_passes_the_suite_after_a_torn_line() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     scratch.append("numbers", "torn");
     check_sink(&FileStreamSink, &mut Numbers(scratch)).await;
 }
@@ -74,7 +74,7 @@ async fn poll(task: &mut Box<dyn SourceTask>) -> String {
 
 #[tokio::test]
 async fn the_source_has_kafkas_offsets_and_waits_for_the_end_of_a_line() {
-    let (scratch, mut offsets) = (Scratch::new(), SourceOffsets::new());
+    let (scratch, mut offsets) = (TestDirectory::new(), SourceOffsets::new());
     offsets.set(Fields::new().with("filename", "log"), Fields::new().with("position", 4));
     let context = scratch.context();
     let mut task = FileStreamSource
@@ -93,7 +93,7 @@ async fn the_source_has_kafkas_offsets_and_waits_for_the_end_of_a_line() {
 
 #[tokio::test]
 async fn only_allowed_files_are_used() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     scratch.append("../private", "private\n");
     std::os::unix::fs::symlink("../private", scratch.path("link")).unwrap();
     for file in ["../private", "link", ""] {
@@ -114,7 +114,7 @@ async fn only_allowed_files_are_used() {
 
 #[tokio::test]
 async fn a_rotation_loses_neither_the_end_of_the_old_file_nor_the_start_of_a_longer_one() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     let settings = properties(&[("file", "log"), ("topic", "t")]);
     let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
     scratch.append("log", "a\n");
@@ -133,7 +133,7 @@ async fn a_rotation_loses_neither_the_end_of_the_old_file_nor_the_start_of_a_lon
 
 #[tokio::test]
 async fn a_rotated_file_is_followed_while_the_new_one_is_empty() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     let settings = properties(&[("file", "log"), ("topic", "t")]);
     let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
     scratch.append("log", "a\nla");
@@ -149,7 +149,7 @@ async fn a_rotated_file_is_followed_while_the_new_one_is_empty() {
 
 #[tokio::test]
 async fn a_rotation_before_the_first_line_was_read_loses_no_line() {
-    let scratch = Scratch::new();
+    let scratch = TestDirectory::new();
     let settings = properties(&[("file", "log"), ("topic", "t")]);
     let mut task = FileStreamSource.start(&settings, &SourceOffsets::new(), scratch.context()).await.unwrap();
     scratch.append("log", "");
@@ -162,7 +162,7 @@ async fn a_rotation_before_the_first_line_was_read_loses_no_line() {
 }
 
 /// Starts a task, and returns the lines of its first poll and its warnings.
-async fn run_once(scratch: &Scratch, offsets: &mut SourceOffsets) -> (String, String) {
+async fn run_once(scratch: &TestDirectory, offsets: &mut SourceOffsets) -> (String, String) {
     let context = scratch.context();
     let settings = properties(&[("file", "log"), ("topic", "t")]);
     let batch =
@@ -174,7 +174,7 @@ async fn run_once(scratch: &Scratch, offsets: &mut SourceOffsets) -> (String, St
 #[tokio::test]
 async fn a_rotation_while_the_task_is_stopped_loses_no_line() {
     for is_renamed in [true, false] {
-        let scratch = Scratch::new();
+        let scratch = TestDirectory::new();
         let offsets = &mut SourceOffsets::new();
         scratch.append("log", "a\n");
         assert_eq!(run_once(&scratch, offsets).await.0, "a");
@@ -193,7 +193,7 @@ async fn a_rotation_while_the_task_is_stopped_loses_no_line() {
 #[tokio::test]
 async fn a_stored_checksum_tells_a_grown_file_from_a_replaced_one() {
     for (text, expected, is_replaced) in [("a\n1\n2\n", "2", false), ("b\n1\n2\n", "b12", true)] {
-        let scratch = Scratch::new();
+        let scratch = TestDirectory::new();
         scratch.append("log", text);
         scratch.append("../private", "a\n1\nprivate\n");
         std::os::unix::fs::symlink("../private", scratch.path("log.1")).unwrap();

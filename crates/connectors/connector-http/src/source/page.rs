@@ -5,7 +5,7 @@ use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::{Fields, first_inexact_number};
 use serde_json::value::RawValue;
 
-use super::seen::{MAX_HASHES, Seen};
+use super::seen::{MAX_HASHES, SeenRecords};
 use super::settings::{Mode, Settings};
 
 /// The position from which polling of an API entity resumes.
@@ -14,7 +14,7 @@ pub(super) struct Position {
     /// The value of `${offset}` in the next request.
     pub offset: String,
     /// The records of that request's response that are written already. The last page has no cursor, so it is requested again.
-    seen: Seen,
+    seen: SeenRecords,
     /// With `CHAINING`, the most records that a response has had.
     page_size: usize,
 }
@@ -30,7 +30,7 @@ impl Position {
             .map(String::from)
             .or_else(|| Some(fields.integer("offset")?.to_string()))?;
         let page_size = fields.integer("page_size").unwrap_or(0).try_into().ok()?;
-        Some(Self { offset, seen: Seen::from_fields(fields)?, page_size })
+        Some(Self { offset, seen: SeenRecords::from_fields(fields)?, page_size })
     }
 
     pub(super) fn to_fields(&self) -> Fields {
@@ -73,7 +73,7 @@ impl Page {
                 let next = match body.map_or(Ok(None), |body| scalar(body, pointer))? {
                     Some(cursor) if !cursor.is_empty() && cursor != position.offset => Position::at(cursor),
                     _ if new.is_empty() && items.len() < position.seen.count => position.clone(),
-                    _ => Position { seen: Seen::of(&items, key_pointer), ..position.clone() },
+                    _ => Position { seen: SeenRecords::of(&items, key_pointer), ..position.clone() },
                 };
                 (new, next)
             }
@@ -125,7 +125,7 @@ fn chain<'a>(
         return Ok((new, position.clone()));
     };
     let ties = offsets.iter().rev().take_while(|it| *it == last).count();
-    let seen = Seen::of(&items[items.len() - ties..], key_pointer);
+    let seen = SeenRecords::of(&items[items.len() - ties..], key_pointer);
     Ok((new, Position { offset: last.clone(), seen, page_size: position.page_size.max(items.len()) }))
 }
 
@@ -139,8 +139,8 @@ fn items(json: &str) -> Result<Vec<&str>> {
 }
 
 fn elements(array: &str) -> Result<Vec<&str>> {
-    let elements: Vec<&RawValue> =
-        serde_json::from_str(array).map_err(|why| ConnectError::fatal(format!("Invalid JSON: {why}")).with_source(why))?;
+    let elements: Vec<&RawValue> = serde_json::from_str(array)
+        .map_err(|why| ConnectError::fatal(format!("Invalid JSON: {why}")).with_source(why))?;
     Ok(elements.into_iter().map(RawValue::get).collect())
 }
 

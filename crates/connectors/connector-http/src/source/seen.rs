@@ -10,13 +10,13 @@ use super::page::scalar;
 pub(super) const MAX_HASHES: usize = 10_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Seen {
+pub(super) struct SeenRecords {
     pub count: usize,
     /// Sorted. Without hashes, the first `count` records are the written ones.
     hashes: Vec<u64>,
 }
 
-impl Seen {
+impl SeenRecords {
     pub(super) fn of(items: &[&str], key_pointer: Option<&str>) -> Self {
         let hashed = if items.len() <= MAX_HASHES { items } else { &[] };
         let mut hashes = Vec::from_iter(hashed.iter().map(|item| identity(item, key_pointer)));

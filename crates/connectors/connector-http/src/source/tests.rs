@@ -158,7 +158,7 @@ async fn stored_hashes_stay_valid_and_a_page_of_equal_offsets_is_a_warning() -> 
 
 #[test]
 fn a_record_with_a_key_is_not_repeated_when_another_field_changes() {
-    let seen = seen::Seen::of(&[r#"{"id":1,"age":1}"#], Some("/id"));
+    let seen = seen::SeenRecords::of(&[r#"{"id":1,"age":1}"#], Some("/id"));
     let page = [r#"{"id":2,"age":0}"#, r#"{"id":1,"age":2}"#];
     assert_eq!(seen.unseen(&page, Some("/id")), [page[0]]);
 }

@@ -9,7 +9,7 @@ use headwater_database::{Cell, Column, ColumnType, Dialect, Table, TableName};
 
 use super::catalog::{ColumnDefinition, Definition, Triggers};
 use super::settings::{KeyMode, Settings};
-use super::types::{Meaning, loses_precision};
+use super::types::{LogicalType, loses_precision};
 use super::values::Encoder;
 
 const KAFKA_COLUMNS: [&str; 3] = ["__connect_topic", "__connect_partition", "__connect_offset"];
@@ -194,7 +194,7 @@ impl Change {
 /// A field and its column.
 struct Binding {
     field: Field,
-    meaning: Meaning,
+    meaning: LogicalType,
     column: Column,
     definition: ColumnDefinition,
 }
@@ -246,7 +246,7 @@ impl Mapping {
                 )));
             }
             if field.is_key || !column.is_generated {
-                let meaning = Meaning::of(&field.schema);
+                let meaning = LogicalType::of(&field.schema);
                 let definition = definition.columns.get(&column.name).cloned().unwrap_or_default();
                 columns.push(Binding { field, meaning, column, definition });
             }

@@ -9,7 +9,7 @@ use tracing::info;
 
 use super::mapping::Field;
 use super::settings::Settings;
-use super::types::{Meaning, sql_type};
+use super::types::{LogicalType, sql_type};
 use super::values::Encoder;
 
 /// Caches table metadata during one `put`, so that rejected records do not each cost a catalog query.
@@ -185,14 +185,14 @@ fn may_be_computed(default: &Value) -> bool {
 /// `now()`.
 fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     let value = schema.default_value()?;
-    let meaning = Meaning::of(schema);
+    let meaning = LogicalType::of(schema);
     let text = value.as_str().unwrap_or_default();
     let is_computed = match meaning {
-        Meaning::Date | Meaning::LocalTimestamp(_) | Meaning::Instant => {
+        LogicalType::Date | LogicalType::LocalTimestamp(_) | LogicalType::Instant => {
             value.epoch_ms().or(value.as_i64()) == Some(0)
         }
-        Meaning::ZonedTimestamp => crate::time::parse_timestamp(text) == Some(0),
-        Meaning::Uuid => text.trim_matches(['0', '-']).is_empty(),
+        LogicalType::ZonedTimestamp => crate::time::parse_timestamp(text) == Some(0),
+        LogicalType::Uuid => text.trim_matches(['0', '-']).is_empty(),
         _ => false,
     };
     if is_computed {
@@ -200,7 +200,7 @@ fn default_literal(schema: &Schema, settings: &Settings) -> Option<String> {
     }
     let dialect = settings.dialect();
     let column_type = match (dialect, meaning, schema.schema_type()) {
-        (Dialect::Postgres, Meaning::ZonedTimestamp, _) => ColumnType::Instant,
+        (Dialect::Postgres, LogicalType::ZonedTimestamp, _) => ColumnType::Instant,
         (Dialect::Postgres, _, SchemaType::Array) => ColumnType::Array,
         _ => ColumnType::Other,
     };

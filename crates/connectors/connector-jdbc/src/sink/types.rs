@@ -7,7 +7,7 @@ use crate::time::{MICROSECOND, MILLISECOND, Nanos};
 
 /// The meaning of a field's values, where their variant does not show it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Meaning {
+pub(super) enum LogicalType {
     Plain,
     Decimal {
         scale: i32,
@@ -35,7 +35,7 @@ pub(super) enum Meaning {
     Uuid,
 }
 
-impl Meaning {
+impl LogicalType {
     pub(super) fn of(schema: &Schema) -> Self {
         match schema.logical() {
             Some(Logical::Decimal { scale }) => return Self::Decimal { scale },
@@ -70,28 +70,32 @@ pub(super) fn sql_type(schema: &Schema, is_key: bool, dialect: Dialect) -> Strin
     // MySQL cannot index unbounded text, and by default would take keys that differ in case for equal.
     let text = ["TEXT", if is_key { "VARCHAR(255) COLLATE utf8mb4_bin" } else { "LONGTEXT" }, "TEXT"];
     let binary = if is_key { "VARBINARY(255)" } else { "LONGBLOB" };
-    let types = match (Meaning::of(schema), schema.schema_type()) {
-        (Meaning::Decimal { scale }, _) if dialect == Dialect::MySql => {
+    let types = match (LogicalType::of(schema), schema.schema_type()) {
+        (LogicalType::Decimal { scale }, _) if dialect == Dialect::MySql => {
             return format!("DECIMAL(65,{})", scale.clamp(0, 30));
         }
         // SQLite would store a DECIMAL as a floating-point number.
-        (Meaning::Decimal { .. } | Meaning::VariableDecimal, _) => ["DECIMAL", "DECIMAL(65,30)", "TEXT"],
-        (Meaning::Date, _) => ["DATE"; 3],
-        (Meaning::Time(_), _) => ["TIME", "TIME(6)", "TIME"],
-        (Meaning::LocalTimestamp(_) | Meaning::Instant, _) => ["TIMESTAMP", "DATETIME(6)", "TIMESTAMP"],
-        (Meaning::ZonedTimestamp, _) => ["TIMESTAMPTZ", "DATETIME(6)", "TIMESTAMP"],
-        (Meaning::ZonedTime, _) => ["TIMETZ", "TIME(6)", "TIME"],
-        (Meaning::Duration, _) => ["INTERVAL", "BIGINT", "INTEGER"],
-        (Meaning::Interval, _) => ["INTERVAL", text[1], "TEXT"],
-        (Meaning::Bits(_), _) => ["VARBIT", binary, "BLOB"],
-        (Meaning::Uuid, _) => ["UUID", "CHAR(36)", "TEXT"],
-        (Meaning::Plain, SchemaType::Array) if dialect == Dialect::Postgres => {
+        (LogicalType::Decimal { .. } | LogicalType::VariableDecimal, _) => {
+            ["DECIMAL", "DECIMAL(65,30)", "TEXT"]
+        }
+        (LogicalType::Date, _) => ["DATE"; 3],
+        (LogicalType::Time(_), _) => ["TIME", "TIME(6)", "TIME"],
+        (LogicalType::LocalTimestamp(_) | LogicalType::Instant, _) => {
+            ["TIMESTAMP", "DATETIME(6)", "TIMESTAMP"]
+        }
+        (LogicalType::ZonedTimestamp, _) => ["TIMESTAMPTZ", "DATETIME(6)", "TIMESTAMP"],
+        (LogicalType::ZonedTime, _) => ["TIMETZ", "TIME(6)", "TIME"],
+        (LogicalType::Duration, _) => ["INTERVAL", "BIGINT", "INTEGER"],
+        (LogicalType::Interval, _) => ["INTERVAL", text[1], "TEXT"],
+        (LogicalType::Bits(_), _) => ["VARBIT", binary, "BLOB"],
+        (LogicalType::Uuid, _) => ["UUID", "CHAR(36)", "TEXT"],
+        (LogicalType::Plain, SchemaType::Array) if dialect == Dialect::Postgres => {
             return schema
                 .value_schema()
                 .map_or("JSONB".to_owned(), |items| sql_type(items, false, dialect) + "[]");
         }
         (_, SchemaType::Struct) if is_geometry(schema) => ["JSONB", "GEOMETRY", "TEXT"],
-        (Meaning::Json, _) | (_, SchemaType::Array | SchemaType::Map | SchemaType::Struct) => {
+        (LogicalType::Json, _) | (_, SchemaType::Array | SchemaType::Map | SchemaType::Struct) => {
             ["JSONB", "JSON", "TEXT"]
         }
         (_, SchemaType::Boolean) => ["BOOLEAN"; 3],
@@ -114,13 +118,13 @@ fn is_geometry(schema: &Schema) -> bool {
 
 /// Whether the database would round or truncate values of this schema without an error.
 pub(super) fn loses_precision(schema: &Schema, column: ColumnType) -> bool {
-    match (Meaning::of(schema), column) {
+    match (LogicalType::of(schema), column) {
         (
-            Meaning::LocalTimestamp(_) | Meaning::Instant | Meaning::ZonedTimestamp,
+            LogicalType::LocalTimestamp(_) | LogicalType::Instant | LogicalType::ZonedTimestamp,
             ColumnType::Date | ColumnType::Time,
         ) => true,
-        (Meaning::Decimal { scale }, ColumnType::Decimal(Some((_, kept)))) => scale > kept.into(),
-        (Meaning::Decimal { scale }, ColumnType::Integer(_)) => scale > 0,
+        (LogicalType::Decimal { scale }, ColumnType::Decimal(Some((_, kept)))) => scale > kept.into(),
+        (LogicalType::Decimal { scale }, ColumnType::Integer(_)) => scale > 0,
         (_, ColumnType::Float(32)) => schema.schema_type() == SchemaType::Float64,
         (_, ColumnType::Integer(_)) => {
             matches!(schema.schema_type(), SchemaType::Float32 | SchemaType::Float64)

@@ -1,13 +1,14 @@
 //! Values of records as parameters of statements.
 
 use base64::Engine as _;
+use headwater_change_events::values::to_hex;
 use headwater_connect_data::{BigDecimal, Schema, Value, decimal_from_bytes};
 use headwater_database::{Cell, ColumnType, Dialect};
 use jiff::tz::TimeZone;
 use serde_json::Value as Json;
 
 use super::geometry;
-use super::types::Meaning;
+use super::types::LogicalType;
 use crate::time::{self, DAY, MILLISECOND, Nanos};
 
 /// The largest scale of PostgreSQL. It also bounds the text of a decimal.
@@ -35,7 +36,7 @@ impl Encoder<'_> {
         self,
         value: &Value,
         schema: &Schema,
-        meaning: Meaning,
+        meaning: LogicalType,
         column: ColumnType,
     ) -> Result<Cell, Refusal> {
         let cell = match (value, meaning) {
@@ -50,7 +51,7 @@ impl Encoder<'_> {
             (Value::Array(items), _) if self.type_name == "vector" && self.dialect == Dialect::MySql => {
                 mysql_vector(items)?
             }
-            (_, Meaning::Plain | Meaning::Json | Meaning::Uuid | Meaning::Interval) => {
+            (_, LogicalType::Plain | LogicalType::Json | LogicalType::Uuid | LogicalType::Interval) => {
                 self.plain(value, schema, column)?
             }
             _ => self.logical(value, meaning, column)?,
@@ -113,7 +114,7 @@ impl Encoder<'_> {
         }
     }
 
-    fn logical(self, value: &Value, meaning: Meaning, column: ColumnType) -> Result<Cell, Refusal> {
+    fn logical(self, value: &Value, meaning: LogicalType, column: ColumnType) -> Result<Cell, Refusal> {
         let count = match *value {
             Value::Date(count) | Value::Time(count) => Some(count.into()),
             Value::Timestamp(count) => Some(count),
@@ -127,41 +128,43 @@ impl Encoder<'_> {
             (_, _, Some(count)) if matches!(column, ColumnType::Integer(_)) => {
                 return Ok(Cell::Integer(count));
             }
-            (Meaning::Date, _, Some(days)) if is_postgres && days.unsigned_abs() > MAX_DAYS => {
+            (LogicalType::Date, _, Some(days)) if is_postgres && days.unsigned_abs() > MAX_DAYS => {
                 Some(infinity(days))
             }
-            (Meaning::Date, _, Some(days)) => time::date_text(Nanos::from(days) * DAY),
-            (Meaning::Time(unit), _, Some(count)) => Some(time::time_text(Nanos::from(count) * unit)),
-            (Meaning::LocalTimestamp(_) | Meaning::Instant, _, Some(count))
+            (LogicalType::Date, _, Some(days)) => time::date_text(Nanos::from(days) * DAY),
+            (LogicalType::Time(unit), _, Some(count)) => Some(time::time_text(Nanos::from(count) * unit)),
+            (LogicalType::LocalTimestamp(_) | LogicalType::Instant, _, Some(count))
                 if is_postgres && count.unsigned_abs() >= INFINITY =>
             {
                 Some(infinity(count))
             }
-            (Meaning::LocalTimestamp(unit), _, Some(count)) => {
+            (LogicalType::LocalTimestamp(unit), _, Some(count)) => {
                 time::timestamp_text(Nanos::from(count) * unit)
             }
-            (Meaning::Instant, _, Some(count)) => {
+            (LogicalType::Instant, _, Some(count)) => {
                 time::timestamp_text(in_zone(Nanos::from(count) * MILLISECOND))
             }
-            (Meaning::Duration, _, Some(micros)) if column == ColumnType::Other && is_postgres => {
+            (LogicalType::Duration, _, Some(micros)) if column == ColumnType::Other && is_postgres => {
                 Some(format!("{micros} microseconds"))
             }
-            (Meaning::Duration, _, Some(micros)) => return Ok(Cell::Integer(micros)),
-            (Meaning::ZonedTimestamp, Value::String(text), _) => match time::parse_timestamp(text) {
+            (LogicalType::Duration, _, Some(micros)) => return Ok(Cell::Integer(micros)),
+            (LogicalType::ZonedTimestamp, Value::String(text), _) => match time::parse_timestamp(text) {
                 Some(instant) if column != ColumnType::Text => time::timestamp_text(in_zone(instant)),
                 // Other text, such as `infinity`, is passed on for the database to validate.
                 _ => Some(text.to_string()),
             },
-            (Meaning::ZonedTime, Value::String(text), _) if column == ColumnType::Time => {
+            (LogicalType::ZonedTime, Value::String(text), _) if column == ColumnType::Time => {
                 Some(text.trim_end_matches('Z').to_owned())
             }
-            (Meaning::ZonedTime, Value::String(text), _) => Some(text.to_string()),
-            (Meaning::Bits(length), Value::Bytes(bytes), _) if is_postgres => Some(bit_string(bytes, length)),
-            (Meaning::Bits(_), Value::Bytes(bytes), _) => {
+            (LogicalType::ZonedTime, Value::String(text), _) => Some(text.to_string()),
+            (LogicalType::Bits(length), Value::Bytes(bytes), _) if is_postgres => {
+                Some(bit_string(bytes, length))
+            }
+            (LogicalType::Bits(_), Value::Bytes(bytes), _) => {
                 return Ok(Cell::Bytes(bytes.iter().rev().copied().collect()));
             }
             (_, Value::Decimal(number), _) => Some(decimal_text(number)?),
-            (Meaning::VariableDecimal, _, _) => match (value.get("value"), value.get("scale")) {
+            (LogicalType::VariableDecimal, _, _) => match (value.get("value"), value.get("scale")) {
                 (Some(Value::Bytes(bytes)), Some(Value::Int32(scale))) => {
                     Some(decimal_text(&decimal_from_bytes(bytes, *scale))?)
                 }
@@ -175,15 +178,16 @@ impl Encoder<'_> {
     /// A literal of a PostgreSQL array.
     fn array(self, items: &[Value], schema: &Schema) -> Result<String, Refusal> {
         let schema = schema.value_schema().ok_or(MISMATCH)?;
-        let meaning = Meaning::of(schema);
-        let column = if meaning == Meaning::ZonedTimestamp { ColumnType::Instant } else { ColumnType::Other };
+        let meaning = LogicalType::of(schema);
+        let column =
+            if meaning == LogicalType::ZonedTimestamp { ColumnType::Instant } else { ColumnType::Other };
         let item = |item: &Value| {
             if let Value::Array(items) = item {
                 return self.array(items, schema);
             }
             let text = match self.cell(item, schema, meaning, column)? {
                 Cell::Bytes(bytes) => {
-                    bytes.iter().fold("\\x".to_owned(), |text, byte| text + &format!("{byte:02x}"))
+                    format!("\\x{}", to_hex(&bytes))
                 }
                 Cell::Null => return Ok("NULL".to_owned()),
                 other => other.into_text().unwrap_or_default(),
@@ -196,12 +200,12 @@ impl Encoder<'_> {
     /// Decimals, dates and times within a document are text, and bytes are Base64.
     fn json(self, value: &Value, schema: Option<&Schema>) -> Result<Json, Refusal> {
         let inner = schema.and_then(Schema::value_schema);
-        let meaning = schema.map_or(Meaning::Plain, Meaning::of);
+        let meaning = schema.map_or(LogicalType::Plain, LogicalType::of);
         Ok(match value {
             Value::Null => Json::Null,
             Value::String(text) => Json::from(&**text),
             Value::Bytes(bytes) => base64::engine::general_purpose::STANDARD.encode(bytes).into(),
-            _ if meaning != Meaning::Plain => {
+            _ if meaning != LogicalType::Plain => {
                 self.logical(value, meaning, ColumnType::Instant)?.into_text().into()
             }
             Value::Boolean(flag) => (*flag).into(),

@@ -6,13 +6,13 @@ use headwater_client::admin::CommittedOffset;
 use headwater_client::consumer::LogPosition;
 use headwater_client::shared::GroupListing;
 use headwater_client::{ErrorCode, TopicPartition};
-use headwater_connector_api::{Context, Fields, Result, SourceBatch, SourceTask, async_trait};
+use headwater_connector_api::{Context, Fields, Result, SourceBatch, SourceTask, async_trait, now_ms};
 
 use super::locator::Locator;
 use super::store::{CheckpointMap, Checkpoints, Syncs};
 use super::{PendingOffsets, group_offsets, has_members, list_groups};
 use crate::cluster::Cluster;
-use crate::flow::{Extent, Flow, Timer, internal_record, now_ms};
+use crate::flow::{Extent, Flow, Timer, internal_record};
 use crate::formats::Checkpoint;
 use crate::settings::{CheckpointConfig, GroupFilter};
 use crate::source::topics::{self, Admins};

@@ -6,7 +6,7 @@ use headwater_client::TopicPartition;
 use headwater_client::admin::CommittedOffset;
 use headwater_connector_api::Result;
 
-use super::monitor::{Mirrored, Monitor};
+use super::monitor::{MirroredPartition, Monitor};
 use super::{GroupState, Status};
 use crate::checkpoint::{PendingOffsets, group_offsets, has_members, list_groups};
 use crate::cluster::Cluster;
@@ -14,7 +14,7 @@ use crate::cluster::Cluster;
 impl Monitor {
     pub(super) async fn check_groups(
         &mut self,
-        partitions: &BTreeMap<TopicPartition, Mirrored>,
+        partitions: &BTreeMap<TopicPartition, MirroredPartition>,
         status: &mut Status,
     ) -> Result<()> {
         let in_target = list_groups(&self.group_filter, self.admins.of(Cluster::Target)).await?;
@@ -49,7 +49,7 @@ impl Monitor {
         &mut self,
         group: &str,
         offsets: &BTreeMap<TopicPartition, CommittedOffset>,
-        partitions: &BTreeMap<TopicPartition, Mirrored>,
+        partitions: &BTreeMap<TopicPartition, MirroredPartition>,
         status: &mut Status,
     ) -> Result<GroupState> {
         // The task commits before it writes a checkpoint, so the checkpoints are read first.
@@ -63,7 +63,7 @@ impl Monitor {
         for ((partition, upstream), checkpoint) in offsets.iter().zip(checkpoints) {
             let upstream = upstream.offset;
             let remote = self.flow.remote_partition(partition);
-            let (Some(&Mirrored { source, target: Some(target), next_offset }), Some(committed)) =
+            let (Some(&MirroredPartition { source, target: Some(target), next_offset }), Some(committed)) =
                 (partitions.get(partition), commits.get(&remote).map(|it| it.offset))
             else {
                 return Ok(GroupState::Waiting);

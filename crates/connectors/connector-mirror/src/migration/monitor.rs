@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use headwater_client::TopicPartition;
 use headwater_client::admin::OffsetSpec;
-use headwater_connector_api::{Properties, Result, SourceOffsets};
+use headwater_connector_api::{Properties, Result, SourceOffsets, now_ms};
 
 use super::settings::Comparison;
 use super::{Progress, Status, context, fail_on_warning, omissions, partition_mismatch};
 use crate::checkpoint::locator::Locator;
 use crate::checkpoint::store::{Checkpoints, Syncs};
 use crate::cluster::Cluster;
-use crate::flow::{Extent, Flow, Timer, now_ms};
+use crate::flow::{Extent, Flow, Timer};
 use crate::settings::{CheckpointConfig, GroupFilter};
 use crate::source::position::{Position, is_other_topic};
 use crate::source::source_partition;
@@ -45,7 +45,7 @@ pub struct Monitor {
 
 /// A partition in both clusters.
 #[derive(Clone, Copy)]
-pub(super) struct Mirrored {
+pub(super) struct MirroredPartition {
     pub source: Extent,
     /// The target partition's offset range. `None` until the partition is created, and if the mirror has stopped copying it.
     pub target: Option<Extent>,
@@ -155,7 +155,7 @@ impl Monitor {
         topics: &BTreeMap<String, Topic>,
         stored: &SourceOffsets,
         status: &mut Status,
-    ) -> Result<BTreeMap<TopicPartition, Mirrored>> {
+    ) -> Result<BTreeMap<TopicPartition, MirroredPartition>> {
         // Stored offsets, syncs and the target's offsets are read in this order, so each covers the one before it.
         self.syncs.refresh().await?;
         let synced_ends = BTreeMap::from_iter(
@@ -181,12 +181,12 @@ impl Monitor {
             let next_offset = if is_outdated { source.start } else { position.next_offset.max(source.start) };
             status.progress.total += source.end - source.start;
             status.progress.lag += source.end - next_offset;
-            let mirrored = Mirrored { source, target, next_offset };
+            let mirrored = MirroredPartition { source, target, next_offset };
             if let Some((_, cause)) =
                 position.stopped.as_ref().filter(|(time_ms, _)| *time_ms >= self.started_ms)
             {
                 status.failures.insert(cause.clone());
-                partitions.insert(partition.clone(), Mirrored { target: None, ..mirrored });
+                partitions.insert(partition.clone(), MirroredPartition { target: None, ..mirrored });
                 continue;
             }
             let goal =
@@ -220,10 +220,12 @@ impl Monitor {
     async fn find_loss(
         &mut self,
         partition: &TopicPartition,
-        mirrored: Mirrored,
+        mirrored: MirroredPartition,
         synced_end: i64,
     ) -> Result<Option<String>> {
-        let Mirrored { source, target: Some(target), next_offset } = mirrored else { return Ok(None) };
+        let MirroredPartition { source, target: Some(target), next_offset } = mirrored else {
+            return Ok(None);
+        };
         if next_offset == source.start || !self.flow.is_migration() {
             return Ok(None);
         }

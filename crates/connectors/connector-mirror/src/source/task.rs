@@ -9,7 +9,7 @@ use headwater_client::shared::SharedConsumer;
 use headwater_client::{ConsumedRecord, TopicPartition};
 use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaType};
 use headwater_connector_api::{
-    ConnectError, Context, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver, async_trait,
+    ConnectError, Context, Result, SourceBatch, SourceOffsets, SourceTask, WriteObserver, async_trait, now_ms,
 };
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -22,7 +22,7 @@ use super::topic_settings::{self, SettingRules};
 use super::topics::{self, Admins};
 use super::{acls, source_partition};
 use crate::cluster::Cluster;
-use crate::flow::{Flow, POLL_TIMEOUT, Timer, client_settings, now_ms};
+use crate::flow::{Flow, POLL_TIMEOUT, Timer, client_settings};
 use crate::formats::partition;
 use crate::scanner::Scanner;
 use crate::settings::{ASSIGNED_PARTITIONS, SourceConfig};

@@ -23,7 +23,7 @@ const STATEMENT_CODES: [i32; 7] = [2, 9, 14, 15, 22, 73, 10334];
 const TARGET_CODES: [i32; 3] = [13, 8000, 12501];
 
 /// A write, with the index of its record in the `put`.
-struct Planned<'a> {
+struct PlannedWrite<'a> {
     index: usize,
     settings: &'a TopicSettings,
     namespace: Namespace,
@@ -89,7 +89,7 @@ impl SinkTask for Task {
             let settings = self.settings.of_topic(&record.record.topic)?;
             match settings.writes(record) {
                 Ok((namespace, writes)) => {
-                    planned.extend(writes.into_iter().map(|write| Planned {
+                    planned.extend(writes.into_iter().map(|write| PlannedWrite {
                         index,
                         settings,
                         namespace: namespace.clone(),
@@ -104,7 +104,7 @@ impl SinkTask for Task {
         planned.sort_by(|left, right| left.namespace.cmp(&right.namespace));
         let prefixes = prefixes(&Vec::from_iter(planned.iter().map(|it| it.index)));
         planned.iter_mut().zip(prefixes).for_each(|(planned, prefix)| planned.prefix = prefix);
-        let is_same_command = |left: &Planned<'_>, right: &Planned<'_>| {
+        let is_same_command = |left: &PlannedWrite<'_>, right: &PlannedWrite<'_>| {
             left.namespace == right.namespace && left.write.command == right.write.command
         };
         for run in planned.chunk_by(is_same_command) {
@@ -142,7 +142,11 @@ impl Writer {
     }
 
     /// Writes a sequence of planned statements. Returns `Break` if the current `put` must end.
-    async fn write_run(&mut self, mut run: &[Planned<'_>], put: &mut PutContext) -> Result<ControlFlow<()>> {
+    async fn write_run(
+        &mut self,
+        mut run: &[PlannedWrite<'_>],
+        put: &mut PutContext,
+    ) -> Result<ControlFlow<()>> {
         let settings = run[0].settings;
         if let Some(options) = &settings.time_series {
             self.create_series(&run[0].namespace, options).await?;
@@ -181,7 +185,7 @@ impl Writer {
         Ok(ControlFlow::Continue(()))
     }
 
-    async fn send(&self, writes: &[Planned<'_>]) -> Result<Outcome> {
+    async fn send(&self, writes: &[PlannedWrite<'_>]) -> Result<Outcome> {
         let (namespace, concern) = (&writes[0].namespace, self.write_concern.clone());
         let (collection, statements) = (
             namespace.collection.as_str(),

@@ -103,20 +103,24 @@ pub fn malformed(event: &Event) -> ConnectError {
 }
 
 /// The tables and databases whose definition a statement after `position` has changed. The catalog is right about all others.
-pub async fn changed_since(settings: &Settings, server: &Server, position: &Position) -> Result<Changed> {
+pub async fn changed_since(
+    settings: &Settings,
+    server: &Server,
+    position: &Position,
+) -> Result<ChangedTables> {
     let (mut binlog, mut changed) = (Binlog::open(settings, server, position, 0).await?, BTreeSet::new());
     while let Some(event) = binlog.next().await? {
         if let Some(Message::Query(query)) = Message::parse(&event) {
             changed.extend(query.statement(server).1.targets());
         }
     }
-    Ok(Changed(changed))
+    Ok(ChangedTables(changed))
 }
 
 #[derive(Default)]
-pub struct Changed(BTreeSet<TableId>);
+pub struct ChangedTables(BTreeSet<TableId>);
 
-impl Changed {
+impl ChangedTables {
     pub fn extend(&mut self, other: Self) {
         self.0.extend(other.0);
     }

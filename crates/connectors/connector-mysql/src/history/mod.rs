@@ -51,7 +51,8 @@ impl Schemas {
                 entry.text(if is_current { "definition" } else { "previous" }).filter(|_| version.is_some());
             let definition: Option<Arc<Definition>> =
                 json.map(serde_json::from_str).transpose().map_err(|error| {
-                    ConnectError::fatal(format!("The stored definition of {id} is not valid: {error}")).with_source(error)
+                    ConnectError::fatal(format!("The stored definition of {id} is not valid: {error}"))
+                        .with_source(error)
                 })?;
             if !is_current {
                 schemas.changed.insert(id.clone(), definition.clone());

@@ -7,10 +7,10 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_change_events::{
-    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals, now_us,
+    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::{Progress, Signal};
+use headwater_connector_api::{Progress, Signal, now_us};
 use mysql_async::prelude::Queryable as _;
 
 use super::key_range::KeyRange;
@@ -26,7 +26,7 @@ use crate::table::Table;
 use crate::types::Cell;
 
 /// The table that the incremental snapshot is reading.
-struct Current {
+struct TableScan {
     connection: Connection,
     table: Arc<Table>,
     estimated_rows: u64,
@@ -45,7 +45,7 @@ struct Chunk {
 
 pub struct Incremental {
     pub queue: SnapshotQueue,
-    current: Option<Current>,
+    current: Option<TableScan>,
 }
 
 impl Incremental {
@@ -92,7 +92,7 @@ impl Incremental {
         let Some(request) = self.queue.active() else { return Ok(()) };
         let current = match &mut self.current {
             Some(current) => current,
-            empty => match Current::open(request, tables, schemas, session).await {
+            empty => match TableScan::open(request, tables, schemas, session).await {
                 Err(error) if !error.is_retriable() => {
                     self.queue.abandon(&error, &session.context);
                     return Ok(());
@@ -114,7 +114,7 @@ impl Incremental {
         self.current
             .take_if(|current| current.table.id == table.id && current.table.definition != table.definition);
         match &self.current {
-            Some(Current { table: read, chunk: Some((Ok(chunk), _)), .. }) if read.id == table.id => {
+            Some(TableScan { table: read, chunk: Some((Ok(chunk), _)), .. }) if read.id == table.id => {
                 Ok(chunk.by_identity.get(&table.identity(row)?).copied())
             }
             _ => Ok(None),
@@ -123,7 +123,7 @@ impl Incremental {
 
     /// Drops rows for which the stream has an event.
     pub fn supersede(&mut self, places: &[usize]) {
-        if let Some(Current { chunk: Some((Ok(chunk), _)), .. }) = &mut self.current {
+        if let Some(TableScan { chunk: Some((Ok(chunk), _)), .. }) = &mut self.current {
             places.iter().for_each(|place| chunk.rows[*place] = None);
         }
     }
@@ -194,7 +194,7 @@ pub async fn locking_clause(
     Ok(is_visible.then_some(""))
 }
 
-impl Current {
+impl TableScan {
     async fn open(
         request: &SnapshotRequest,
         tables: &mut Tables,

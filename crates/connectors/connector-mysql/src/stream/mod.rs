@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use headwater_change_events::{Batch, Timer, kafka_signals, now_us};
+use headwater_change_events::{Batch, Timer, kafka_signals};
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{Signal, SignalTopic};
+use headwater_connector_api::{Signal, SignalTopic, now_us};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::binlog::{Binlog, Message, malformed};

@@ -18,7 +18,7 @@ use crate::table::Table;
 /// A table gets a new number each time that the server opens it.
 const MAX_MAPPINGS: usize = 4096;
 
-pub struct Captured {
+pub struct MappedTable {
     pub table: Arc<Table>,
     pub layout: Layout,
     pub is_signal_table: bool,
@@ -26,7 +26,7 @@ pub struct Captured {
 
 struct Mapping {
     event: Vec<u8>,
-    captured: Option<Arc<Captured>>,
+    captured: Option<Arc<MappedTable>>,
 }
 
 #[derive(Default)]
@@ -38,7 +38,7 @@ pub struct Tables {
 
 impl Tables {
     /// Looks up a table by its numeric id in the binlog; `None` if it is not captured.
-    pub fn captured(&self, number: u64) -> Result<Option<Arc<Captured>>> {
+    pub fn captured(&self, number: u64) -> Result<Option<Arc<MappedTable>>> {
         let mapping = self.mappings.get(&number);
         let error = || {
             ConnectError::fatal(
@@ -106,7 +106,7 @@ impl Tables {
                 let definition = Arc::new(logged);
                 schemas.set(&id, Some(definition.clone()));
                 let is_signal_table = session.settings.common.is_signal_table(&id);
-                captured = Some(Arc::new(Captured {
+                captured = Some(Arc::new(MappedTable {
                     table: self.table(&id, &definition, session)?,
                     layout,
                     is_signal_table,

@@ -6,7 +6,7 @@ use md5::{Digest as _, Md5};
 
 use super::{Fault, assess};
 use crate::catalog::TableEntry;
-use crate::setup::{Occasion, Setup};
+use crate::setup::{Setup, SetupPhase};
 
 /// Every offset repeats the history, with 21 bytes for each table.
 pub const MAX_STORED_TABLES: usize = 1024;
@@ -66,11 +66,11 @@ impl History {
     }
 
     /// Computes the table OIDs for [`Setup::new_tables`]. Call it after [`Self::observe`].
-    pub fn new_tables(&self, setup: &Setup<'_>, occasion: Occasion) -> BTreeSet<u32> {
+    pub fn new_tables(&self, setup: &Setup<'_>, phase: SetupPhase) -> BTreeSet<u32> {
         let is_new = |table: &&TableEntry| match self.identities.get(&name_hash(table)) {
             Some(identity) => *identity == NEVER_DELIVERED,
             // At task start, an unknown table need not be new: a changed setting may have selected it.
-            None => occasion == Occasion::Interval,
+            None => phase == SetupPhase::Interval,
         };
         setup.captured().filter(is_new).map(|table| table.id.oid).collect()
     }

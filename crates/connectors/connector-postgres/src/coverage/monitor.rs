@@ -11,7 +11,7 @@ use crate::catalog::TableId;
 use crate::incremental;
 use crate::session::Session;
 use crate::settings::{Settings, SnapshotMode};
-use crate::setup::{Occasion, Setup};
+use crate::setup::{Setup, SetupPhase};
 
 const HISTORY: &str = "headwater_tables";
 const PARTITIONS: &str = "headwater_partitions";
@@ -55,7 +55,7 @@ impl Monitor {
     pub async fn prepare(&mut self, session: &mut Session) -> Result<()> {
         let Session { settings, catalog, context, .. } = session;
         let mut setup = Setup::read(catalog, settings).await?;
-        setup.apply(catalog, Occasion::Start, context).await?;
+        setup.apply(catalog, SetupPhase::Start, context).await?;
         if self.history.is_empty() {
             self.history.observe(&setup);
             self.partitions.observe(&setup, catalog).await?;
@@ -67,23 +67,23 @@ impl Monitor {
     /// Checks the publication if that is due.
     pub async fn poll(&mut self, session: &mut Session, is_in_transaction: bool) -> Result<Option<Outcome>> {
         if self.pending.is_none() && !is_in_transaction && self.timer.fires() {
-            self.check(session, Occasion::Interval).await?;
+            self.check(session, SetupPhase::Interval).await?;
         }
         Ok(self.pending.take())
     }
 
-    pub async fn check(&mut self, session: &mut Session, occasion: Occasion) -> Result<()> {
+    pub async fn check(&mut self, session: &mut Session, phase: SetupPhase) -> Result<()> {
         let settings = session.settings.clone();
         let before = self.history.clone();
         let mut setup = Setup::read(&mut session.catalog, &settings).await?;
         let mut observe = |setup: &mut Setup<'_>| -> Vec<_> {
             let gaps =
                 self.history.observe(setup).into_iter().map(|(table, gap)| (table.id.clone(), gap)).collect();
-            setup.new_tables = self.history.new_tables(setup, occasion);
+            setup.new_tables = self.history.new_tables(setup, phase);
             gaps
         };
         let mut gaps = observe(&mut setup);
-        let applied = setup.apply(&mut session.catalog, occasion, &session.context).await;
+        let applied = setup.apply(&mut session.catalog, phase, &session.context).await;
         gaps.extend(observe(&mut setup));
         let result = applied.and_then(|()| Self::report(&setup, &session.context));
         let partitions_before = self.partitions.clone();

@@ -3,8 +3,9 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_change_events::{Batch, Change, Operation, now_us};
+use headwater_change_events::{Batch, Change, Operation};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
+use headwater_connector_api::now_us;
 
 use super::rows::{complete_from_old, reread_unchanged};
 use crate::catalog::{TableDefinition, TableId};
@@ -22,14 +23,14 @@ use crate::wire::{Cell, Lsn};
 /// No more transactions than this can be committed but not yet visible: each of them holds a connection.
 const RECENT_TRANSACTIONS: usize = 4096;
 
-struct Captured {
+struct CapturedRelation {
     table: Table,
     definition: TableDefinition,
     is_signal_table: bool,
     has_full_identity: bool,
 }
 
-impl Captured {
+impl CapturedRelation {
     /// NOT NULL comes from the present catalog. If a whole row has NULL in such a column, this is the table without that constraint.
     fn relaxed(&self, (old, new): Rows<'_>, session: &Session) -> Result<Option<Self>> {
         let mut definition = None;
@@ -54,7 +55,7 @@ pub struct Changes {
     pub position: Position,
     pub incremental: Incremental,
     /// The tables by OID; `None` for a table that is published but not captured.
-    relations: HashMap<u32, Option<Arc<Captured>>>,
+    relations: HashMap<u32, Option<Arc<CapturedRelation>>>,
     /// The last message of this transaction, whether it was sent now or before a restart.
     step: Step,
     source: Source,
@@ -190,7 +191,7 @@ impl Changes {
                     table.id
                 ));
             }
-            captured = Some(Arc::new(Captured {
+            captured = Some(Arc::new(CapturedRelation {
                 is_signal_table: session.settings.common.is_signal_table(&table.id),
                 has_full_identity: relation.identity == b'f',
                 definition,
@@ -202,7 +203,7 @@ impl Changes {
         Ok(())
     }
 
-    fn captured(&self, oid: u32) -> Result<Option<Arc<Captured>>> {
+    fn captured(&self, oid: u32) -> Result<Option<Arc<CapturedRelation>>> {
         let known = self.relations.get(&oid).cloned();
         known.ok_or_else(|| {
             ConnectError::fatal("PostgreSQL sent a change of a table that it has not described.")

@@ -5,9 +5,9 @@ mod rows;
 
 use std::time::Duration;
 
-use headwater_change_events::{Batch, SnapshotRequest, Timer, kafka_signals, now_us};
+use headwater_change_events::{Batch, SnapshotRequest, Timer, kafka_signals};
 use headwater_connect_data::Result;
-use headwater_connector_api::{Fields, Signal, SignalTopic};
+use headwater_connector_api::{Fields, Signal, SignalTopic, now_us};
 
 use crate::end_position::is_reached;
 use crate::incremental::Incremental;

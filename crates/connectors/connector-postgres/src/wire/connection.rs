@@ -178,7 +178,9 @@ impl Connection {
     }
 
     async fn scram(&mut self, password: &[u8]) -> Result<()> {
-        let failed = |error: io::Error| ConnectError::fatal(format!("SCRAM authentication failed: {error}")).with_source(error);
+        let failed = |error: io::Error| {
+            ConnectError::fatal(format!("SCRAM authentication failed: {error}")).with_source(error)
+        };
         let mut scram = ScramSha256::new(password, ChannelBinding::unsupported());
         self.send(|output| frontend::sasl_initial_response(SCRAM_SHA_256, scram.message(), output)).await?;
         scram.update(&self.authentication_message().await?.1).map_err(failed)?;
@@ -194,7 +196,9 @@ impl Connection {
 
     pub(super) async fn send(&mut self, write: impl FnOnce(&mut BytesMut) -> io::Result<()>) -> Result<()> {
         let mut output = BytesMut::new();
-        write(&mut output).map_err(|error| ConnectError::fatal(format!("Cannot send a request: {error}")).with_source(error))?;
+        write(&mut output).map_err(|error| {
+            ConnectError::fatal(format!("Cannot send a request: {error}")).with_source(error)
+        })?;
         self.stream.write_all(&output).await.map_err(lost)?;
         self.stream.flush().await.map_err(lost)
     }

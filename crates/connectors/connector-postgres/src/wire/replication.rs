@@ -1,8 +1,8 @@
 //! The streaming replication protocol: log data and keepalives from the server, status updates to it.
 
 use bytes::{BufMut as _, Bytes, BytesMut};
-use headwater_change_events::now_us;
 use headwater_connect_data::{ConnectError, Result};
+use headwater_connector_api::now_us;
 use tokio::time::Instant;
 
 use super::reader::{Reader, malformed};

@@ -105,14 +105,14 @@ impl Database {
         rows.iter().map(|row| (row.get(0), row.get(1))).collect()
     }
 
-    pub async fn try_start(&self) -> Result<Running> {
+    pub async fn try_start(&self) -> Result<RunningTask> {
         self.await_inactive_slot().await;
         let context = context();
         let task = PostgresConnector.start(&self.properties, &self.offsets, context.clone()).await?;
-        Ok(Running { task, context, deadline: Instant::now() + PATIENCE })
+        Ok(RunningTask { task, context, deadline: Instant::now() + PATIENCE })
     }
 
-    pub async fn start(&self) -> Running {
+    pub async fn start(&self) -> RunningTask {
         self.try_start().await.expect("a task starts")
     }
 
@@ -124,13 +124,13 @@ impl Database {
 }
 
 /// A running source task. Dropping it simulates a crash.
-pub struct Running {
+pub struct RunningTask {
     pub task: Box<dyn SourceTask>,
     pub context: Context,
     deadline: Instant,
 }
 
-impl Running {
+impl RunningTask {
     /// Polls once, and commits.
     pub async fn poll(&mut self, database: &mut Database) -> Vec<Record> {
         assert!(Instant::now() < self.deadline, "the awaited state is reached: {:?}", self.context.report());

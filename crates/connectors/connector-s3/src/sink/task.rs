@@ -9,14 +9,14 @@ use headwater_connector_api::{
 
 use super::batch::Batch;
 use super::settings::Settings;
-use super::writer::{Consumed, Writer};
+use super::writer::{ConsumerProgress, Writer};
 use crate::bucket::Bucket;
 use crate::commit::CommitLog;
 
 struct PartitionState {
     writer: Writer,
     batch: Batch,
-    consumed: Consumed,
+    consumed: ConsumerProgress,
     /// The extracted time of the batch's first record.
     first_time_ms: Option<i64>,
     /// When the batch is committed at the latest, by the wall clock.
@@ -60,7 +60,7 @@ impl Task {
             PartitionState {
                 writer: Writer::new(log),
                 batch: Batch::default(),
-                consumed: Consumed::default(),
+                consumed: ConsumerProgress::default(),
                 first_time_ms: None,
                 deadline_ms: None,
             }

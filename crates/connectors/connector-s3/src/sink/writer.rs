@@ -16,14 +16,14 @@ use crate::commit::{self, Commit, CommitLog, File, FileSet};
 const MAX_CONCURRENT_UPLOADS: usize = 8;
 
 /// The topic id, offset range and largest timestamp of a partition's last commit.
-struct Committed {
+struct LastCommit {
     topic_id: Option<String>,
     start_offset: i64,
     end_offset: i64,
     max_timestamp: i64,
 }
 
-impl From<&Commit> for Committed {
+impl From<&Commit> for LastCommit {
     fn from(commit: &Commit) -> Self {
         let Commit { start_offset, end_offset, max_timestamp, .. } = *commit;
         Self { topic_id: commit.topic_id.clone(), start_offset, end_offset, max_timestamp }
@@ -32,7 +32,7 @@ impl From<&Commit> for Committed {
 
 /// A task's progress in consuming a partition, including records that were skipped.
 #[derive(Default)]
-pub(super) struct Consumed {
+pub(super) struct ConsumerProgress {
     pub topic_id: Option<String>,
     /// The offset after the last consumed record; `None` before the first record.
     pub next_offset: Option<i64>,
@@ -41,7 +41,7 @@ pub(super) struct Consumed {
 
 pub(super) struct Writer {
     log: CommitLog,
-    last: Option<Committed>,
+    last: Option<LastCommit>,
     /// The pending repair of the last commit's files.
     repair: Option<Repair>,
     replays: ReplayCheck,
@@ -77,7 +77,7 @@ impl Writer {
                 self.log.key(start_offset)
             ))
         })?;
-        let Incomplete { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
+        let IncompleteFiles { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         self.last = Some((&commit).into());
         // A consumer passes a commit only after its files were visible. Their owner may have moved them since.
         if next_offset < commit.end_offset {
@@ -150,7 +150,7 @@ impl Writer {
         bucket: &Bucket,
         settings: &Settings,
         batch: Batch,
-        consumed: &Consumed,
+        consumed: &ConsumerProgress,
     ) -> Result<()> {
         let Some((first_offset, end_offset)) = batch.first_offset().zip(consumed.next_offset) else {
             return Ok(());
@@ -189,7 +189,7 @@ impl Writer {
             timestamp_deltas,
         };
         self.append(bucket, &commit, settings.has_conditional_writes).await?;
-        let Incomplete { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
+        let IncompleteFiles { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         if let Some(file) = missing.first() {
             return Err(self.missing_file(&commit, file));
         }
@@ -260,17 +260,17 @@ fn lost_upload(key: &str) -> ConnectError {
 
 /// The keys of the files that did not become visible.
 #[derive(Default)]
-struct Incomplete {
+struct IncompleteFiles {
     missing: Vec<String>,
     to_rewrite: Vec<String>,
 }
 
-async fn complete(bucket: &Bucket, settings: &Settings, commit: &Commit) -> Result<Incomplete> {
+async fn complete(bucket: &Bucket, settings: &Settings, commit: &Commit) -> Result<IncompleteFiles> {
     let uploads: Vec<&Upload> = commit.uploads().collect();
     let requests: Vec<_> = uploads.iter().map(|upload| bucket.complete(upload)).collect();
     let results: Vec<Completion> =
         stream::iter(requests).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
-    let mut incomplete = Incomplete::default();
+    let mut incomplete = IncompleteFiles::default();
     for (upload, result) in uploads.iter().zip(results) {
         let keys = match result {
             Completion::Visible => continue,
@@ -300,8 +300,9 @@ async fn upload_set(
     for (index, file) in set.files.into_iter().enumerate() {
         let Some(OpenFile { key, format, encoder, .. }) = file else { continue };
         let encoded = tokio::task::spawn_blocking(|| encoder.finish()).await;
-        let bytes =
-            encoded.map_err(|error| ConnectError::fatal(format!("Cannot encode {key}: {error}")).with_source(error))??;
+        let bytes = encoded.map_err(|error| {
+            ConnectError::fatal(format!("Cannot encode {key}: {error}")).with_source(error)
+        })??;
         let upload = bucket.upload(key, bytes.into(), settings.part_size, tags.clone()).await?;
         files[index] = Some(File { format, schema: schemas[index], upload });
     }

@@ -5,11 +5,11 @@ use std::fmt::Write as _;
 use std::pin::Pin;
 
 use bytes::BytesMut;
+use data_encoding::HEXLOWER;
 use futures_util::StreamExt as _;
 use tokio_postgres::types::{Format, IsNull, Kind, ToSql, Type, to_sql_checked};
 use tokio_postgres::{Client, SimpleQueryMessage, SimpleQueryStream, Statement};
 
-use crate::cell::hex;
 use crate::{Cell, Column, ColumnType, Result, Row, ServerSettings};
 
 /// Prepared statements kept per session.
@@ -105,7 +105,7 @@ impl ToSql for TextFormat<'_> {
             Cell::Integer(number) => write!(out, "{number}")?,
             Cell::Float(number) => write!(out, "{number}")?,
             Cell::Text(text) => out.extend_from_slice(text.as_bytes()),
-            Cell::Bytes(bytes) => write!(out, "\\x{}", hex(bytes))?,
+            Cell::Bytes(bytes) => write!(out, "\\x{}", HEXLOWER.encode(bytes))?,
         }
         Ok(IsNull::No)
     }

@@ -4,11 +4,11 @@ use std::collections::HashMap;
 use std::sync::{Arc, LazyLock};
 
 use headwater_change_events::{
-    CommonSettings, Envelopes, Operation, SnapshotMarker, now_us, source_schema, transaction_block_schema,
+    CommonSettings, Envelopes, Operation, SnapshotMarker, source_schema, transaction_block_schema,
 };
 use headwater_connect_data::SchemaType::{Int32, Int64, String as Text};
 use headwater_connect_data::{ConnectError, Record, Result, Schema, SchemaBuilder, Struct, Value};
-use headwater_connector_api::{Context, Fields};
+use headwater_connector_api::{Context, Fields, now_us};
 use mongodb::bson::{Document, RawArray, RawBsonRef, RawDocument, RawDocumentBuf, Timestamp, doc, rawdoc};
 
 use super::Selection;

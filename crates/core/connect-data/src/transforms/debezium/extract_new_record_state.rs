@@ -47,11 +47,11 @@ struct Reference {
 struct Plan {
     before: Schema,
     after: Schema,
-    fields: Vec<Located>,
-    headers: Vec<Located>,
+    fields: Vec<LocatedField>,
+    headers: Vec<LocatedField>,
 }
 
-struct Located {
+struct LocatedField {
     parent: Option<usize>,
     index: usize,
     target: Field,
@@ -177,17 +177,17 @@ impl Reference {
     }
 
     /// A field that the parent lacks is looked for in the envelope itself.
-    fn locate(&self, envelope: &Schema) -> Option<Located> {
+    fn locate(&self, envelope: &Schema) -> Option<LocatedField> {
         let parent = self.parent.as_ref().and_then(|parent| envelope.field_index(parent));
         let parent = parent.filter(|parent| envelope.fields()[*parent].schema.field(&self.field).is_some());
         let owner = parent.map_or(envelope, |parent| &envelope.fields()[parent].schema);
         let index = owner.field_index(&self.field)?;
         let schema = owner.fields()[index].schema.to_builder().optional().default_value(Value::Null).build();
-        Some(Located { parent, index, target: Field { name: self.name.clone(), schema } })
+        Some(LocatedField { parent, index, target: Field { name: self.name.clone(), schema } })
     }
 }
 
-impl Located {
+impl LocatedField {
     fn value(&self, envelope: &Struct) -> Value {
         let owner = self.parent.map_or(Some(envelope), |parent| envelope.values()[parent].as_struct());
         owner.and_then(|owner| owner.values().get(self.index)).cloned().into()
