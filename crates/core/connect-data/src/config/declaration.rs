@@ -151,11 +151,6 @@ pub mod declare {
         Declaration::new(ConfigDef::new(), |config, _| Ok(config.originals().clone()))
     }
 
-    /// All settings, for code that computes their names.
-    pub fn untyped() -> Declaration<Config> {
-        Declaration::new(ConfigDef::new(), |config, _| Ok(config.clone()))
-    }
-
     /// The right-hand side of a `settings!` field of type `T`: a setting or a nested declaration.
     pub trait FieldSource<T> {
         fn add_to(self, definition: &mut ConfigDef, doc: &str) -> Reader<T>;

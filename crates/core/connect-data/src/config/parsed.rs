@@ -38,15 +38,6 @@ impl Config {
         Self { originals: originals.clone(), values, patterns: patterns.cloned().collect() }
     }
 
-    /// Lets the getters read these names too, for code that several plugins with different settings share.
-    #[must_use]
-    pub fn allow_undefined(mut self, names: &[&str]) -> Self {
-        for name in names {
-            self.values.entry((*name).to_owned()).or_default();
-        }
-        self
-    }
-
     /// The trimmed value of a setting that is defined elsewhere, such as a converter's.
     pub fn external(&self, name: &str) -> Option<&str> {
         self.originals.get(name).map(|value| value.trim())

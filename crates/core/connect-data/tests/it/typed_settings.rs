@@ -77,6 +77,19 @@ fn a_problem_names_its_setting() {
 }
 
 #[test]
+fn a_wildcard_collects_its_settings_under_the_prefix() {
+    settings! {
+        struct Queries {
+            by_table: Properties = string("query.*");
+        }
+    }
+    let given = [("db.query.shop.orders", "a"), ("query.other", "b"), ("db.query", "c")];
+    let given = Properties::from(given.map(|(name, value)| (name.into(), value.into())));
+    let queries = Queries::declaration().prefixed("db.").parse(&given).unwrap();
+    assert_eq!(queries.by_table, [("shop.orders".into(), "a".into())].into());
+}
+
+#[test]
 fn a_mistyped_name_does_not_read_as_false() {
     let definition = ConfigDef::new().define(Setting::boolean("db.tls")).define(Setting::boolean("table.*"));
     let config = definition.ignore(&["db.*"]).parse(&Properties::new()).unwrap();
