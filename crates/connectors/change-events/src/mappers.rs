@@ -235,3 +235,29 @@ fn java_serialization(text: &str) -> Vec<u8> {
         Err(_) => [b"\xac\xed\0\x05\x7c", &(encoded.len() as u64).to_be_bytes()[..], &encoded].concat(),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rule_with_the_highest_precedence_applies() {
+        let given = [
+            ("column.mask.hash.MD5.with.salt.x", "t.[abc]"),
+            ("column.propagate.source.type", "t.[ab]"),
+            ("column.truncate.to.3.chars", "t.a"),
+        ];
+        let given = given.map(|(name, value)| (name.to_owned(), value.to_owned()));
+        let mappers = Mappers::declaration().parse(&given.into()).expect("valid rules");
+        let column =
+            |name| ColumnDescription { name, type_name: "text", length: None, scale: None, comment: None };
+        let found = ["a", "b", "c", "d"].map(|name| mappers.of(&"t", &column(name)));
+        assert!(
+            matches!(
+                found,
+                [Some(Mapper::Truncate(3)), Some(Mapper::SourceType), Some(Mapper::Hash(_)), None]
+            ),
+            "{found:?}"
+        );
+    }
+}
