@@ -139,10 +139,13 @@ pub(super) const ROWS: &[Row] = &[
         others: &[
             "base64",
             "bytes",
+            "data-encoding",
             "futures-util",
             "mysql_async",
+            "percent-encoding",
             "rusqlite",
             "socket2",
+            "thiserror",
             "tokio",
             "tokio-postgres",
             "tokio-rustls",
@@ -161,7 +164,17 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/change-events",
         ours: &["java", "connect-data", "connector-api"],
-        others: &["base64", "md-5", "regex", "ring", "serde", "serde_json", "tokio", "tracing"],
+        others: &[
+            "base64",
+            "data-encoding",
+            "md-5",
+            "regex",
+            "ring",
+            "serde",
+            "serde_json",
+            "tokio",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/connectors/connector-postgres",
@@ -191,13 +204,23 @@ pub(super) const ROWS: &[Row] = &[
     // `ring` computes the digest of a sent batch.
     Row {
         folder: "crates/connectors/connector-outbox",
-        ours: &["connect-data", "connector-api", "database", "http-client"],
-        others: &["regex", "ring", "serde_json", "tokio"],
+        ours: &["connect-data", "connector-api", "database", "http-client", "base"],
+        others: &["data-encoding", "regex", "ring", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/aws",
         ours: &["connect-data", "connector-api", "http-client"],
-        others: &["base64", "jiff", "object_store", "ring", "serde_json", "thiserror", "tokio", "tracing"],
+        others: &[
+            "base64",
+            "data-encoding",
+            "jiff",
+            "object_store",
+            "ring",
+            "serde_json",
+            "thiserror",
+            "tokio",
+            "tracing",
+        ],
     },
     Row {
         folder: "crates/connectors/connector-mysql",
@@ -252,7 +275,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-datagen",
         ours: &["connect-data", "connector-api", "registry-converters"],
-        others: &["regex-syntax", "serde_json", "tokio"],
+        others: &["regex-syntax", "serde_json", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-http",
@@ -262,16 +285,16 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/connectors/connector-lambda",
         ours: &["connect-data", "connector-api", "aws", "http-client"],
-        others: &["serde_json"],
+        others: &["serde_json", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-mirror",
         ours: &["connect-data", "connector-api", "client", "aws", "base"],
-        others: &["tokio"],
+        others: &["regex", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-salesforce",
-        ours: &["connect-data", "connector-api", "http-client", "tls"],
+        ours: &["connect-data", "connector-api", "http-client", "tls", "base"],
         others: &["base64", "rustls", "serde", "serde_json", "tokio", "tracing"],
     },
     Row {

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use headwater_connect_data::SchemaType::{Int64, String as Text};
 use headwater_connect_data::{Header, Record, Schema, SchemaAndValue, SchemaBuilder, Struct, Value};
-use headwater_connector_api::{Context, Fields};
+use headwater_connector_api::{Context, Fields, now_us};
 use ring::rand::{SecureRandom as _, SystemRandom};
 
 use crate::settings::CommonSettings;
@@ -152,10 +151,10 @@ pub struct Envelopes {
 impl Envelopes {
     /// `connector` is Debezium's short name, such as `postgresql`.
     pub fn new(connector: &str, settings: &CommonSettings, context: &Context) -> Self {
-        let (config, prefix) = (&settings.config, settings.prefix());
+        let (config, prefix) = (&settings.events, settings.prefix.as_str());
         let named = |name: &str| settings.connector_struct(name);
         let transactions = Topic {
-            name: settings.topic(&[prefix, config.string("topic.transaction")]).into(),
+            name: settings.topic(&[prefix, &config.transaction_topic]).into(),
             key: named("common.TransactionMetadataKey").field("id", Schema::string()).build(),
             value: named("common.TransactionMetadataValue")
                 .field("status", Schema::string())
@@ -166,9 +165,9 @@ impl Envelopes {
                 .build(),
         };
         let heartbeats = Topic {
-            name: match config.optional_string("topic.heartbeat.name") {
+            name: match config.heartbeat_topic.as_deref() {
                 Some(name) => name.into(),
-                None => settings.topic(&[config.string("topic.heartbeat.prefix"), prefix]).into(),
+                None => settings.topic(&[&config.heartbeat_prefix, prefix]).into(),
             },
             key: named("common.ServerNameKey").field("serverName", Schema::string()).build(),
             value: named("common.Heartbeat").field("ts_ms", Schema::required(Int64)).build(),
@@ -177,15 +176,15 @@ impl Envelopes {
             constants: [DEBEZIUM_VERSION, connector, prefix].map(Value::from),
             markers: SNAPSHOT_MARKERS.map(Value::from),
             operations: Operation::ALL.map(|operation| operation.code().to_string().into()),
-            headers: if config.boolean("extended.headers.enabled") {
+            headers: if config.has_context_headers {
                 context_headers(connector, prefix, context)
             } else {
                 Vec::new()
             },
             transactions,
             heartbeats,
-            has_tombstones: config.boolean("tombstones.on.delete"),
-            skips_unchanged: config.boolean("skip.messages.without.change"),
+            has_tombstones: config.has_tombstones,
+            skips_unchanged: settings.skips_unchanged,
         }
     }
 
@@ -289,11 +288,6 @@ impl Envelopes {
 /// The source partition under which a connector for a SQL database stores its position.
 pub fn partition(prefix: &str) -> Fields {
     Fields::new().with("server", prefix)
-}
-
-/// Microseconds since 1970-01-01.
-pub fn now_us() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_micros() as i64)
 }
 
 /// The values of a change event's `ts_ms`, `ts_us` and `ts_ns` fields.

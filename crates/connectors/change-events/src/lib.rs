@@ -25,13 +25,13 @@ mod warnings;
 
 pub use batch::{Batch, POLL_WAIT, Timer};
 pub use envelope::{
-    Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic, envelope_schema, now_us,
+    Change, DEBEZIUM_VERSION, Envelopes, KeyedRow, Operation, SnapshotMarker, Topic, envelope_schema,
     partition, source_schema, times, transaction_block, transaction_block_schema,
 };
 pub use headwater_connect_data::transforms::Adjustment;
 pub use mappers::{ColumnDescription, Mapper, Mappers};
 pub use patterns::{Filter, Patterns, topic_name};
-pub use settings::{CommonSettings, ConversionFailures, filter, invalid, patterns};
+pub use settings::{CommonSettings, ConversionFailures};
 pub use signals::{SnapshotQueue, SnapshotRequest};
 pub use unavailable::UnavailableValue;
 pub use warnings::{list, null_default_warning};

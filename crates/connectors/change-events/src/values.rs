@@ -2,29 +2,22 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
+use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
 use headwater_connect_data::bigdecimal::RoundingMode;
 use headwater_connect_data::bigdecimal::num_bigint::BigInt;
-use headwater_connect_data::{BigDecimal, Config, Schema, SchemaBuilder, SchemaType, Value};
+use headwater_connect_data::{BigDecimal, Schema, SchemaBuilder, SchemaType, Value, choices};
 
-/// `binary.handling.mode`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BinaryMode {
-    Bytes,
-    Base64,
-    Base64UrlSafe,
-    Hex,
+choices! {
+    /// `binary.handling.mode`.
+    pub enum BinaryMode {
+        Bytes = "bytes",
+        Base64 = "base64",
+        Base64UrlSafe = "base64-url-safe",
+        Hex = "hex",
+    }
 }
 
 impl BinaryMode {
-    pub fn of(config: &Config) -> Self {
-        match config.string("binary.handling.mode") {
-            "base64" => Self::Base64,
-            "base64-url-safe" => Self::Base64UrlSafe,
-            "hex" => Self::Hex,
-            _ => Self::Bytes,
-        }
-    }
-
     pub fn schema_type(self) -> SchemaType {
         if self == Self::Bytes { SchemaType::Bytes } else { SchemaType::String }
     }
@@ -39,23 +32,16 @@ impl BinaryMode {
     }
 }
 
-/// `decimal.handling.mode`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DecimalMode {
-    Precise,
-    Double,
-    String,
+choices! {
+    /// `decimal.handling.mode`.
+    pub enum DecimalMode {
+        Precise = "precise",
+        Double = "double",
+        String = "string",
+    }
 }
 
 impl DecimalMode {
-    pub fn of(config: &Config) -> Self {
-        match config.string("decimal.handling.mode") {
-            "double" => Self::Double,
-            "string" => Self::String,
-            _ => Self::Precise,
-        }
-    }
-
     /// The schema of a decimal column with a fixed scale.
     pub fn schema(self, precision: i32, scale: i32) -> SchemaBuilder {
         match self {
@@ -122,14 +108,11 @@ pub fn vector_schema(item: SchemaType, name: &str) -> SchemaBuilder {
 }
 
 pub fn from_hex(text: &str) -> Option<Vec<u8>> {
-    let digit = |byte: u8| char::from(byte).to_digit(16).map(|digit| digit as u8);
-    let (pairs, []) = text.as_bytes().as_chunks::<2>() else { return None };
-    pairs.iter().map(|[high, low]| Some(digit(*high)? << 4 | digit(*low)?)).collect()
+    HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok()
 }
 
 pub fn to_hex(bytes: &[u8]) -> String {
-    let digit = |nibble: u8| char::from(b"0123456789abcdef"[usize::from(nibble)]);
-    bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 0xf)]).collect()
+    HEXLOWER.encode(bytes)
 }
 
 /// Formats bytes as a UUID, after setting the version and variant bits.

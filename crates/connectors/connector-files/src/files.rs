@@ -10,9 +10,9 @@ use headwater_connector_api::{ConnectError, Context, FilePath, Problem, Result};
 pub(crate) const BATCH_BYTES: u64 = 1 << 20;
 
 /// State that is used only on blocking threads.
-pub(crate) struct Blocking<T>(Arc<Mutex<T>>);
+pub(crate) struct BlockingState<T>(Arc<Mutex<T>>);
 
-impl<T: Send + 'static> Blocking<T> {
+impl<T: Send + 'static> BlockingState<T> {
     pub fn new(state: T) -> Self {
         Self(Arc::new(Mutex::new(state)))
     }
@@ -31,7 +31,7 @@ pub(crate) async fn blocking<R: Send + 'static>(
 ) -> Result<R> {
     tokio::task::spawn_blocking(work)
         .await
-        .map_err(|error| ConnectError::fatal(format!("File access failed: {error}")))?
+        .map_err(|error| ConnectError::fatal(format!("File access failed: {error}")).with_source(error))?
 }
 
 /// A full disk or a lost mount can pass; the other causes need a person.

@@ -1,4 +1,4 @@
-//! The connector's two classes.
+//! What the worker calls: validation, the start of the task, and changes of offsets.
 
 use headwater_change_events::partition;
 use headwater_connect_data::{ConfigDef, ConnectError, Properties, Result};
@@ -7,24 +7,11 @@ use headwater_connector_api::{
     Connector, Context, Problem, SourceConnector, SourceOffsets, SourceTask, async_trait,
 };
 
+use crate::class::BinlogConnector;
 use crate::inspection;
 use crate::offset::Offset;
 use crate::settings::{Settings, config_def};
 use crate::task::Task;
-
-/// Captures the changes of one server, with one task. The class chooses only names and defaults: each works with both servers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BinlogConnector {
-    MySql,
-    MariaDb,
-}
-
-impl BinlogConnector {
-    /// The connector type's name in change events.
-    pub(crate) fn short_name(self) -> &'static str {
-        ["mysql", "mariadb"][self as usize]
-    }
-}
 
 #[async_trait]
 impl Connector for BinlogConnector {
@@ -48,8 +35,10 @@ impl Connector for BinlogConnector {
 
     fn validate(&self, properties: &Properties, context: &Context) -> Vec<Problem> {
         // The worker itself reports settings that fail `ConfigDef` validation.
-        let config = config_def(*self).parse(properties).ok();
-        config.and_then(|config| Settings::new(*self, config, context).err()).into_iter().collect()
+        if !config_def(*self).validate(properties).is_empty() {
+            return Vec::new();
+        }
+        Vec::from_iter(Settings::parse(*self, properties, context).err())
     }
 
     async fn check(&self, properties: &Properties, context: &Context) -> Vec<Problem> {

@@ -1,12 +1,14 @@
 //! The records of the schema change topic.
 
-use headwater_change_events::{Topic, now_us};
+use headwater_change_events::Topic;
 use headwater_connect_data::SchemaType::{Boolean, Int32, Int64, String as Text};
 use headwater_connect_data::{Record, Schema, SchemaBuilder, Struct, Value};
+use headwater_connector_api::now_us;
 
 use crate::ddl::Statement;
 use crate::events::{Events, Source};
-use crate::schema::{Column, Definition, TableChange, quoted};
+use crate::history::TableChange;
+use crate::schema::{Column, Definition, quoted};
 use crate::settings::Settings;
 
 pub struct SchemaChanges {
@@ -57,7 +59,7 @@ impl SchemaChanges {
             .field("id", Schema::string());
         let change = change.field("table", table.clone()).build();
         let topic = Topic {
-            name: common.prefix().into(),
+            name: common.prefix.as_str().into(),
             key: common
                 .connector_struct(&format!("{connector}.SchemaChangeKey"))
                 .field("databaseName", Schema::string())
@@ -72,14 +74,8 @@ impl SchemaChanges {
                 .field("tableChanges", array(&change))
                 .build(),
         };
-        let has_comments = common.config.boolean("include.schema.comments");
-        common.config.boolean("include.schema.changes").then_some(Self {
-            topic,
-            change,
-            table,
-            column,
-            has_comments,
-        })
+        let has_comments = common.events.has_comments;
+        settings.config.includes_schema_changes.then_some(Self { topic, change, table, column, has_comments })
     }
 
     /// Builds a schema change record. It goes to the first partition, so that all changes are in order.

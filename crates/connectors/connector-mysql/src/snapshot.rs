@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use futures_util::future::{BoxFuture, Fuse, FutureExt as _};
 use headwater_change_events::time::SECOND_US;
-use headwater_change_events::{Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotMarker, now_us};
+use headwater_change_events::{Batch, Change, KeyedRow, Operation, POLL_WAIT, SnapshotMarker};
 use headwater_connect_data::{ConnectError, Record, Result, Value};
-use headwater_connector_api::Progress;
+use headwater_connector_api::{Progress, now_us};
 use mysql_async::Value as Wire;
 use mysql_async::consts::ColumnType;
 use mysql_async::prelude::Queryable as _;
@@ -15,14 +15,14 @@ use tokio::sync::mpsc;
 use tokio::time::sleep;
 use tracing::info;
 
-use crate::binlog::Changed;
+use crate::binlog::ChangedTables;
 use crate::catalog::{Catalog, Entry};
 use crate::events::Source;
 use crate::offset::{Cursor, Offset, Position};
 use crate::schema::{Family, is_same_name, quoted};
 use crate::server::{Connection, driver_error};
+use crate::session::Session;
 use crate::table::Table;
-use crate::task::Session;
 use crate::types::{Cell, DateTime};
 
 /// An unknown column or table: it was dropped or renamed after the snapshot began.
@@ -92,7 +92,7 @@ impl Snapshot {
             held: None,
             rows: 0,
             searched: seen,
-            changed: Changed::default(),
+            changed: ChangedTables::default(),
         };
         Ok(Self { reader: reader.run(connection, lock, scans).boxed().fuse(), chunks, connection_id })
     }
@@ -152,7 +152,7 @@ impl Scan {
     fn error(&self, error: mysql_async::Error) -> ConnectError {
         let error = match error {
             mysql_async::Error::Server(it) if DEFINITION_CHANGED.contains(&it.code) && !self.is_custom => {
-                ConnectError::retriable(it.message)
+                ConnectError::retriable(&it.message).with_source(it)
             }
             other => driver_error(other),
         };
@@ -178,7 +178,7 @@ struct Reader {
     rows: u64,
     /// The log has been searched for DDL from the transaction's start up to here.
     searched: Position,
-    changed: Changed,
+    changed: ChangedTables,
 }
 
 impl Reader {
@@ -286,7 +286,13 @@ impl Reader {
     fn push(&mut self, HeldRow { scan, row: (key, after), .. }: HeldRow, marker: SnapshotMarker) {
         self.source.snapshot = Some(marker);
         let change = Change::new(Operation::Read, key, Value::Null, after);
-        self.session.events.push(&scan.table, change, &self.source, Value::Null, &mut self.batch.records);
+        scan.table.push_event(
+            &self.session.events,
+            change,
+            &self.source,
+            Value::Null,
+            &mut self.batch.records,
+        );
     }
 
     async fn send(&mut self, cursor: Option<Cursor>) {

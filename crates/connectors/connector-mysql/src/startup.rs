@@ -5,14 +5,15 @@ use std::sync::Arc;
 use headwater_connect_data::{ConnectError, Result};
 use mysql_async::prelude::Queryable as _;
 
-use crate::binlog::{self, Changed};
+use crate::binlog::{self, ChangedTables};
 use crate::catalog::Catalog;
+use crate::history::Schemas;
 use crate::offset::{Cursor, Offset, Position, Progress};
-use crate::schema::{Definition, Schemas};
+use crate::schema::Definition;
 use crate::server::{Connection, driver_error};
-use crate::settings::SnapshotMode;
+use crate::session::Session;
+use crate::settings::{LockingMode, SnapshotMode};
 use crate::snapshot::Snapshot;
-use crate::task::Session;
 
 /// The errors for a missing privilege.
 const ACCESS_DENIED: [u16; 3] = [1044, 1045, 1227];
@@ -58,7 +59,7 @@ async fn resumable(
     session: &Session,
     stored: Option<Offset>,
 ) -> Result<Option<Offset>> {
-    let mode = session.settings.snapshot_mode;
+    let mode = session.settings.config.snapshot_mode;
     let Some(offset) = stored else {
         let error =
             ConnectError::fatal("snapshot.mode=recovery needs an offset, and the connector has none.");
@@ -90,7 +91,7 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
     }
     let position = &offset.position;
     if let Some(stored) = offset.server.as_deref().filter(|stored| *stored != server.identity())
-        && position.usable_gtids(settings, server).is_none()
+        && server.usable_gtids(settings, position).is_none()
     {
         return Ok(Some(format!(
             "Without GTIDs the position belongs to the server {stored}, and this is {}.",
@@ -98,7 +99,7 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
         )));
     }
     // MySQL itself checks only the transactions of its own UUID.
-    if let Some(gtids) = position.usable_gtids(settings, server).filter(|_| !server.is_mariadb) {
+    if let Some(gtids) = server.usable_gtids(settings, position).filter(|_| !server.is_mariadb) {
         let [unknown] =
             connection.row(&format!("SELECT GTID_SUBTRACT('{gtids}', @@global.gtid_executed)")).await?;
         if !unknown.is_empty() {
@@ -145,8 +146,8 @@ async fn recover(
     schemas: &mut Schemas,
 ) -> Result<()> {
     let catalog = Catalog::read(connection, session).await?;
-    let changed = match session.settings.snapshot_mode {
-        SnapshotMode::Recovery => Changed::default(),
+    let changed = match session.settings.config.snapshot_mode {
+        SnapshotMode::Recovery => ChangedTables::default(),
         _ => Catalog::changed_since(connection, session, &offset.position).await?,
     };
     schemas.replace(&catalog.schemas(&changed));
@@ -163,9 +164,9 @@ async fn begin_transaction(
     session: &Session,
 ) -> Result<(Position, Option<Connection>)> {
     const BEGIN: &str = "START TRANSACTION WITH CONSISTENT SNAPSHOT";
-    let (server, mode) = (&session.server, session.settings.common.config.string("snapshot.locking.mode"));
-    let needs_lock =
-        mode == "extended" || (mode != "none" && !server.is_mariadb && session.settings.reads_rows());
+    let (server, mode) = (&session.server, session.settings.config.locking_mode);
+    let needs_lock = mode == LockingMode::Extended
+        || (mode != LockingMode::None && !server.is_mariadb && session.settings.reads_rows());
     connection.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ").await?;
     let mut lock = if needs_lock { Some(lock(session).await?) } else { None };
     let position = if server.is_mariadb {
@@ -178,7 +179,7 @@ async fn begin_transaction(
         connection.run(BEGIN).await?;
         position
     };
-    if let Some(mut lock) = lock.take_if(|_| mode != "extended") {
+    if let Some(mut lock) = lock.take_if(|_| mode != LockingMode::Extended) {
         lock.run("UNLOCK TABLES").await?;
     }
     Ok((position, lock))
@@ -190,7 +191,7 @@ async fn lock(session: &Session) -> Result<Connection> {
     let mut connection = Connection::open(settings).await?;
     tracing::info!(connector = session.context.connector_name(), "blocking writers for the snapshot");
     // Writers already wait while the lock is waited for.
-    let timeout_s = settings.common.duration("snapshot.lock.timeout.ms").as_secs().max(1);
+    let timeout_s = settings.config.lock_timeout.as_secs().max(1);
     connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;
     let outcome = match connection.0.query_drop("FLUSH TABLES WITH READ LOCK").await {
         // Hosted servers do not allow the global lock.

@@ -2,11 +2,16 @@
 
 use std::sync::Arc;
 
-use headwater_change_events::{ColumnDescription, ConversionFailures, KeyedRow, Mapper, envelope_schema};
-use headwater_connect_data::{Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value};
+use headwater_change_events::{
+    Change, ColumnDescription, ConversionFailures, KeyedRow, Mapper, envelope_schema,
+};
+use headwater_connect_data::{
+    Record, Result, Schema, SchemaAndValue, SchemaBuilder, SchemaType, Struct, Value,
+};
 
+use crate::events::{Events, Source};
 use crate::schema::{Column, Definition, TableId};
-use crate::task::Session;
+use crate::session::Session;
 use crate::types::{Cell, Kind};
 
 /// Built once for each definition of a table, because converters cache by the identity of a schema.
@@ -46,7 +51,7 @@ impl Table {
         let included: Vec<_> = (0..names.len())
             .filter(|index| common.columns.accepts(&format!("{id}.{}", names[*index])))
             .collect();
-        let topic = common.topic(&[common.prefix(), &id.database, &id.name]);
+        let topic = common.topic(&[&common.prefix, &id.database, &id.name]);
         let builder = Builder { id: &id, topic: &topic, columns: &definition.columns, session };
         let (key, value) = (builder.project(&key, false)?, builder.project(&included, true)?);
         let identity: Vec<_> = definition.key.iter().filter_map(|name| definition.position(name)).collect();
@@ -59,7 +64,7 @@ impl Table {
             ),
             key: Some(key).filter(|key| !key.fields.is_empty()),
             value,
-            failures: ConversionFailures::new(&common.config, &session.context),
+            failures: ConversionFailures::new(session.settings.config.conversion_failures, &session.context),
             topic: topic.into(),
             definition,
             id,
@@ -112,6 +117,21 @@ impl Table {
         }
         Ok(Struct::from_values(projection.schema.clone(), values))
     }
+
+    /// Appends the event, and the tombstone of a delete.
+    pub fn push_event(
+        &self,
+        events: &Events,
+        change: Change,
+        source: &Source,
+        transaction: Value,
+        records: &mut Vec<Record>,
+    ) {
+        let (operation, source) =
+            (change.operation, events.source(source, &self.id.database, self.id.name.clone().into()));
+        let record = events.envelopes.change(&self.topic, &self.envelope, change, source, transaction);
+        events.envelopes.push(record, operation, records);
+    }
 }
 
 struct Builder<'a> {
@@ -123,7 +143,7 @@ struct Builder<'a> {
 
 impl Builder<'_> {
     fn schema_name(&self, suffix: &str) -> String {
-        self.session.settings.common.schema_names.schema_name(&format!("{}.{suffix}", self.topic))
+        self.session.settings.common.events.schema_names.schema_name(&format!("{}.{suffix}", self.topic))
     }
 
     fn project(&self, indexes: &[usize], is_value: bool) -> Result<Projection> {
@@ -140,7 +160,7 @@ impl Builder<'_> {
                 continue;
             };
             let (schema, field) = self.field(index, kind, is_value);
-            structure = structure.field(settings.common.field_names.field_name(name), schema);
+            structure = structure.field(settings.common.events.field_names.field_name(name), schema);
             fields.push(field);
         }
         Ok(Projection { schema: structure.try_build().map_err(|error| error.context(id))?, fields })
@@ -148,7 +168,7 @@ impl Builder<'_> {
 
     fn field(&self, index: usize, kind: Kind, is_value: bool) -> (Schema, Field) {
         let (column, common) = (&self.columns[index], &self.session.settings.common);
-        let comment = column.comment.as_deref().filter(|_| common.config.boolean("include.schema.comments"));
+        let comment = column.comment.as_deref().filter(|_| common.events.has_comments);
         let Column { name, type_name, length, scale, .. } = column;
         let description = ColumnDescription { name, type_name, length: *length, scale: *scale, comment };
         let mut mapper = common.mappers.of(self.id, &description).filter(|_| is_value);

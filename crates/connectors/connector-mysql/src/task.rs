@@ -12,25 +12,17 @@ use headwater_connector_api::{
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::events::Events;
+use crate::history::Schemas;
 use crate::offset::Offset;
-use crate::schema::Schemas;
 use crate::schema_changes::SchemaChanges;
 use crate::server::{Connection, Server};
+use crate::session::Session;
 use crate::settings::Settings;
 use crate::snapshot::Snapshot;
 use crate::stream::Stream;
 use crate::{inspection, selection, startup};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The state shared by the snapshot and streaming phases of a task.
-pub struct Session {
-    pub settings: Settings,
-    pub server: Server,
-    pub context: Context,
-    pub events: Events,
-    pub schema_changes: Option<SchemaChanges>,
-}
 
 enum Phase {
     Snapshot(Snapshot, Offset),
@@ -53,11 +45,11 @@ pub struct Task {
 
 impl Task {
     pub async fn start(settings: Settings, offsets: &SourceOffsets, context: Context) -> Result<Self> {
-        let fields = offsets.get(&partition(settings.common.prefix()));
+        let fields = offsets.get(&partition(&settings.common.prefix));
         let stored = fields.map(Offset::parse).transpose()?;
         let mut schemas = Schemas::load(
             offsets,
-            settings.common.prefix(),
+            &settings.common.prefix,
             stored.as_ref().and_then(|it| it.schema_version),
         )?;
         let mut connection = Connection::open(&settings).await?;
@@ -129,7 +121,7 @@ impl Task {
 
     /// Changed definitions go first, in the order that [`Schemas::take_changes`] requires.
     fn enqueue(&mut self, records: Vec<Record>, offset: Offset, boundary: Boundary) {
-        let prefix = self.session.settings.common.prefix();
+        let prefix = &self.session.settings.common.prefix;
         let position = |offset: &Offset| {
             let mut offsets = SourceOffsets::new();
             offsets

@@ -7,21 +7,20 @@
 use std::collections::HashMap;
 
 use headwater_change_events::{
-    Batch, Change, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals, now_us,
+    Batch, Change, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::{Progress, Signal};
+use headwater_connector_api::{Progress, Signal, now_us};
 
 use crate::catalog::TableId;
-use crate::events::Source;
 use crate::publication::published_part;
-use crate::stream::ColumnValues;
-use crate::table::{Columns, Table};
-use crate::task::Session;
+use crate::session::Session;
+use crate::source::Source;
+use crate::table::{ColumnValues, Columns, Table};
 use crate::wire::{Cell, Lsn, Row, literal};
 
 /// The table that the incremental snapshot is reading.
-struct Current {
+struct TableScan {
     table: Table,
     /// The columns by which the table's rows are sorted.
     order: Vec<usize>,
@@ -31,7 +30,7 @@ struct Current {
     rows: u64,
 }
 
-impl Current {
+impl TableScan {
     /// The columns that tell whether a change is to a row of the chunk.
     fn identity(&self) -> &[usize] {
         if self.table.unique_columns.is_empty() { &self.order } else { &self.table.unique_columns }
@@ -49,7 +48,7 @@ struct Chunk {
 #[derive(Default)]
 pub struct Incremental {
     pub queue: SnapshotQueue,
-    current: Option<Current>,
+    current: Option<TableScan>,
     chunk: Option<Chunk>,
 }
 
@@ -61,8 +60,7 @@ impl Incremental {
     /// Handles a row of the signal table, with the columns id, type and data.
     pub async fn signal(&mut self, row: &[Cell<'_>], session: &mut Session) -> Result<()> {
         let signal = [0, 1, 2].map(|index| row.get(index).and_then(|cell| cell.text()).unwrap_or_default());
-        if SnapshotQueue::is_watermark(signal[1])
-            || kafka_signals::is_only_channel(&session.settings.common.config)
+        if SnapshotQueue::is_watermark(signal[1]) || kafka_signals::is_only_channel(&session.settings.common)
         {
             return Ok(());
         }
@@ -73,7 +71,7 @@ impl Incremental {
 
     pub async fn kafka_signal(&mut self, signal: Signal, session: &mut Session) -> Result<()> {
         let tables = self.prepare_signal(session).await?;
-        self.queue.kafka_signal(signal, &session.settings.common.config, tables, &session.context);
+        self.queue.kafka_signal(signal, &session.settings.common.kafka_signals, tables, &session.context);
         Ok(())
     }
 
@@ -109,8 +107,7 @@ impl Incremental {
             Some(current) => current,
             empty => empty.insert(open(request, session).await?),
         };
-        let (table, size) =
-            (&current.table, session.settings.common.config.int("incremental.snapshot.chunk.size") as usize);
+        let (table, size) = (&current.table, session.settings.common.incremental.chunk_rows);
         let order = table.quoted_columns(current.order.iter().copied());
         let after = self.queue.last_key().map(|key| {
             format!("({order}) > ({})", key.iter().map(|text| literal(text)).collect::<Vec<_>>().join(", "))
@@ -213,7 +210,7 @@ pub async fn can_read(id: &TableId, session: &mut Session) -> Result<bool> {
         && table.columns.iter().all(|column| column.is_required || !table.key.contains(&column.name)))
 }
 
-async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<Current> {
+async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableScan> {
     let is_requested = |id: &TableId| id.to_string() == request.table && session.settings.captures(id);
     let entry = session.catalog.tables().await?.into_iter().find(|entry| is_requested(&entry.id));
     let entry = entry.ok_or_else(|| ConnectError::data("It is not a captured table."))?;
@@ -231,5 +228,5 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<Curren
             "It needs a primary key, or a surrogate-key that is unique and NOT NULL.",
         ));
     }
-    Ok(Current { table, order, row_filter, estimated_rows: entry.estimated_rows, rows: 0 })
+    Ok(TableScan { table, order, row_filter, estimated_rows: entry.estimated_rows, rows: 0 })
 }

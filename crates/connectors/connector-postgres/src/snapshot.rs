@@ -8,17 +8,18 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use headwater_change_events::values::to_hex;
-use headwater_change_events::{Batch, Change, Operation, SnapshotMarker, now_us};
+use headwater_change_events::{Batch, Change, Operation, SnapshotMarker};
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::{Context, Fields, Progress};
+use headwater_connector_api::{Context, Fields, Progress, now_us};
 use md5::{Digest as _, Md5};
 use tracing::info;
 
 use crate::catalog::{Catalog, TableEntry, TableId};
-use crate::events::{Events, Source};
+use crate::events::Events;
 use crate::offset::{RowAddress, SnapshotCursor, snapshot_fields};
 use crate::publication::{Publication, published_part};
-use crate::settings::Settings;
+use crate::settings::{LockingMode, Settings};
+use crate::source::Source;
 use crate::table::{Columns, Table};
 use crate::wire::{Cell, Connection, Frame, Lsn, column_names, data_row, literal};
 
@@ -75,7 +76,7 @@ impl Snapshot {
             true => Publication::find(&mut catalog, &settings).await?.unwrap_or_default(),
             false => Publication {
                 has_all_tables: true,
-                is_via_root: settings.common.config.boolean("publish.via.partition.root"),
+                is_via_root: settings.config.publishes_via_root.value,
                 ..Publication::default()
             },
         };
@@ -87,9 +88,9 @@ impl Snapshot {
         tables.sort_by_cached_key(|table| {
             settings.common.tables.include.position(&table.id.to_string()).unwrap_or(usize::MAX)
         });
-        if settings.common.config.string("snapshot.locking.mode") == "shared" && !tables.is_empty() {
+        if settings.config.locking_mode == LockingMode::Shared && !tables.is_empty() {
             let names = tables.iter().map(|table| table.id.quoted()).collect::<Vec<_>>().join(", ");
-            let timeout_ms = settings.common.config.long("snapshot.lock.timeout.ms");
+            let timeout_ms = settings.config.lock_timeout.as_millis();
             catalog
                 .connection
                 .query(&format!("SET LOCAL lock_timeout = {timeout_ms}; LOCK {names} IN ACCESS SHARE MODE"))

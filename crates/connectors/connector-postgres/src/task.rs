@@ -14,29 +14,21 @@ use tracing::info;
 
 use crate::catalog::Catalog;
 use crate::coverage::Monitor;
+use crate::end_position::end_position;
 use crate::events::Events;
 use crate::incremental::Incremental;
 use crate::inspection;
 use crate::offset::{Offset, Position};
+use crate::session::Session;
 use crate::settings::Settings;
-use crate::setup::{Occasion, Setup};
+use crate::setup::{Setup, SetupPhase};
 use crate::snapshot::Snapshot;
 use crate::startup::{self, Start};
 use crate::stream::Stream;
 use crate::timeline::Timeline;
-use crate::verification;
 use crate::wire::Connection;
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The state shared by the snapshot and streaming phases of a task.
-pub struct Session {
-    pub settings: Arc<Settings>,
-    pub context: Context,
-    /// On a second connection, because a snapshot or the stream occupies the first.
-    pub catalog: Catalog,
-    pub events: Events,
-}
 
 enum Phase {
     Snapshot(Box<Snapshot>),
@@ -62,10 +54,10 @@ pub struct Task {
 
 impl Task {
     pub async fn start(settings: Settings, offsets: &SourceOffsets, context: Context) -> Result<Self> {
-        let (partition, settings) = (partition(settings.common.prefix()), Arc::new(settings));
+        let (partition, settings) = (partition(&settings.common.prefix), Arc::new(settings));
         let stored = offsets.get(&partition);
         let mut catalog = Catalog::new(settings.connect(false).await?);
-        let slot = catalog.slot(&settings.slot).await?;
+        let slot = catalog.slot(&settings.config.slot).await?;
         let mut connection = settings.connect(settings.streams()).await?;
         let mut timeline = Timeline::default();
         let mut standby = None;
@@ -98,7 +90,9 @@ impl Task {
         let mut session = Session { events: Events::new(&settings, &context), settings, context, catalog };
         match start {
             _ if !session.settings.streams() => {}
-            Start::Stream(_) if continued.is_some() => coverage.check(&mut session, Occasion::Start).await?,
+            Start::Stream(_) if continued.is_some() => {
+                coverage.check(&mut session, SetupPhase::Start).await?
+            }
             // The publication must exist before the slot does, because the plugin looks it up as of each change.
             _ => coverage.prepare(&mut session).await?,
         }
@@ -108,9 +102,9 @@ impl Task {
             context.warn(warning.message);
         }
         if slot.is_some() && matches!(start, Start::NewSlot { .. }) {
-            catalog.drop_slot(&settings.slot).await?;
+            catalog.drop_slot(&settings.config.slot).await?;
         }
-        let gauges = Timer::new(settings.common.duration("status.update.interval.ms"));
+        let gauges = Timer::new(settings.config.status_interval);
         let incremental = Incremental::new(stored.map(SnapshotQueue::from_offset).unwrap_or_default());
         let phase = first_phase(start, connection, &session, incremental).await?;
         Ok(Self {
@@ -200,7 +194,7 @@ impl Task {
         let Session { settings, context, catalog, .. } = &mut self.session;
         if settings.streams()
             && self.gauges.fires()
-            && let Some(slot) = catalog.slot(&settings.slot).await?
+            && let Some(slot) = catalog.slot(&settings.config.slot).await?
         {
             context.set_gauge("retained_bytes", slot.retained_bytes);
             context.set_gauge("lag_bytes", slot.lag_bytes);
@@ -218,9 +212,9 @@ impl Task {
             stream.close().await;
         }
         let Session { settings, catalog, .. } = &mut self.session;
-        if settings.common.config.boolean("slot.drop.on.stop") && settings.streams() && !self.has_failed {
+        if settings.config.drops_slot_on_stop && settings.streams() && !self.has_failed {
             // The slot is in use until the server has ended the other connection's process.
-            while catalog.drop_slot(&settings.slot).await.is_err_and(|error| error.is_retriable()) {
+            while catalog.drop_slot(&settings.config.slot).await.is_err_and(|error| error.is_retriable()) {
                 sleep(POLL_WAIT).await;
             }
         }
@@ -246,11 +240,11 @@ async fn first_phase(
             let connector = session.context.connector_name();
             info!(
                 connector,
-                slot = settings.slot,
+                slot = settings.config.slot,
                 "creating the replication slot, which waits for open transactions"
             );
             let lsn = startup::create_slot(&mut connection, settings, with_snapshot).await?;
-            info!(connector, slot = settings.slot, %lsn, "created the replication slot");
+            info!(connector, slot = settings.config.slot, %lsn, "created the replication slot");
             if with_snapshot {
                 return snapshot(connection, lsn, None).await;
             }
@@ -291,7 +285,7 @@ impl SourceTask for Task {
     }
 
     async fn end_position(&mut self) -> Result<Option<Fields>> {
-        let outcome = verification::end_position(&mut self.session.catalog).await;
+        let outcome = end_position(&mut self.session.catalog).await;
         self.note(outcome).map(Some)
     }
 

@@ -1,8 +1,10 @@
 //! A round, in steps of at most one batch.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_connect_data::{ConnectError, Record, Result, SchemaAndValue};
 use headwater_connector_api::{Context, Progress, SourceBatch, SourceTask, async_trait};
 use serde::Deserialize;
@@ -32,14 +34,14 @@ const SECOND_MS: i64 = 1000;
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct DeleteLog {
-    deleted_records: Vec<Deleted>,
+    deleted_records: Vec<DeletedRecord>,
     earliest_date_available: Option<String>,
     latest_date_covered: Option<String>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Deleted {
+struct DeletedRecord {
     id: String,
     deleted_date: String,
 }
@@ -72,8 +74,8 @@ pub(crate) struct Task {
     context: Context,
     round: Option<Round>,
     next_round: Instant,
-    /// The pause after the next failed round.
-    backoff: Duration,
+    /// The pauses after failed rounds.
+    retry_delays: Delays,
     /// The longest range of a query, after one has timed out.
     max_range_ms: Option<i64>,
 }
@@ -85,8 +87,7 @@ impl SourceTask for Task {
         match self.step().await {
             Err(error) if error.is_retriable() => {
                 self.context.set_retrying(Some(error));
-                self.next_round = Instant::now() + self.backoff.min(self.settings.interval);
-                self.backoff = (self.backoff * 2).min(MAX_BACKOFF);
+                self.next_round = Instant::now() + self.retry_delays.next_delay().min(self.settings.interval);
                 Ok(SourceBatch::default())
             }
             outcome => outcome,
@@ -103,13 +104,14 @@ impl Task {
             context,
             round: None,
             next_round: Instant::now(),
-            backoff: FIRST_BACKOFF,
+            retry_delays: Delays::new(FIRST_BACKOFF, MAX_BACKOFF)
+                .with_jitter(RandomState::new().hash_one(())),
             max_range_ms: None,
         }
     }
 
     fn end_outage(&mut self) {
-        self.backoff = FIRST_BACKOFF;
+        self.retry_delays.reset();
         self.context.set_retrying(None);
     }
 
@@ -211,7 +213,7 @@ impl Task {
         }
         let covered_ms = log.latest_date_covered.as_deref().map_or(Ok(end_ms), time)?;
         let end_ms = self.end_of_round(covered_ms, end_ms, now_ms);
-        let entry = |it: Deleted| Ok(Cursor { time_ms: time(&it.deleted_date)?, id: it.id });
+        let entry = |it: DeletedRecord| Ok(Cursor { time_ms: time(&it.deleted_date)?, id: it.id });
         let mut deletes = log.deleted_records.into_iter().map(entry).collect::<Result<Vec<_>>>()?;
         deletes.retain(|it| it.time_ms < end_ms && cursor.as_ref().is_some_and(|cursor| it > cursor));
         deletes.sort_unstable();

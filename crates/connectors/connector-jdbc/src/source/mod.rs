@@ -66,8 +66,7 @@ impl Connector for JdbcSource {
     }
 
     fn reconfigure_interval(&self, properties: &Properties) -> Option<Duration> {
-        let config = settings::config_def().parse(properties).ok()?;
-        Some(Duration::from_millis(config.long("table.poll.interval.ms").unsigned_abs()))
+        settings::table_poll_interval(properties)
     }
 }
 
@@ -85,6 +84,10 @@ impl SourceConnector for JdbcSource {
             None => tables::assigned(properties, settings.database.dialect())?,
         };
         let connection = Connection::open(&settings.database).await?;
+        for subject in &subjects {
+            let offset = offsets.get(&subject.partition()).map(tracing::field::display);
+            tracing::info!(mode = %settings.mode, offset, "polling {subject}");
+        }
         let pollers = subjects.into_iter().map(|subject| Poller::new(subject, offsets, &settings)).collect();
         Ok(Box::new(Task::spawn(connection, pollers, settings, context)))
     }

@@ -6,23 +6,21 @@ use headwater_client::TopicPartition;
 use headwater_client::admin::CommittedOffset;
 use headwater_connector_api::Result;
 
-use super::monitor::{Mirrored, Monitor};
+use super::monitor::{MirroredPartition, Monitor};
 use super::{GroupState, Status};
-use crate::checkpoint::{PendingOffsets, group_offsets, has_members, list_groups, remote_partition};
-use crate::flow::Cluster;
-use crate::naming::Filter;
+use crate::checkpoint::{PendingOffsets, group_offsets, has_members, list_groups};
+use crate::cluster::Cluster;
 
 impl Monitor {
     pub(super) async fn check_groups(
         &mut self,
-        partitions: &BTreeMap<TopicPartition, Mirrored>,
+        partitions: &BTreeMap<TopicPartition, MirroredPartition>,
         status: &mut Status,
     ) -> Result<()> {
-        let in_target = list_groups(&self.flow, self.admins.of(Cluster::Target)).await?;
+        let in_target = list_groups(&self.group_filter, self.admins.of(Cluster::Target)).await?;
         let active_in_target = BTreeSet::from_iter(in_target.into_iter().filter(has_members).map(|it| it.id));
-        let filter = Filter::new(&self.flow.config, "groups")?;
         for group in self.admins.source.list_groups().await.map_err(|error| Cluster::Source.error(error))? {
-            if !filter.accepts(&group.id) || group.kind.eq_ignore_ascii_case("share") {
+            if !self.group_filter.accepts(&group.id) || group.kind.eq_ignore_ascii_case("share") {
                 status.omitted_groups.insert(group.id);
                 continue;
             }
@@ -51,12 +49,12 @@ impl Monitor {
         &mut self,
         group: &str,
         offsets: &BTreeMap<TopicPartition, CommittedOffset>,
-        partitions: &BTreeMap<TopicPartition, Mirrored>,
+        partitions: &BTreeMap<TopicPartition, MirroredPartition>,
         status: &mut Status,
     ) -> Result<GroupState> {
         // The task commits before it writes a checkpoint, so the checkpoints are read first.
         let checkpoints = Vec::from_iter(offsets.keys().map(|partition| {
-            let key = (group.to_owned(), remote_partition(&self.flow, partition));
+            let key = (group.to_owned(), self.flow.remote_partition(partition));
             self.checkpoints.state().get(&key).map(|it| (it.upstream, it.downstream))
         }));
         let commits =
@@ -64,8 +62,8 @@ impl Monitor {
         let mut differences = Vec::new();
         for ((partition, upstream), checkpoint) in offsets.iter().zip(checkpoints) {
             let upstream = upstream.offset;
-            let remote = remote_partition(&self.flow, partition);
-            let (Some(&Mirrored { source, target: Some(target), next_offset }), Some(committed)) =
+            let remote = self.flow.remote_partition(partition);
+            let (Some(&MirroredPartition { source, target: Some(target), next_offset }), Some(committed)) =
                 (partitions.get(partition), commits.get(&remote).map(|it| it.offset))
             else {
                 return Ok(GroupState::Waiting);

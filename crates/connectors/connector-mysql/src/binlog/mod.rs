@@ -2,8 +2,6 @@
 
 mod event;
 mod metadata;
-pub mod packed;
-mod reader;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -16,7 +14,6 @@ use mysql_async::binlog::events::Event;
 use mysql_async::{BinlogStream, BinlogStreamRequest};
 
 pub use event::{Message, Query, extent, time_us};
-pub use reader::Reader;
 pub use rows::{Layout, Rows, TableMap};
 
 use crate::gtid::GtidSet;
@@ -81,7 +78,7 @@ impl Binlog {
         if server_id == 0 {
             request = request.with_non_blocking();
         }
-        request = match position.usable_gtids(settings, server) {
+        request = match server.usable_gtids(settings, position) {
             Some(GtidSet::MySql(set)) => request.with_gtid().with_gtid_set(set.sids()?),
             Some(state @ GtidSet::MariaDb(_)) => {
                 connection.run(&format!("SET @slave_connect_state = '{state}'")).await?;
@@ -106,20 +103,24 @@ pub fn malformed(event: &Event) -> ConnectError {
 }
 
 /// The tables and databases whose definition a statement after `position` has changed. The catalog is right about all others.
-pub async fn changed_since(settings: &Settings, server: &Server, position: &Position) -> Result<Changed> {
+pub async fn changed_since(
+    settings: &Settings,
+    server: &Server,
+    position: &Position,
+) -> Result<ChangedTables> {
     let (mut binlog, mut changed) = (Binlog::open(settings, server, position, 0).await?, BTreeSet::new());
     while let Some(event) = binlog.next().await? {
         if let Some(Message::Query(query)) = Message::parse(&event) {
-            changed.extend(server.statement(&query).1.targets());
+            changed.extend(query.statement(server).1.targets());
         }
     }
-    Ok(Changed(changed))
+    Ok(ChangedTables(changed))
 }
 
 #[derive(Default)]
-pub struct Changed(BTreeSet<TableId>);
+pub struct ChangedTables(BTreeSet<TableId>);
 
-impl Changed {
+impl ChangedTables {
     pub fn extend(&mut self, other: Self) {
         self.0.extend(other.0);
     }

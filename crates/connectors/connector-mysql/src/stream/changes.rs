@@ -13,11 +13,12 @@ use super::transactions::Transactions;
 use crate::binlog::{Message, Query, Rows, TableMap, extent, malformed, time_us};
 use crate::ddl::{Alteration, Statement};
 use crate::events::Source;
+use crate::history::Schemas;
 use crate::offset::Offset;
-use crate::schema::{Schemas, TableId};
+use crate::schema::TableId;
 use crate::schema_changes::part_of;
+use crate::session::Session;
 use crate::table::Table;
-use crate::task::Session;
 
 pub struct Changes {
     pub transactions: Transactions,
@@ -41,7 +42,7 @@ pub struct Changes {
 
 impl Changes {
     pub fn new(session: Arc<Session>, offset: Offset) -> Self {
-        let config = &session.settings.common.config;
+        let config = &session.settings.config;
         Self {
             source: Source { file: offset.position.file.as_str().into(), ..Source::default() },
             end: offset.position.offset,
@@ -52,8 +53,8 @@ impl Changes {
             tables: Tables::default(),
             commit_time_us: None,
             transaction_id: None,
-            has_metadata: config.boolean("provide.transaction.metadata"),
-            has_queries: config.boolean("include.query"),
+            has_metadata: config.events.has_transaction_metadata,
+            has_queries: config.includes_queries,
             session,
         }
     }
@@ -172,7 +173,7 @@ impl Changes {
 
     fn statement(&mut self, query: &Query, schemas: &mut Schemas, batch: &mut Batch) -> Result<()> {
         let session = self.session.clone();
-        let (sql, statement) = session.server.statement(query);
+        let (sql, statement) = query.statement(&session.server);
         match &statement {
             Statement::Truncate(id) if session.settings.captures(id) => {
                 self.incremental.table_changed(id);
@@ -214,7 +215,7 @@ impl Changes {
 
     fn truncate(&mut self, id: &TableId, schemas: &Schemas, batch: &mut Batch) -> Result<()> {
         let common = &self.session.settings.common;
-        if common.skips('t') && !common.config.is_set("skipped.operations") {
+        if common.skips('t') && !common.skipped_operations.is_set {
             self.session.context.warn_of_gap(format!(
                 "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."
             ));
@@ -282,7 +283,7 @@ impl Changes {
             let order = *counts.entry(table.id.to_string()).and_modify(|count| *count += 1).or_insert(1);
             transaction_block(id, counts.values().sum(), order)
         });
-        self.session.events.push(table, change, &self.source, block.into(), &mut batch.records);
+        table.push_event(&self.session.events, change, &self.source, block.into(), &mut batch.records);
     }
 }
 

@@ -7,25 +7,26 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_change_events::{
-    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals, now_us,
+    Batch, Change, KeyedRow, Operation, SnapshotMarker, SnapshotQueue, SnapshotRequest, kafka_signals,
 };
 use headwater_connect_data::{ConnectError, Result, Value};
-use headwater_connector_api::{Progress, Signal};
+use headwater_connector_api::{Progress, Signal, now_us};
 use mysql_async::prelude::Queryable as _;
 
 use super::key_range::KeyRange;
 use super::tables::Tables;
 use crate::events::Source;
+use crate::history::Schemas;
 use crate::offset::Position;
-use crate::schema::{Schemas, TableId, quoted};
+use crate::schema::{TableId, quoted};
 use crate::server::{Connection, driver_error};
+use crate::session::Session;
 use crate::snapshot::cell;
 use crate::table::Table;
-use crate::task::Session;
 use crate::types::Cell;
 
 /// The table that the incremental snapshot is reading.
-struct Current {
+struct TableScan {
     connection: Connection,
     table: Arc<Table>,
     estimated_rows: u64,
@@ -44,7 +45,7 @@ struct Chunk {
 
 pub struct Incremental {
     pub queue: SnapshotQueue,
-    current: Option<Current>,
+    current: Option<TableScan>,
 }
 
 impl Incremental {
@@ -57,8 +58,7 @@ impl Incremental {
         let signal = [0, 1, 2].map(|index| {
             row.as_struct().and_then(|row| row.values().get(index)?.as_str()).unwrap_or_default()
         });
-        if SnapshotQueue::is_watermark(signal[1])
-            || kafka_signals::is_only_channel(&session.settings.common.config)
+        if SnapshotQueue::is_watermark(signal[1]) || kafka_signals::is_only_channel(&session.settings.common)
         {
             return Ok(());
         }
@@ -69,7 +69,7 @@ impl Incremental {
 
     pub async fn kafka_signal(&mut self, signal: Signal, session: &Session) -> Result<()> {
         let tables = self.prepare_signal(session).await?;
-        self.queue.kafka_signal(signal, &session.settings.common.config, tables, &session.context);
+        self.queue.kafka_signal(signal, &session.settings.common.kafka_signals, tables, &session.context);
         Ok(())
     }
 
@@ -92,7 +92,7 @@ impl Incremental {
         let Some(request) = self.queue.active() else { return Ok(()) };
         let current = match &mut self.current {
             Some(current) => current,
-            empty => match Current::open(request, tables, schemas, session).await {
+            empty => match TableScan::open(request, tables, schemas, session).await {
                 Err(error) if !error.is_retriable() => {
                     self.queue.abandon(&error, &session.context);
                     return Ok(());
@@ -114,7 +114,7 @@ impl Incremental {
         self.current
             .take_if(|current| current.table.id == table.id && current.table.definition != table.definition);
         match &self.current {
-            Some(Current { table: read, chunk: Some((Ok(chunk), _)), .. }) if read.id == table.id => {
+            Some(TableScan { table: read, chunk: Some((Ok(chunk), _)), .. }) if read.id == table.id => {
                 Ok(chunk.by_identity.get(&table.identity(row)?).copied())
             }
             _ => Ok(None),
@@ -123,7 +123,7 @@ impl Incremental {
 
     /// Drops rows for which the stream has an event.
     pub fn supersede(&mut self, places: &[usize]) {
-        if let Some(Current { chunk: Some((Ok(chunk), _)), .. }) = &mut self.current {
+        if let Some(TableScan { chunk: Some((Ok(chunk), _)), .. }) = &mut self.current {
             places.iter().for_each(|place| chunk.rows[*place] = None);
         }
     }
@@ -161,7 +161,7 @@ impl Incremental {
         current.sent_rows += chunk.rows.len() as u64;
         for (key, after) in chunk.rows.into_iter().flatten() {
             let change = Change::new(Operation::Read, key, Value::Null, after);
-            session.events.push(&current.table, change, &source, Value::Null, &mut batch.records);
+            current.table.push_event(&session.events, change, &source, Value::Null, &mut batch.records);
         }
         session.context.set_progress(Some(Progress {
             description: format!("incremental snapshot of {}", current.table.id),
@@ -186,7 +186,7 @@ pub async fn locking_clause(
         // Outside a transaction this is the position of the last commit.
         let (file, offset) = connection.committed_offset().await?;
         streamed.is_reached_at(&file, offset)
-    } else if let Some(gtids) = streamed.usable_gtids(&session.settings, &session.server) {
+    } else if let Some(gtids) = session.server.usable_gtids(&session.settings, streamed) {
         connection.row::<1>(&format!("SELECT GTID_SUBSET('{gtids}', @@global.gtid_executed)")).await? == ["1"]
     } else {
         return Ok(Some("LOCK IN SHARE MODE"));
@@ -194,7 +194,7 @@ pub async fn locking_clause(
     Ok(is_visible.then_some(""))
 }
 
-impl Current {
+impl TableScan {
     async fn open(
         request: &SnapshotRequest,
         tables: &mut Tables,
@@ -231,7 +231,7 @@ impl Current {
         let table = &self.table;
         let definition = &table.definition;
         let range = KeyRange::new(definition, request.surrogate_key.as_deref())?;
-        let size = session.settings.common.config.int("incremental.snapshot.chunk.size") as usize;
+        let size = session.settings.common.incremental.chunk_rows;
         // The user may lack the privilege to read the other columns.
         let columns = definition.columns.iter().enumerate().map(|(index, column)| {
             if table.uses(index) || definition.key.contains(&column.name) {

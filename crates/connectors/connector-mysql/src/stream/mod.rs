@@ -10,17 +10,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt as _;
-use headwater_change_events::{Batch, Timer, kafka_signals, now_us};
+use headwater_change_events::{Batch, Timer, kafka_signals};
 use headwater_connect_data::{ConnectError, Result};
-use headwater_connector_api::{Signal, SignalTopic};
+use headwater_connector_api::{Signal, SignalTopic, now_us};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::binlog::{Binlog, Message, malformed};
+use crate::history::Schemas;
 use crate::inspection;
 use crate::offset::{Offset, Position};
-use crate::schema::Schemas;
 use crate::server::{Connection, Server};
-use crate::task::Session;
+use crate::session::Session;
 use changes::Changes;
 
 /// While only other tables change, the position is stored this often, so that the server can purge its log.
@@ -48,8 +48,7 @@ pub struct Stream {
 impl Stream {
     pub async fn start(session: Arc<Session>, offset: Offset) -> Result<Self> {
         let settings = &session.settings;
-        let heartbeats =
-            Some(settings.common.duration("heartbeat.interval.ms")).filter(|period| !period.is_zero());
+        let heartbeats = Some(settings.config.heartbeat.interval).filter(|period| !period.is_zero());
         let position = &offset.position;
         tracing::info!(
             connector = session.context.connector_name(),
@@ -63,7 +62,13 @@ impl Stream {
         Ok(Self {
             inspections,
             read_offset: None,
-            binlog: Binlog::open(settings, &session.server, &offset.position, settings.server_id).await?,
+            binlog: Binlog::open(
+                settings,
+                &session.server,
+                &offset.position,
+                settings.config.connection.server_id,
+            )
+            .await?,
             changes: Changes::new(session.clone(), offset),
             silence: Duration::ZERO,
             idle_offsets: Timer::new(IDLE_OFFSETS),
@@ -129,9 +134,7 @@ impl Stream {
             }
         }
         lag_ms.into_iter().for_each(|lag_ms| self.session.context.set_gauge("lag_ms", lag_ms.max(0)));
-        if self.silence
-            > MIN_SILENCE.max(self.session.settings.common.duration("connect.keep.alive.interval.ms"))
-        {
+        if self.silence > MIN_SILENCE.max(self.session.settings.config.max_silence) {
             return Err(ConnectError::retriable("The server has stopped sending heartbeats."));
         }
         if self.heartbeats.as_mut().is_some_and(Timer::fires) {
@@ -164,7 +167,7 @@ impl Stream {
     }
 
     pub fn signal_topic(&self) -> Option<SignalTopic> {
-        kafka_signals::topic(&self.session.settings.common.config, &self.changes.incremental.queue)
+        kafka_signals::topic(&self.session.settings.common, &self.changes.incremental.queue)
     }
 
     pub async fn signal(&mut self, signal: Signal) -> Result<()> {
@@ -179,7 +182,7 @@ impl Stream {
     }
 
     async fn heartbeat(&mut self, batch: &mut Batch) -> Result<()> {
-        if let Some(sql) = self.session.settings.common.config.optional_string("heartbeat.action.query") {
+        if let Some(sql) = self.session.settings.config.heartbeat.query.as_deref() {
             let mut connection = Connection::open(&self.session.settings).await?;
             connection.run(sql).await.map_err(|error| error.context("heartbeat.action.query failed"))?;
         }

@@ -3,20 +3,22 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use headwater_change_events::definitions::FailureMode;
 use headwater_connect_data::{ConnectError, Result};
 
 use crate::binlog::{self, Layout, TableMap};
+use crate::history::Schemas;
 use crate::offset::Position;
-use crate::schema::{Definition, Schemas, TableId};
+use crate::schema::{Definition, TableId};
 use crate::server::Connection;
+use crate::session::Session;
 use crate::settings::SnapshotMode;
 use crate::table::Table;
-use crate::task::Session;
 
 /// A table gets a new number each time that the server opens it.
 const MAX_MAPPINGS: usize = 4096;
 
-pub struct Captured {
+pub struct MappedTable {
     pub table: Arc<Table>,
     pub layout: Layout,
     pub is_signal_table: bool,
@@ -24,7 +26,7 @@ pub struct Captured {
 
 struct Mapping {
     event: Vec<u8>,
-    captured: Option<Arc<Captured>>,
+    captured: Option<Arc<MappedTable>>,
 }
 
 #[derive(Default)]
@@ -36,7 +38,7 @@ pub struct Tables {
 
 impl Tables {
     /// Looks up a table by its numeric id in the binlog; `None` if it is not captured.
-    pub fn captured(&self, number: u64) -> Result<Option<Arc<Captured>>> {
+    pub fn captured(&self, number: u64) -> Result<Option<Arc<MappedTable>>> {
         let mapping = self.mappings.get(&number);
         let error = || {
             ConnectError::fatal(
@@ -104,7 +106,7 @@ impl Tables {
                 let definition = Arc::new(logged);
                 schemas.set(&id, Some(definition.clone()));
                 let is_signal_table = session.settings.common.is_signal_table(&id);
-                captured = Some(Arc::new(Captured {
+                captured = Some(Arc::new(MappedTable {
                     table: self.table(&id, &definition, session)?,
                     layout,
                     is_signal_table,
@@ -130,7 +132,7 @@ async fn definition(
     }
     // The log is searched after the catalog is read, so that no change falls between the two.
     let present = Connection::open(settings).await?.definition(id).await;
-    let is_trusted = settings.snapshot_mode == SnapshotMode::Recovery;
+    let is_trusted = settings.config.snapshot_mode == SnapshotMode::Recovery;
     let is_changed = !is_trusted && binlog::changed_since(settings, server, position).await?.contains(id);
     let usable = if is_changed { None } else { Some(present?.1) };
     if let Some(definition) = usable.filter(|it| layout.fits(it, server.is_mariadb)) {
@@ -141,14 +143,14 @@ async fn definition(
         "The definition of {id} at {}:{} is not known, and its present one does not apply there.",
         position.file, position.offset
     );
-    match settings.common.config.string("inconsistent.schema.handling.mode") {
-        "fail" => {
+    match settings.config.unknown_definitions {
+        FailureMode::Fail => {
             return Err(ConnectError::fatal(format!(
                 "{cause} Reset the offsets for a new snapshot, or see inconsistent.schema.handling.mode."
             )));
         }
-        "warn" => context.warn(format!("{cause} Its rows are left out.")),
-        _ => {}
+        FailureMode::Warn => context.warn(format!("{cause} Its rows are left out.")),
+        FailureMode::Skip => {}
     }
     Ok(None)
 }

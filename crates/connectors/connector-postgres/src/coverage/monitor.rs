@@ -9,9 +9,9 @@ use super::partitions::{MAX_STORED_PARTITIONS, PartitionChanges, Partitions};
 use super::problems;
 use crate::catalog::TableId;
 use crate::incremental;
+use crate::session::Session;
 use crate::settings::{Settings, SnapshotMode};
-use crate::setup::{Occasion, Setup};
-use crate::task::Session;
+use crate::setup::{Setup, SetupPhase};
 
 const HISTORY: &str = "headwater_tables";
 const PARTITIONS: &str = "headwater_partitions";
@@ -40,7 +40,7 @@ impl Monitor {
             history: text(HISTORY).and_then(History::parse).unwrap_or_default(),
             partitions: text(PARTITIONS).and_then(Partitions::parse).unwrap_or_default(),
             texts: [HISTORY, PARTITIONS].map(|name| (name, text(name).map(str::to_owned))),
-            timer: Timer::new(settings.common.duration("status.update.interval.ms")),
+            timer: Timer::new(settings.config.status_interval),
             pending: None,
         }
     }
@@ -55,7 +55,7 @@ impl Monitor {
     pub async fn prepare(&mut self, session: &mut Session) -> Result<()> {
         let Session { settings, catalog, context, .. } = session;
         let mut setup = Setup::read(catalog, settings).await?;
-        setup.apply(catalog, Occasion::Start, context).await?;
+        setup.apply(catalog, SetupPhase::Start, context).await?;
         if self.history.is_empty() {
             self.history.observe(&setup);
             self.partitions.observe(&setup, catalog).await?;
@@ -67,23 +67,23 @@ impl Monitor {
     /// Checks the publication if that is due.
     pub async fn poll(&mut self, session: &mut Session, is_in_transaction: bool) -> Result<Option<Outcome>> {
         if self.pending.is_none() && !is_in_transaction && self.timer.fires() {
-            self.check(session, Occasion::Interval).await?;
+            self.check(session, SetupPhase::Interval).await?;
         }
         Ok(self.pending.take())
     }
 
-    pub async fn check(&mut self, session: &mut Session, occasion: Occasion) -> Result<()> {
+    pub async fn check(&mut self, session: &mut Session, phase: SetupPhase) -> Result<()> {
         let settings = session.settings.clone();
         let before = self.history.clone();
         let mut setup = Setup::read(&mut session.catalog, &settings).await?;
         let mut observe = |setup: &mut Setup<'_>| -> Vec<_> {
             let gaps =
                 self.history.observe(setup).into_iter().map(|(table, gap)| (table.id.clone(), gap)).collect();
-            setup.new_tables = self.history.new_tables(setup, occasion);
+            setup.new_tables = self.history.new_tables(setup, phase);
             gaps
         };
         let mut gaps = observe(&mut setup);
-        let applied = setup.apply(&mut session.catalog, occasion, &session.context).await;
+        let applied = setup.apply(&mut session.catalog, phase, &session.context).await;
         gaps.extend(observe(&mut setup));
         let result = applied.and_then(|()| Self::report(&setup, &session.context));
         let partitions_before = self.partitions.clone();
@@ -149,7 +149,7 @@ async fn fill_partitions(
         if snapshots.iter().any(|request| request.table == table && request.condition.is_none()) {
             continue;
         }
-        if session.settings.snapshot_mode == SnapshotMode::NoData || !may_read(&id, session).await? {
+        if session.settings.config.snapshot_mode == SnapshotMode::NoData || !may_read(&id, session).await? {
             session.context.warn_of_gap(format!(
                 "A partition was attached to {id}, and its existing rows have no events. The table has no key, or the snapshot settings do not allow reading it."
             ));
@@ -176,7 +176,7 @@ async fn fill(gaps: Vec<(TableId, Gap)>, session: &mut Session) -> Result<Outcom
     let mut lost = Vec::new();
     for (id, gap) in gaps {
         let request = SnapshotRequest { table: id.to_string(), condition: None, surrogate_key: None };
-        let is_wanted = gap == Gap::Created || session.settings.snapshot_mode != SnapshotMode::NoData;
+        let is_wanted = gap == Gap::Created || session.settings.config.snapshot_mode != SnapshotMode::NoData;
         match gap {
             _ if session.settings.common.is_signal_table(&id) => {}
             Gap::Added => unread.push(request.table),

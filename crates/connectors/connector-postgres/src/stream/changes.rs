@@ -3,32 +3,34 @@
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_change_events::{Batch, Change, Operation, now_us};
+use headwater_change_events::{Batch, Change, Operation};
 use headwater_connect_data::{ConnectError, Result, SchemaAndValue, Value};
+use headwater_connector_api::now_us;
 
 use super::rows::{complete_from_old, reread_unchanged};
 use crate::catalog::{TableDefinition, TableId};
-use crate::events::{Source, transaction_block};
+use crate::events::transaction_block;
 use crate::incremental::Incremental;
 use crate::inspection::TOAST_WARNING;
 use crate::offset::{Position, Step, Transaction};
+use crate::session::Session;
 use crate::settings::Settings;
+use crate::source::Source;
 use crate::table::{Columns, Table};
-use crate::task::Session;
 use crate::wire::pgoutput::{Message, Relation, RowChange, RowOperation};
 use crate::wire::{Cell, Lsn};
 
 /// No more transactions than this can be committed but not yet visible: each of them holds a connection.
 const RECENT_TRANSACTIONS: usize = 4096;
 
-struct Captured {
+struct CapturedRelation {
     table: Table,
     definition: TableDefinition,
     is_signal_table: bool,
     has_full_identity: bool,
 }
 
-impl Captured {
+impl CapturedRelation {
     /// NOT NULL comes from the present catalog. If a whole row has NULL in such a column, this is the table without that constraint.
     fn relaxed(&self, (old, new): Rows<'_>, session: &Session) -> Result<Option<Self>> {
         let mut definition = None;
@@ -53,7 +55,7 @@ pub struct Changes {
     pub position: Position,
     pub incremental: Incremental,
     /// The tables by OID; `None` for a table that is published but not captured.
-    relations: HashMap<u32, Option<Arc<Captured>>>,
+    relations: HashMap<u32, Option<Arc<CapturedRelation>>>,
     /// The last message of this transaction, whether it was sent now or before a restart.
     step: Step,
     source: Source,
@@ -75,7 +77,7 @@ impl Changes {
             step: Step::default(),
             recent_xids: VecDeque::new(),
             has_warned_of_toast: false,
-            has_metadata: settings.common.config.boolean("provide.transaction.metadata"),
+            has_metadata: settings.common.events.has_transaction_metadata,
         }
     }
 
@@ -189,7 +191,7 @@ impl Changes {
                     table.id
                 ));
             }
-            captured = Some(Arc::new(Captured {
+            captured = Some(Arc::new(CapturedRelation {
                 is_signal_table: session.settings.common.is_signal_table(&table.id),
                 has_full_identity: relation.identity == b'f',
                 definition,
@@ -201,7 +203,7 @@ impl Changes {
         Ok(())
     }
 
-    fn captured(&self, oid: u32) -> Result<Option<Arc<Captured>>> {
+    fn captured(&self, oid: u32) -> Result<Option<Arc<CapturedRelation>>> {
         let known = self.relations.get(&oid).cloned();
         known.ok_or_else(|| {
             ConnectError::fatal("PostgreSQL sent a change of a table that it has not described.")
@@ -215,8 +217,7 @@ impl Changes {
             return Ok(());
         }
         self.incremental.table_changed(oid);
-        if session.settings.common.skips('t') && !session.settings.common.config.is_set("skipped.operations")
-        {
+        if session.settings.common.skips('t') && !session.settings.common.skipped_operations.is_set {
             let id = &captured.table.id;
             session.context.warn_of_gap(format!(
                 "The table {id} was truncated, and no event says so. Set skipped.operations=none to get one."

@@ -1,0 +1,29 @@
+//! The two clusters of a mirror.
+
+use headwater_client::Error;
+use headwater_connect_data::{ConnectError, ErrorKind, choices};
+
+choices! {
+    #[derive(Default)]
+    pub(crate) enum Cluster {
+        #[default]
+        Source = "source",
+        Target = "target",
+    }
+}
+
+impl Cluster {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Source => "source",
+            Self::Target => "target",
+        }
+    }
+
+    /// A client's error as a connector's, with this cluster's name.
+    pub(crate) fn error(self, error: Error) -> ConnectError {
+        let message = format!("The {} cluster: {error:#}", self.name());
+        let kind = if error.retriable() { ErrorKind::Retriable } else { ErrorKind::Fatal };
+        ConnectError::new(kind, message).with_source(error)
+    }
+}
