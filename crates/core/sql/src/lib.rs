@@ -29,6 +29,7 @@ mod runtime;
 mod temporal;
 mod types;
 mod value;
+mod zone;
 
 use std::sync::Arc;
 

@@ -2,6 +2,26 @@
 //!
 //! The calendar repeats in eras of 400 years. Years are counted from March, which puts the leap day last.
 
+pub(crate) const DAY_MS: i64 = 86_400_000;
+pub(crate) const MONTHS: [&str; 12] = [
+    "January",
+    "February",
+    "March",
+    "April",
+    "May",
+    "June",
+    "July",
+    "August",
+    "September",
+    "October",
+    "November",
+    "December",
+];
+
+/// In the order of [`weekday`].
+pub(crate) const WEEKDAYS: [&str; 7] =
+    ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
+
 const DAYS_PER_ERA: i64 = 146_097;
 /// The number of days from 0000-03-01 to 1970-01-01.
 const DAYS_BEFORE_EPOCH: i64 = 719_468;
@@ -25,6 +45,26 @@ pub fn civil(days: i64) -> (i64, i64, i64) {
     let day_of_year = day_of_era - (365 * year + year / 4 - year / 100);
     let month = (5 * day_of_year + 2) / 153;
     (era * 400 + year + i64::from(month >= 10), (month + 2) % 12 + 1, day_of_year - (153 * month + 2) / 5 + 1)
+}
+
+/// The number of days of a month from 1 to 12.
+#[must_use]
+pub fn days_in_month(year: i64, month: i64) -> i64 {
+    days_from_civil(year + month / 12, month % 12 + 1, 1) - days_from_civil(year, month, 1)
+}
+
+pub(crate) fn days_in_year(year: i64) -> i64 {
+    days_from_civil(year + 1, 1, 1) - days_from_civil(year, 1, 1)
+}
+
+/// The day of the week; Sunday is 0.
+pub(crate) fn weekday(days: i64) -> i64 {
+    (days + 4).rem_euclid(7)
+}
+
+/// The number of the week of `days` in a period that starts at `first`. As in the United States, weeks start on Sunday.
+pub(crate) fn week_since(first: i64, days: i64) -> i64 {
+    (days - first + weekday(first)) / 7 + 1
 }
 
 #[cfg(test)]

@@ -1,24 +1,17 @@
 //! Numbers, hashes, dates and regular expressions as Java defines them.
 //!
 //! Kafka's formats, partitioning and messages depend on these results. Every crate that must reproduce one uses this crate.
+//!
+//! It has no dependencies, because nearly all crates build on it. Callers supply time zone rules and a regex engine.
 
 pub mod calendar;
+pub mod date_time_formatter;
+pub mod gregorian_calendar;
+mod hash;
 mod number;
 pub mod regex;
+mod simple_date_format;
 
-pub use number::{FloatText, parse_float};
-
-/// `String.hashCode`.
-#[must_use]
-pub fn string_hash(text: &str) -> i32 {
-    text.encode_utf16().fold(0, |hash, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit)))
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn strings_are_hashed_by_utf16_code_units() {
-        let hashes = ["", "hello", "polygenelubricants", "😀"].map(super::string_hash);
-        assert_eq!(hashes, [0, 99_162_322, i32::MIN, 1_772_899]);
-    }
-}
+pub use hash::{hash_order, hash_order_sized, long_hash, string_hash};
+pub use number::{FloatText, big_decimal_text, parse_float};
+pub use simple_date_format::{SimpleDateFormat, ZoneInfo};

@@ -1,4 +1,4 @@
-//! Floating-point numbers as Java prints and parses them.
+//! Numbers as Java prints and parses them.
 
 use std::fmt;
 use std::str::FromStr;
@@ -31,4 +31,21 @@ pub fn parse_float<T: FromStr>(text: &str) -> Option<T> {
         }
         _ => None,
     }
+}
+
+/// `BigDecimal.toString`, which uses an exponent for a negative scale and for very small numbers. `digits` is the magnitude of the
+/// unscaled value, without leading zeros.
+#[must_use]
+pub fn big_decimal_text(is_negative: bool, digits: &str, scale: i64) -> String {
+    let mut text = String::with_capacity(digits.len() + 8);
+    text.extend(is_negative.then_some('-'));
+    let exponent = digits.len() as i64 - 1 - scale;
+    if (-6..0).contains(&exponent) {
+        text.extend(["0.", &"00000"[..(-1 - exponent) as usize], digits]);
+        return text;
+    }
+    let is_plain = scale >= 0 && exponent >= 0;
+    let (whole, fraction) = digits.split_at(if is_plain { exponent as usize + 1 } else { 1 });
+    text.extend([whole, if fraction.is_empty() { "" } else { "." }, fraction]);
+    if is_plain { text } else { format!("{text}E{exponent:+}") }
 }

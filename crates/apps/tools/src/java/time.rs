@@ -1,6 +1,6 @@
 //! Dates and durations as Kafka's tools read them.
 
-use headwater_java::calendar::days_from_civil;
+use headwater_java::calendar::{days_from_civil, days_in_month};
 
 /// `Utils.getDateTime`: milliseconds since 1970; the error is the message of the `ParseException`.
 pub fn parse_date_time(text: &str) -> Result<i64, String> {
@@ -24,14 +24,8 @@ fn parse(text: &str) -> Option<i64> {
     let second = number(&mut rest, ".")?;
     let milli = number(&mut rest, "")?;
     let offset_minutes = zone(rest)?;
-    let leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    let days_of = match month {
-        2 => 28 + i64::from(leap),
-        4 | 6 | 9 | 11 => 30,
-        1..=12 => 31,
-        _ => return None,
-    };
-    let fits = (1..=days_of).contains(&day) && hour < 24 && minute < 60 && second < 60 && milli < 1000;
+    let date_exists = (1..=12).contains(&month) && (1..=days_in_month(year % 400, month)).contains(&day);
+    let fits = date_exists && hour < 24 && minute < 60 && second < 60 && milli < 1000;
     if !fits || year < 1 {
         return None;
     }
@@ -41,10 +35,10 @@ fn parse(text: &str) -> Option<i64> {
 }
 
 /// Consumes a number and the delimiter after it.
-fn number(rest: &mut &str, behind: &str) -> Option<i64> {
+fn number(rest: &mut &str, delimiter: &str) -> Option<i64> {
     let end = rest.find(|it: char| !it.is_ascii_digit()).unwrap_or(rest.len());
     let value = rest[..end].parse().ok()?;
-    *rest = rest[end..].strip_prefix(behind)?;
+    *rest = rest[end..].strip_prefix(delimiter)?;
     Some(value)
 }
 
@@ -110,8 +104,8 @@ pub fn parse_duration_ms(text: &str) -> Option<i64> {
 
 /// Consumes the number before `unit`, if the unit is present.
 fn part(rest: &mut &str, unit: char) -> Option<Option<i64>> {
-    let Some((number, behind)) = rest.split_once(unit) else { return Some(None) };
-    *rest = behind;
+    let Some((number, after)) = rest.split_once(unit) else { return Some(None) };
+    *rest = after;
     number.parse().ok().map(Some)
 }
 

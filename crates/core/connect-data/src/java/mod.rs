@@ -1,14 +1,12 @@
 //! Java's text formats, which settings and converted values must follow.
 
-mod calendar;
-mod date_format;
 mod literal;
 mod number;
 mod pattern;
 mod text;
 
-pub use calendar::{date_of, days_of};
-pub use date_format::SimpleDateFormat;
+pub use headwater_java::SimpleDateFormat;
+pub use headwater_java::gregorian_calendar::{date_of, days_of};
 pub use literal::parse_literal;
 pub use number::{FloatText, decimal_text, parse_decimal};
 pub(crate) use number::{parse_float, truncate_decimal};

@@ -3,6 +3,7 @@
 use std::str::FromStr;
 
 use bigdecimal::BigDecimal;
+use headwater_java::big_decimal_text;
 pub use headwater_java::{FloatText, parse_float};
 
 use crate::schema::MAX_SCALE;
@@ -22,14 +23,8 @@ pub fn parse_decimal(text: &str) -> Option<BigDecimal> {
 /// `BigDecimal.toString`, which uses an exponent for a negative scale and for very small numbers.
 pub fn decimal_text(decimal: &BigDecimal) -> String {
     let (unscaled, scale) = decimal.as_bigint_and_scale();
-    let digits = unscaled.magnitude().to_string();
-    let exponent = digits.len() as i64 - 1 - scale;
-    if scale >= 0 && exponent >= -6 {
-        return decimal.to_plain_string();
-    }
-    let sign = if unscaled.sign() == bigdecimal::num_bigint::Sign::Minus { "-" } else { "" };
-    let (first, rest) = digits.split_at(1);
-    format!("{sign}{first}{}{rest}E{exponent:+}", if rest.is_empty() { "" } else { "." })
+    let is_negative = unscaled.sign() == bigdecimal::num_bigint::Sign::Minus;
+    big_decimal_text(is_negative, &unscaled.magnitude().to_string(), scale)
 }
 
 /// `BigDecimal.longValue`: the low 64 bits of the integer part.

@@ -1,35 +1,15 @@
 //! Dates and times as text (RFC 3339), for Avro's logical types and Protobuf's `Timestamp` and `Duration`.
 //! Times are nanoseconds, since 1970 or since midnight.
 
+use headwater_java::calendar::{civil, days_from_civil, days_in_month};
+
 pub const SECOND: i128 = 1_000_000_000;
 pub const DAY: i128 = 86_400 * SECOND;
 
-/// The days from 1970 to the first day of a year, in the Gregorian calendar.
-fn days_before_year(year: i128) -> i128 {
-    let past = year - 1;
-    past * 365 + past / 4 - past / 100 + past / 400 - 719_162
-}
-
-fn month_lengths(year: i128) -> [i128; 12] {
-    let february = days_before_year(year + 1) - days_before_year(year) - 337;
-    [31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
-}
-
 /// Formats days since 1970 as a date; `None` outside the years 1 to 9999.
 pub fn print_date(days: i128) -> Option<String> {
-    if !(days_before_year(1)..days_before_year(10_000)).contains(&days) {
-        return None;
-    }
-    let earliest = 1 + (days - days_before_year(1)) / 366;
-    let year = (earliest..).find(|year| days < days_before_year(year + 1))?;
-    let mut day = days - days_before_year(year);
-    for (month, length) in (1..).zip(month_lengths(year)) {
-        if day < length {
-            return Some(format!("{year:04}-{month:02}-{:02}", day + 1));
-        }
-        day -= length;
-    }
-    None
+    let (year, month, day) = civil(i32::try_from(days).ok()?.into());
+    (1..10_000).contains(&year).then(|| format!("{year:04}-{month:02}-{day:02}"))
 }
 
 /// Formats fractional seconds as a point and three, six or nine digits; empty for whole seconds.
@@ -64,10 +44,10 @@ fn digits(text: &str, length: usize, end: i128) -> Option<i128> {
 pub fn parse_date(text: &str) -> Option<i128> {
     let (year, rest) = text.split_once('-')?;
     let (month, day) = rest.split_once('-')?;
-    let year = digits(year, 4, 10_000).filter(|year| *year > 0)?;
-    let (lengths, month) = (month_lengths(year), usize::try_from(digits(month, 2, 13)? - 1).ok()?);
-    let day = digits(day, 2, lengths[month] + 1).filter(|day| *day > 0)?;
-    Some(days_before_year(year) + lengths[..month].iter().sum::<i128>() + day - 1)
+    let year = digits(year, 4, 10_000).filter(|year| *year > 0)? as i64;
+    let month = digits(month, 2, 13).filter(|month| *month > 0)? as i64;
+    let day = digits(day, 2, 32)? as i64;
+    (1..=days_in_month(year, month)).contains(&day).then(|| days_from_civil(year, month, day).into())
 }
 
 /// Splits `12.5` into `12` and the nanoseconds.

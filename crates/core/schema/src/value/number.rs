@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use headwater_java::FloatText;
+use headwater_java::{FloatText, big_decimal_text};
 
 use super::Value;
 
@@ -42,19 +42,10 @@ pub fn through_big_decimal(written: &str) -> Value {
     let unsigned = mantissa.trim_start_matches('-');
     let (whole, fraction) = unsigned.split_once('.').unwrap_or((unsigned, ""));
     let all_digits = format!("{whole}{fraction}");
-    let (sign, digits) = match all_digits.trim_start_matches('0') {
-        "" => ("", "0"),
-        digits => (&mantissa[..mantissa.len() - unsigned.len()], digits),
-    };
     let scale = fraction.len() as i64 - i64::from(exponent);
-    let first_digit_exponent = digits.len() as i64 - 1 - scale;
-    let point = |text: &str, at: usize| {
-        if at < text.len() { format!("{}.{}", &text[..at], &text[at..]) } else { text.to_owned() }
-    };
-    Value::Number(match first_digit_exponent {
-        0.. if scale >= 0 => format!("{sign}{}", point(digits, first_digit_exponent as usize + 1)),
-        -6..0 => format!("{sign}0.{}{digits}", "0".repeat((-1 - first_digit_exponent) as usize)),
-        _ => format!("{sign}{}E{first_digit_exponent:+}", point(digits, 1)),
+    Value::Number(match all_digits.trim_start_matches('0') {
+        "" => big_decimal_text(false, "0", scale),
+        digits => big_decimal_text(mantissa.starts_with('-'), digits, scale),
     })
 }
 

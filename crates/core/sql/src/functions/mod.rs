@@ -15,7 +15,6 @@ use crate::value::Value;
 
 pub use aggregate::Aggregator;
 pub use example::run_example;
-pub(crate) use scalar::pattern::{Pattern, Zone};
 
 /// The value of an expression, or an error. The error goes to the processing log, and the column becomes NULL.
 pub type Outcome = Result<Value, String>;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_java::date_time_formatter::DateTimeFormatter;
 use headwater_topology::graph::{self, AnyFormat};
 use headwater_topology::{
     Field, Format, FormatError, Header, Part, SessionWindowed, TimeWindowed, Window, Windowed, millis,
@@ -10,11 +11,11 @@ use headwater_topology::{
 use crate::catalog::{ColumnRole, KeyWindow, Source, TimestampColumn};
 use crate::error::{Error, Result, suggestion};
 use crate::format::{FormatSpec, RowReader, RowWriter};
-use crate::functions::{Pattern, Zone};
 use crate::host::Host;
 use crate::plan::Pipeline;
 use crate::types::{self, Type};
 use crate::value::{Row, Value};
+use crate::zone::Zone;
 
 /// The format of a source's keys or values. It also writes keys for stores, unless they need a schema id.
 pub(super) struct TopicFormat {
@@ -92,7 +93,7 @@ pub(crate) struct TimestampReader {
     part: Part,
     index: usize,
     name: String,
-    pattern: Option<(Pattern, Zone)>,
+    pattern: Option<(DateTimeFormatter, Zone)>,
 }
 
 impl TimestampReader {
@@ -113,7 +114,7 @@ impl TimestampReader {
         let pattern = match (ty, pattern) {
             (Type::BigInt | Type::Timestamp, None) => None,
             (Type::String, Some(pattern)) => {
-                Some((Pattern::compile(pattern).map_err(Error::new)?, Zone::utc()))
+                Some((DateTimeFormatter::compile(pattern).map_err(Error::new)?, Zone::utc()))
             }
             _ => {
                 return Err(Error::new(format!(

@@ -9,7 +9,6 @@ mod collections;
 mod json;
 mod math;
 mod nulls;
-pub(crate) mod pattern;
 mod regexp;
 mod strings;
 mod time;

@@ -1,10 +1,13 @@
 //! Functions of dates and times. Without a zone they use UTC, so that a result does not depend on the server.
 
-use super::pattern::{DAY_MS, Pattern, Zone};
+use headwater_java::date_time_formatter::DateTimeFormatter;
+
 use super::{Compiled, integer, text};
 use crate::functions::Body::{Plain, Prepared};
 use crate::functions::{Bound, Call, Function, Outcome};
+use crate::temporal::DAY_MS;
 use crate::value::Value;
+use crate::zone::{BundledRules, Zone};
 
 const OF_DATE: &[&str] = &["(unit UNIT, count INT, date DATE) DATE"];
 const OF_TIME: &[&str] = &["(unit UNIT, count INT, time TIME) TIME"];
@@ -32,15 +35,15 @@ pub(super) const ROWS: &[Function] = &[
         ("FROM_UNIXTIME(1500)", "1970-01-01T00:00:01.500"), Plain(|args| Ok(Value::Timestamp(integer(args, 0))))),
     Function::new("PARSE_DATE", &["(text STRING, pattern STRING) DATE"], "The date at the start of a text. A month or day that is too large continues in the next year or month.",
         ("PARSE_DATE('2/30/2024', 'MM/dd/yyyy')", "2024-03-01"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Date(pattern.parse_date_leniently(text(args, 0))?))))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Date(pattern.parse_date_leniently::<BundledRules>(text(args, 0))?))))),
     Function::new("PARSE_TIME", &["(text STRING, pattern STRING) TIME"], "The time in a text.", ("PARSE_TIME('1:05:09 pm', 'h:mm:ss a')", "13:05:09"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Time(pattern.parse_time(text(args, 0))? as i32))))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(Value::Time(pattern.parse_time::<BundledRules>(text(args, 0))? as i32))))),
     Function::new("PARSE_TIMESTAMP", &["(text STRING, pattern STRING) TIMESTAMP", "(text STRING, pattern STRING, zone STRING) TIMESTAMP"],
         "The timestamp in a text. The zone, by default UTC, applies unless the text has one.",
         ("PARSE_TIMESTAMP('2024-07-01 12:00', 'yyyy-MM-dd HH:mm', 'Europe/Berlin')", "2024-07-01T10:00:00.000"),
         Prepared(|call| with_zone(call, |pattern, zone, args| Ok(Value::Timestamp(pattern.parse_timestamp(text(args, 0), zone)?))))),
     Function::new("STRINGTODATE", &["(text STRING, pattern STRING) INT"], "The date in a text, as days since 1970.", ("STRINGTODATE('19700111', 'yyyyMMdd')", "10"),
-        Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.parse_date(text(args, 0))?.into())))),
+        Prepared(|call| with_pattern(call, |pattern, args| Ok(pattern.parse_date::<BundledRules>(text(args, 0))?.into())))),
     Function::new("STRINGTOTIMESTAMP", &["(text STRING, pattern STRING) BIGINT", "(text STRING, pattern STRING, zone STRING) BIGINT"],
         "As PARSE_TIMESTAMP, in milliseconds since 1970.", ("STRINGTOTIMESTAMP('01:00:02 +01:00', 'HH:mm:ss xxx')", "2000"),
         Prepared(|call| with_zone(call, |pattern, zone, args| Ok(pattern.parse_timestamp(text(args, 0), zone)?.into())))),
@@ -75,13 +78,16 @@ fn or_now(call: &Call<'_>, unit_ms: i64, convert: fn(i64) -> Value) -> Result<Bo
     }))
 }
 
-fn with_pattern(call: &Call<'_>, body: fn(&Pattern, &[Value]) -> Outcome) -> Result<Bound, String> {
-    Ok(Compiled::new(call, 1, Pattern::compile)?.bind(body))
+fn with_pattern(call: &Call<'_>, body: fn(&DateTimeFormatter, &[Value]) -> Outcome) -> Result<Bound, String> {
+    Ok(Compiled::new(call, 1, DateTimeFormatter::compile)?.bind(body))
 }
 
-fn with_zone(call: &Call<'_>, body: fn(&Pattern, &Zone, &[Value]) -> Outcome) -> Result<Bound, String> {
+fn with_zone(
+    call: &Call<'_>,
+    body: fn(&DateTimeFormatter, &Zone, &[Value]) -> Outcome,
+) -> Result<Bound, String> {
     let (pattern, mut zone) =
-        (Compiled::new(call, 1, Pattern::compile)?, Compiled::new(call, 2, Zone::find)?);
+        (Compiled::new(call, 1, DateTimeFormatter::compile)?, Compiled::new(call, 2, Zone::find)?);
     if call.types.len() < 3 {
         zone.constant = Some(Zone::utc());
     }

@@ -1,9 +1,6 @@
-//! Time zones by the names that Java's `ZoneId` takes. The rules are compiled in.
+//! Time zones by the names that Java's `ZoneId` takes.
 
-use jiff::Timestamp;
-use jiff::tz::{Offset, TimeZone};
-
-use super::{Result, out_of_range};
+use super::{Result, in_range};
 
 /// The supported time zone abbreviations, with their full names and regions.
 #[rustfmt::skip]
@@ -19,37 +16,55 @@ pub(super) const ABBREVIATIONS: &[(&str, &str, &str)] = &[
     ("AEST", "Australian Eastern Standard Time", "Australia/Sydney"), ("AEDT", "Australian Eastern Daylight Time", "Australia/Sydney"),
 ];
 
-#[derive(Clone, Debug)]
-pub(crate) struct Zone {
-    pub(super) id: String,
-    pub(super) rules: TimeZone,
+/// The rules of one time zone, from the caller's time zone database. Timestamps are within the years -9999 to 9999.
+pub trait ZoneRules: Clone {
+    /// A constant offset of at most 18 hours.
+    fn fixed(offset_s: i32) -> Self;
+
+    /// Looks up a region such as `Europe/Berlin`.
+    fn region(name: &str) -> Option<Self>;
+
+    /// The seconds ahead of UTC at a timestamp.
+    fn offset_s(&self, epoch_ms: i64) -> i32;
+
+    /// The abbreviation at a timestamp, such as `CEST`; `None` for UTC and other constant offsets.
+    fn abbreviation(&self, epoch_ms: i64) -> Option<String>;
+
+    /// The timestamp of a local time; `None` if it is out of range. In a gap or an overlap, the offset before the transition applies.
+    fn to_epoch_ms(&self, local_ms: i64) -> Option<i64>;
 }
 
-impl Zone {
-    pub(crate) fn utc() -> Zone {
-        Zone { id: "UTC".to_owned(), rules: TimeZone::UTC }
+/// A time zone with the id by which it was found.
+#[derive(Clone, Debug)]
+pub struct Zone<R> {
+    pub(super) id: String,
+    pub(super) rules: R,
+}
+
+impl<R: ZoneRules> Zone<R> {
+    pub fn utc() -> Self {
+        Zone { id: "UTC".to_owned(), rules: R::fixed(0) }
     }
 
     /// A region such as `Europe/Berlin`, or an offset such as `Z`, `+02:00` or `GMT+2`.
-    pub(crate) fn find(id: &str) -> Result<Zone> {
+    pub fn find(id: &str) -> Result<Self> {
         let offset = ["UTC", "GMT", "UT"].iter().find_map(|prefix| id.strip_prefix(prefix)).unwrap_or(id);
         let rules = match read_offset(offset) {
-            _ if id == "Z" || offset.is_empty() && !id.is_empty() => Some(TimeZone::UTC),
-            Some((offset, "")) => Some(TimeZone::fixed(offset)),
-            _ => TimeZone::get(id).ok(),
+            _ if id == "Z" || offset.is_empty() && !id.is_empty() => Some(R::fixed(0)),
+            Some((offset, "")) => Some(R::fixed(offset)),
+            _ => R::region(id),
         };
         let unknown = || format!("'{id}' is not a time zone, such as 'Europe/Berlin' or '+02:00'.");
         Ok(Zone { id: id.to_owned(), rules: rules.ok_or_else(unknown)? })
     }
 
-    pub(crate) fn offset_ms(&self, at_ms: i64) -> Result<i64> {
-        let at = Timestamp::from_millisecond(at_ms).map_err(out_of_range)?;
-        Ok(i64::from(self.rules.to_offset(at).seconds()) * 1000)
+    pub fn offset_ms(&self, at_ms: i64) -> Result<i64> {
+        Ok(i64::from(self.rules.offset_s(in_range(at_ms)?)) * 1000)
     }
 }
 
-/// Reads `+H`, `+HH`, `+HHMM`, `+HH:MM` or those with seconds from the start of a text, and returns the rest too.
-pub(super) fn read_offset(text: &str) -> Option<(Offset, &str)> {
+/// Reads `+H`, `+HH`, `+HHMM`, `+HH:MM` or those with seconds from the start of a text. Returns the offset in seconds, and the rest.
+pub(super) fn read_offset(text: &str) -> Option<(i32, &str)> {
     let (sign, mut rest) =
         text.strip_prefix('+').map(|rest| (1, rest)).or(text.strip_prefix('-').map(|rest| (-1, rest)))?;
     let mut seconds = 0;
@@ -62,5 +77,5 @@ pub(super) fn read_offset(text: &str) -> Option<(Offset, &str)> {
         seconds += unit * digits[..length].parse::<i32>().ok().filter(|number| *number < 60)?;
         rest = &digits[length..];
     }
-    Some((Offset::from_seconds(sign * seconds).ok().filter(|_| seconds <= 18 * 3600)?, rest))
+    (seconds <= 18 * 3600).then_some((sign * seconds, rest))
 }

@@ -1,26 +1,11 @@
-//! `java.text.SimpleDateFormat`, in UTC and English.
+//! `java.text.SimpleDateFormat`, in English.
 
 use std::fmt::Write;
 
-use super::calendar::{date_of, days_of, week_of_year, week_since, weekday};
-use crate::value::DAY_MS;
+use crate::calendar::{DAY_MS, MONTHS, WEEKDAYS, week_since, weekday};
+use crate::gregorian_calendar::{date_of, days_of, week_of_year};
 
 const LETTERS: &str = "GyYMLwWDdFEuaHkKhmsSzZX";
-const MONTHS: [&str; 12] = [
-    "January",
-    "February",
-    "March",
-    "April",
-    "May",
-    "June",
-    "July",
-    "August",
-    "September",
-    "October",
-    "November",
-    "December",
-];
-const WEEKDAYS: [&str; 7] = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
 /// Zone names that can be parsed, with their offsets in hours. A name comes before its prefixes.
 const ZONES: [(&str, i64); 16] = [
     ("Coordinated Universal Time", 0),
@@ -43,6 +28,18 @@ const ZONES: [(&str, i64); 16] = [
 /// The earliest year that a two-digit year can mean. Java derives it from the clock, which would make a replay differ.
 const FIRST_TWO_DIGIT_YEAR: i64 = 1950;
 
+/// The offset and the names that a time zone has at one instant.
+#[derive(Debug, Clone, Copy)]
+pub struct ZoneInfo<'a> {
+    /// Seconds ahead of UTC.
+    pub offset_s: i64,
+    pub abbreviation: &'a str,
+    pub full_name: &'a str,
+}
+
+const UTC: ZoneInfo<'_> = ZoneInfo { offset_s: 0, abbreviation: "UTC", full_name: ZONES[0].0 };
+
+/// A compiled date pattern. Its default time zone is UTC.
 #[derive(Debug, Clone)]
 pub struct SimpleDateFormat {
     pattern: String,
@@ -68,6 +65,7 @@ impl Part {
 }
 
 impl SimpleDateFormat {
+    /// Compiles a pattern. The error is the message of Java's `IllegalArgumentException`.
     pub fn new(pattern: &str) -> Result<Self, String> {
         let (mut parts, mut quoted) = (Vec::new(), false);
         let mut characters = pattern.chars().peekable();
@@ -78,8 +76,11 @@ impl SimpleDateFormat {
                 _ if quoted || !character.is_ascii_alphabetic() => parts.push(Part::Literal(character)),
                 _ => {
                     let count = 1 + std::iter::from_fn(|| characters.next_if_eq(&character)).count();
-                    if !LETTERS.contains(character) || (character == 'X' && count > 3) {
+                    if !LETTERS.contains(character) {
                         return Err(format!("Illegal pattern character '{character}'"));
+                    }
+                    if character == 'X' && count > 3 {
+                        return Err(format!("invalid ISO 8601 format: length={count}"));
                     }
                     parts.push(Part::Field(character, count));
                 }
@@ -93,7 +94,7 @@ impl SimpleDateFormat {
     }
 
     /// Compiles a hard-coded pattern. Panics if it is invalid.
-    pub(super) fn constant(pattern: &'static str) -> Self {
+    pub fn constant(pattern: &'static str) -> Self {
         Self::new(pattern).expect("a valid pattern")
     }
 
@@ -102,11 +103,16 @@ impl SimpleDateFormat {
     }
 
     pub fn format(&self, epoch_ms: i64) -> String {
+        self.format_in(epoch_ms, &UTC)
+    }
+
+    pub fn format_in(&self, epoch_ms: i64, zone: &ZoneInfo<'_>) -> String {
+        let local_ms = epoch_ms.saturating_add(zone.offset_s * 1000);
         let mut text = String::new();
         for part in &self.parts {
             match *part {
                 Part::Literal(character) => text.push(character),
-                Part::Field(letter, count) => format_field(&mut text, letter, count, epoch_ms),
+                Part::Field(letter, count) => format_field(&mut text, letter, count, local_ms, zone),
             }
         }
         text
@@ -131,8 +137,8 @@ impl SimpleDateFormat {
     }
 }
 
-fn format_field(text: &mut String, letter: char, count: usize, epoch_ms: i64) {
-    let (days, ms) = (epoch_ms.div_euclid(DAY_MS), epoch_ms.rem_euclid(DAY_MS));
+fn format_field(text: &mut String, letter: char, count: usize, local_ms: i64, zone: &ZoneInfo<'_>) {
+    let (days, ms) = (local_ms.div_euclid(DAY_MS), local_ms.rem_euclid(DAY_MS));
     let (year, month, day) = date_of(days);
     let hour = ms / 3_600_000;
     let name = |full: &'static str| if count >= 4 { full } else { &full[..3] };
@@ -143,9 +149,10 @@ fn format_field(text: &mut String, letter: char, count: usize, epoch_ms: i64) {
         'M' | 'L' if count >= 3 => return text.push_str(name(MONTHS[month as usize - 1])),
         'E' => return text.push_str(name(WEEKDAYS[weekday(days) as usize])),
         'a' => return text.push_str(if hour < 12 { "AM" } else { "PM" }),
-        'z' => return text.push_str(if count >= 4 { ZONES[0].0 } else { "UTC" }),
-        'Z' => return text.push_str("+0000"),
-        'X' => return text.push('Z'),
+        'z' => return text.push_str(if count >= 4 { zone.full_name } else { zone.abbreviation }),
+        'Z' => return format_offset(text, zone.offset_s / 60, 2),
+        'X' if zone.offset_s / 60 == 0 => return text.push('Z'),
+        'X' => return format_offset(text, zone.offset_s / 60, count),
         'y' => year_of_era(year),
         'Y' => year_of_era(week_of_year(days).0),
         'M' | 'L' => month,
@@ -164,6 +171,14 @@ fn format_field(text: &mut String, letter: char, count: usize, epoch_ms: i64) {
         _ => ms % 1000,
     };
     write!(text, "{number:0width$}", width = count.min(u16::MAX.into())).expect("a string accepts all text");
+}
+
+/// Appends `+01`, `+0130` or `+01:30`, for a `count` of 1, 2 or 3.
+fn format_offset(text: &mut String, minutes: i64, count: usize) {
+    let _ = write!(text, "{}{:02}", if minutes < 0 { '-' } else { '+' }, minutes.abs() / 60);
+    if count > 1 {
+        let _ = write!(text, "{}{:02}", if count == 3 { ":" } else { "" }, minutes.abs() % 60);
+    }
 }
 
 #[derive(Default)]
@@ -263,5 +278,40 @@ fn take_zone(text: &mut &str) -> Option<i64> {
         take_offset(text, true, true)
     } else {
         Some(hours * 60)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shown(pattern: &str, ms: i64, offset_s: i64) -> String {
+        let zone = ZoneInfo { offset_s, abbreviation: "XYZ", full_name: "" };
+        SimpleDateFormat::new(pattern).expect("a pattern").format_in(ms, &zone)
+    }
+
+    #[test]
+    fn dates_are_formatted_as_in_java() {
+        let ms = 1_709_210_096_789;
+        let cases = [
+            ("yyyy-MM-dd HH:mm:ss:SSS", "2024-02-29 12:34:56:789"),
+            ("yy/M/d h 'o''clock' a", "24/2/29 12 o'clock PM"),
+            ("EEE EEEE MMM MMMM D u F w W Y G", "Thu Thursday Feb February 60 4 5 9 5 2024 AD"),
+            ("k K SSSS", "12 0 0789"),
+            ("z Z X XX", "XYZ +0000 Z Z"),
+        ];
+        for (pattern, text) in cases {
+            assert_eq!(shown(pattern, ms, 0), text, "{pattern}");
+        }
+        let longest = "X".repeat(3);
+        assert_eq!(shown(&format!("HH:mm Z X {longest}"), ms, -12_600), "09:04 -0330 -03 -03:30");
+        assert_eq!(shown("w YYYY", 1_735_560_000_000, 0), "1 2025");
+        for (pattern, message) in [
+            ("b", "Illegal pattern character 'b'"),
+            ("'x", "Unterminated quote"),
+            ("XXXXX", "invalid ISO 8601 format: length=5"),
+        ] {
+            assert_eq!(SimpleDateFormat::new(pattern).expect_err("refused"), message);
+        }
     }
 }

@@ -1,37 +1,51 @@
 //! From dates and times to text.
 
-use jiff::Timestamp;
-use jiff::civil::{Date, DateTime, Time};
-use jiff::tz::TimeZone;
-
 use super::zone::ABBREVIATIONS;
-use super::{DAY_MS, Item, MONTHS, Pattern, Result, WEEKDAYS, Zone, out_of_range, styled};
+use super::{DateTimeFormatter, Item, Result, Zone, ZoneRules, in_range, styled};
+use crate::calendar::{DAY_MS, MONTHS, WEEKDAYS, civil, days_from_civil, days_in_year, week_since, weekday};
 
 /// The date, time and zone of a value to format. A pattern field that needs a missing part is an error.
 #[derive(Clone, Copy, Default)]
 struct Parts<'a> {
     date: Option<Date>,
-    time: Option<Time>,
-    zone: Option<(&'a Zone, Timestamp)>,
+    ms_of_day: Option<i64>,
+    /// Formats a zone field, given its pattern letter and count.
+    zone: Option<&'a dyn Fn(char, usize) -> Option<String>>,
 }
 
-fn in_utc(ms: i64) -> Result<DateTime> {
-    Ok(TimeZone::UTC.to_datetime(Timestamp::from_millisecond(ms).map_err(out_of_range)?))
+#[derive(Clone, Copy)]
+struct Date {
+    /// Days since 1970.
+    days: i64,
+    year: i64,
+    month: i64,
+    day: i64,
 }
 
-impl Pattern {
-    pub(crate) fn format_date(&self, days: i32) -> Result<String> {
-        self.format(Parts { date: Some(in_utc(i64::from(days) * DAY_MS)?.date()), ..Parts::default() })
+impl Date {
+    fn of(local_ms: i64) -> Date {
+        let days = local_ms.div_euclid(DAY_MS);
+        let (year, month, day) = civil(days);
+        Date { days, year, month, day }
+    }
+}
+
+impl DateTimeFormatter {
+    pub fn format_date(&self, days: i32) -> Result<String> {
+        self.format(Parts { date: Some(Date::of(in_range(i64::from(days) * DAY_MS)?)), ..Parts::default() })
     }
 
-    pub(crate) fn format_time(&self, ms: i64) -> Result<String> {
-        self.format(Parts { time: Some(in_utc(ms)?.time()), ..Parts::default() })
+    pub fn format_time(&self, ms: i64) -> Result<String> {
+        self.format(Parts { ms_of_day: Some(in_range(ms)?.rem_euclid(DAY_MS)), ..Parts::default() })
     }
 
-    pub(crate) fn format_timestamp(&self, ms: i64, zone: &Zone) -> Result<String> {
-        let at = Timestamp::from_millisecond(ms).map_err(out_of_range)?;
-        let local = zone.rules.to_datetime(at);
-        self.format(Parts { date: Some(local.date()), time: Some(local.time()), zone: Some((zone, at)) })
+    pub fn format_timestamp(&self, ms: i64, zone: &Zone<impl ZoneRules>) -> Result<String> {
+        let local_ms = ms + zone.offset_ms(ms)?;
+        self.format(Parts {
+            date: Some(Date::of(local_ms)),
+            ms_of_day: Some(local_ms.rem_euclid(DAY_MS)),
+            zone: Some(&|letter, count| zone_field(zone, ms, letter, count)),
+        })
     }
 
     fn format(&self, parts: Parts<'_>) -> Result<String> {
@@ -49,8 +63,8 @@ fn write(items: &[Item], parts: Parts<'_>) -> std::result::Result<String, char> 
             Item::Literal(literal) => text.push(literal),
             Item::Optional(ref items) => text += &write(items, parts).unwrap_or_default(),
             Item::Field(letter, count) => {
-                let of_time = || time_field(parts.time?, letter, count);
-                let of_zone = || parts.zone.and_then(|(zone, at)| zone_field(zone, at, letter, count));
+                let of_time = || time_field(parts.ms_of_day?, letter, count);
+                let of_zone = || parts.zone?(letter, count);
                 let of_date = parts.date.and_then(|date| date_field(date, letter, count));
                 text += &of_date.or_else(of_time).or_else(of_zone).ok_or(letter)?;
             }
@@ -64,66 +78,64 @@ fn padded(number: i64, width: usize) -> String {
 }
 
 fn date_field(date: Date, letter: char, count: usize) -> Option<String> {
-    let year = |year: i16| if count == 2 { i64::from(year).abs() % 100 } else { year.into() };
+    let year = |year: i64| if count == 2 { year.abs() % 100 } else { year };
     // Weeks are those of the United States: they start on Sunday, and the first one contains January 1.
-    let weekday = i64::from(date.weekday().to_sunday_zero_offset());
-    let week = |day: i64| (day + 12 - weekday) / 7;
-    let is_in_next_year = i64::from(date.day_of_year()) + 6 - weekday > date.days_in_year().into();
-    let quarter = (date.month() as usize).div_ceil(3);
+    let weekday = weekday(date.days);
+    let week = |day: i64| week_since(date.days - day + 1, date.days);
+    let day_of_year = || date.days - days_from_civil(date.year, 1, 1) + 1;
+    let is_in_next_year = || day_of_year() + 6 - weekday > days_in_year(date.year);
+    let quarter = (date.month as usize).div_ceil(3);
     let number = match (letter, count) {
         ('G', _) => {
-            let names =
-                if date.year() > 0 { ["AD", "Anno Domini", "A"] } else { ["BC", "Before Christ", "B"] };
+            let names = if date.year > 0 { ["AD", "Anno Domini", "A"] } else { ["BC", "Before Christ", "B"] };
             return Some(names[count.saturating_sub(3)].to_owned());
         }
-        ('M' | 'L', 3..) => return Some(styled(MONTHS[date.month() as usize - 1], count).to_owned()),
+        ('M' | 'L', 3..) => return Some(styled(MONTHS[date.month as usize - 1], count).to_owned()),
         ('E', _) | ('e' | 'c', 3..) => {
-            return Some(styled(WEEKDAYS[(weekday as usize + 6) % 7], count).to_owned());
+            return Some(styled(WEEKDAYS[weekday as usize], count).to_owned());
         }
         ('Q' | 'q', 3) => return Some(format!("Q{quarter}")),
         ('Q' | 'q', 4) => return Some(format!("{} quarter", ["1st", "2nd", "3rd", "4th"][quarter - 1])),
         ('Q' | 'q', 5) => return Some(quarter.to_string()),
         ('Q' | 'q', _) => quarter as i64,
-        ('y', _) => year(date.era_year().0),
-        ('u', _) => year(date.year()),
-        ('Y', _) => year(date.year() + i16::from(is_in_next_year)),
-        ('M' | 'L', _) => date.month().into(),
-        ('d', _) => date.day().into(),
-        ('D', _) => date.day_of_year().into(),
+        ('y', _) => year(if date.year > 0 { date.year } else { 1 - date.year }),
+        ('u', _) => year(date.year),
+        ('Y', _) => year(date.year + i64::from(is_in_next_year())),
+        ('M' | 'L', _) => date.month,
+        ('d', _) => date.day,
+        ('D', _) => day_of_year(),
         ('e' | 'c', _) => weekday + 1,
-        ('w', _) if is_in_next_year => 1,
-        ('w', _) => week(date.day_of_year().into()),
-        ('W', _) => week(date.day().into()),
-        ('F', _) => (i64::from(date.day()) + 6) / 7,
+        ('w', _) if is_in_next_year() => 1,
+        ('w', _) => week(day_of_year()),
+        ('W', _) => week(date.day),
+        ('F', _) => (date.day + 6) / 7,
         _ => return None,
     };
     Some(padded(number, count))
 }
 
-fn time_field(time: Time, letter: char, count: usize) -> Option<String> {
-    let (hour, nanos) = (i64::from(time.hour()), i64::from(time.subsec_nanosecond()));
-    let nano_of_day =
-        ((hour * 60 + i64::from(time.minute())) * 60 + i64::from(time.second())) * 1_000_000_000 + nanos;
+fn time_field(ms_of_day: i64, letter: char, count: usize) -> Option<String> {
+    let hour = ms_of_day / 3_600_000;
+    let nanos = ms_of_day % 1000 * 1_000_000;
     let number = match letter {
         'a' => return Some(if hour < 12 { "AM" } else { "PM" }.to_owned()),
         'H' => hour,
         'k' => (hour + 23) % 24 + 1,
         'K' => hour % 12,
         'h' => (hour + 11) % 12 + 1,
-        'm' => time.minute().into(),
-        's' => time.second().into(),
+        'm' => ms_of_day / 60_000 % 60,
+        's' => ms_of_day / 1000 % 60,
         'S' => nanos / 10_i64.pow(9 - count as u32),
         'n' => nanos,
-        'A' => nano_of_day / 1_000_000,
-        'N' => nano_of_day,
+        'A' => ms_of_day,
+        'N' => ms_of_day * 1_000_000,
         _ => return None,
     };
     Some(padded(number, count))
 }
 
-fn zone_field(zone: &Zone, at: Timestamp, letter: char, count: usize) -> Option<String> {
-    let info = zone.rules.to_offset_info(at);
-    let offset = info.offset().seconds();
+fn zone_field(zone: &Zone<impl ZoneRules>, epoch_ms: i64, letter: char, count: usize) -> Option<String> {
+    let offset = zone.rules.offset_s(epoch_ms);
     let (sign, hours, minutes, seconds) =
         (if offset < 0 { '-' } else { '+' }, offset.abs() / 3600, offset.abs() / 60 % 60, offset.abs() % 60);
     let numeric = |style: usize| {
@@ -132,16 +144,14 @@ fn zone_field(zone: &Zone, at: Timestamp, letter: char, count: usize) -> Option<
         let seconds = if style > 3 && seconds > 0 { format!("{colon}{seconds:02}") } else { String::new() };
         format!("{sign}{hours:02}{minutes}{seconds}")
     };
-    let has_name = zone.rules.iana_name().is_some() && zone.rules != TimeZone::UTC;
-    let abbreviation = if has_name { info.abbreviation() } else { &zone.id };
+    let abbreviation = || zone.rules.abbreviation(epoch_ms).unwrap_or_else(|| zone.id.clone());
     Some(match (letter, count) {
         ('V', _) => zone.id.clone(),
-        ('z', 4) => ABBREVIATIONS
-            .iter()
-            .find(|row| row.0 == abbreviation)
-            .map_or(abbreviation, |row| row.1)
-            .to_owned(),
-        ('z', _) => abbreviation.to_owned(),
+        ('z', 4) => {
+            let short = abbreviation();
+            ABBREVIATIONS.iter().find(|row| row.0 == short).map_or(short, |row| row.1.to_owned())
+        }
+        ('z', _) => abbreviation(),
         ('X', _) | ('Z', 5) if offset == 0 => "Z".to_owned(),
         ('X' | 'x', _) | ('Z', 5) => numeric(count),
         ('O', _) | ('Z', 4) if offset == 0 => "GMT".to_owned(),

@@ -1,10 +1,8 @@
 //! From text to dates and times. Letter case does not matter.
 
-use jiff::civil::Date;
-use jiff::tz::TimeZone;
-
 use super::zone::{ABBREVIATIONS, read_offset};
-use super::{DAY_MS, EPOCH, Item, MONTHS, Pattern, Result, WEEKDAYS, Zone, out_of_range, styled};
+use super::{DateTimeFormatter, Item, Result, Zone, ZoneRules, in_range, out_of_range, styled};
+use crate::calendar::{self, DAY_MS, MONTHS, WEEKDAYS, days_from_civil, days_in_month, days_in_year};
 
 /// The date and time fields parsed from a string.
 #[derive(Clone, Default)]
@@ -14,20 +12,20 @@ struct Fields {
     month: Option<i64>,
     day: Option<i64>,
     day_of_year: Option<i64>,
-    /// The day of the week; 0 is Monday.
+    /// The day of the week; 0 is Sunday.
     weekday: Option<i64>,
     hour: Option<i64>,
     hour_of_half_day: Option<i64>,
     half_day: Option<i64>,
     /// The sum of minutes, seconds and fractions, or a whole time of day.
     ms: i64,
-    zone: Option<TimeZone>,
 }
 
 #[derive(Clone)]
-struct Reader<'a> {
+struct Reader<'a, R> {
     rest: &'a str,
     fields: Fields,
+    zone: Option<R>,
     /// As Java's `SimpleDateFormat`: numbers have any width and overflow into the next larger field.
     is_lenient: bool,
 }
@@ -45,7 +43,7 @@ fn widths(item: &Item) -> Option<(usize, usize)> {
     }
 }
 
-impl Reader<'_> {
+impl<R: ZoneRules> Reader<'_, R> {
     fn take(&mut self, word: &str) -> bool {
         let is_next = self.rest.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word));
         self.rest = if is_next { &self.rest[word.len()..] } else { self.rest };
@@ -127,63 +125,57 @@ impl Reader<'_> {
             'M' | 'L' => self.fields.month = Some(self.name(&MONTHS)? + 1),
             'E' | 'e' | 'c' => self.fields.weekday = Some(self.name(&WEEKDAYS)?),
             'a' => self.fields.half_day = Some(self.one_of(&["AM", "PM"])?),
-            'V' | 'z' => {
-                self.fields.zone = Some(self.offset().or_else(|| self.region()).or_else(|| self.utc())?)
-            }
-            'O' | 'X' | 'x' | 'Z' => self.fields.zone = Some(self.offset().or_else(|| self.utc())?),
+            'V' | 'z' => self.zone = Some(self.offset().or_else(|| self.region()).or_else(|| self.utc())?),
+            'O' | 'X' | 'x' | 'Z' => self.zone = Some(self.offset().or_else(|| self.utc())?),
             _ => return None,
         }
         Some(())
     }
 
-    fn utc(&mut self) -> Option<TimeZone> {
-        self.one_of(&["Z", "GMT"]).map(|_| TimeZone::UTC)
+    fn utc(&mut self) -> Option<R> {
+        self.one_of(&["Z", "GMT"]).map(|_| R::fixed(0))
     }
 
-    fn offset(&mut self) -> Option<TimeZone> {
+    fn offset(&mut self) -> Option<R> {
         let prefixed = ["GMT", "UTC"].iter().find_map(|prefix| self.rest.strip_prefix(prefix));
         let (offset, rest) = read_offset(prefixed.unwrap_or(self.rest))?;
         self.rest = rest;
-        Some(TimeZone::fixed(offset))
+        Some(R::fixed(offset))
     }
 
-    fn region(&mut self) -> Option<TimeZone> {
+    fn region(&mut self) -> Option<R> {
         let is_part = |byte: &u8| byte.is_ascii_alphanumeric() || b"/_-+".contains(byte);
         let word = &self.rest[..self.rest.bytes().take_while(is_part).count()];
         let known = ABBREVIATIONS
             .iter()
             .find(|(short, full, _)| self.take(full) || word.eq_ignore_ascii_case(short) && self.take(short));
         match known {
-            Some((.., region)) => TimeZone::get(region).ok(),
-            None => TimeZone::get(word).ok().filter(|_| self.take(word)),
+            Some((.., region)) => R::region(region),
+            None => R::region(word).filter(|_| self.take(word)),
         }
     }
 }
 
-fn days_of(date: Date) -> i64 {
-    date.duration_since(EPOCH).as_secs() / 86_400
-}
-
 impl Fields {
-    fn first_of_month(&self) -> Result<Date> {
+    fn year_and_month(&self) -> Result<(i64, i64)> {
         let year = self.year.map_or(1970, |year| if self.is_before_christ { 1 - year } else { year });
         let months = year * 12 + self.month.unwrap_or(1) - 1;
-        let year = i16::try_from(months.div_euclid(12)).unwrap_or(i16::MAX);
-        Date::new(year, months.rem_euclid(12) as i8 + 1, 1).map_err(out_of_range)
+        let year = months.div_euclid(12);
+        if year.abs() > 9999 { Err(out_of_range()) } else { Ok((year, months.rem_euclid(12) + 1)) }
     }
 
     /// The parsed date as days since 1970. Missing fields are those of 1970-01-01. A day past the end of its month is the last day, as
     /// in Java.
     fn days(&self) -> Result<i64> {
-        let first = self.first_of_month()?;
+        let (year, month) = self.year_and_month()?;
         let days = match self.day_of_year {
-            Some(day) if day > first.days_in_year().into() => {
+            Some(day) if day > days_in_year(year) => {
                 return Err("the year has no day 366".to_owned());
             }
-            Some(day) => days_of(first.first_of_year()) + day - 1,
-            None => days_of(first) + self.day.unwrap_or(1).min(first.days_in_month().into()) - 1,
+            Some(day) => days_from_civil(year, 1, day),
+            None => days_from_civil(year, month, self.day.unwrap_or(1).min(days_in_month(year, month))),
         };
-        if self.has_date() && self.weekday.is_some_and(|weekday| weekday != (days + 3).rem_euclid(7)) {
+        if self.has_date() && self.weekday.is_some_and(|weekday| weekday != calendar::weekday(days)) {
             return Err("the day of the week is not that of the date".to_owned());
         }
         Ok(days)
@@ -202,11 +194,16 @@ impl Fields {
     }
 }
 
-impl Pattern {
-    fn read<T>(&self, text: &str, is_lenient: bool, resolve: impl FnOnce(Fields) -> Result<T>) -> Result<T> {
-        let mut reader = Reader { rest: text, fields: Fields::default(), is_lenient };
+impl DateTimeFormatter {
+    fn read<T, R: ZoneRules>(
+        &self,
+        text: &str,
+        is_lenient: bool,
+        resolve: impl FnOnce(Fields, Option<R>) -> Result<T>,
+    ) -> Result<T> {
+        let mut reader = Reader { rest: text, fields: Fields::default(), zone: None, is_lenient };
         let outcome = match reader.items(&self.items) {
-            Some(()) if is_lenient || reader.rest.is_empty() => resolve(reader.fields),
+            Some(()) if is_lenient || reader.rest.is_empty() => resolve(reader.fields, reader.zone),
             _ => Err(format!(
                 "it differs near character {}",
                 text[..text.len() - reader.rest.len()].chars().count() + 1
@@ -216,18 +213,16 @@ impl Pattern {
     }
 
     /// Parses a timestamp into milliseconds since 1970. A zone or an offset in the text overrides `zone`.
-    pub(crate) fn parse_timestamp(&self, text: &str, zone: &Zone) -> Result<i64> {
-        self.read(text, false, |fields| {
-            let local = jiff::Timestamp::from_millisecond(fields.days()? * DAY_MS + fields.ms_of_day()?);
-            let local = TimeZone::UTC.to_datetime(local.map_err(out_of_range)?);
-            let at = fields.zone.as_ref().unwrap_or(&zone.rules).to_timestamp(local);
-            Ok(at.map_err(out_of_range)?.as_millisecond())
+    pub fn parse_timestamp<R: ZoneRules>(&self, text: &str, zone: &Zone<R>) -> Result<i64> {
+        self.read(text, false, |fields, parsed_zone: Option<R>| {
+            let local_ms = in_range(fields.days()? * DAY_MS + fields.ms_of_day()?)?;
+            parsed_zone.as_ref().unwrap_or(&zone.rules).to_epoch_ms(local_ms).ok_or_else(out_of_range)
         })
     }
 
     /// Parses a time into milliseconds since midnight.
-    pub(crate) fn parse_time(&self, text: &str) -> Result<i64> {
-        self.read(text, false, |fields| {
+    pub fn parse_time<R: ZoneRules>(&self, text: &str) -> Result<i64> {
+        self.read(text, false, |fields, _: Option<R>| {
             if [fields.year, fields.month, fields.day, fields.day_of_year, fields.weekday]
                 .iter()
                 .any(Option::is_some)
@@ -242,18 +237,20 @@ impl Pattern {
     }
 
     /// Parses a complete date into days since 1970.
-    pub(crate) fn parse_date(&self, text: &str) -> Result<i32> {
-        self.read(text, false, |fields| match fields.has_date() {
+    pub fn parse_date<R: ZoneRules>(&self, text: &str) -> Result<i32> {
+        self.read(text, false, |fields, _: Option<R>| match fields.has_date() {
             true => Ok(fields.days()? as i32),
             false => Err("the year, the month or the day is missing".to_owned()),
         })
     }
 
     /// Parses a date into days since 1970. Fields may be missing or too large, and text after the date is ignored.
-    pub(crate) fn parse_date_leniently(&self, text: &str) -> Result<i32> {
-        self.read(text, true, |fields| match fields.ms_of_day()? {
-            0 => Ok((days_of(fields.first_of_month()?) + fields.day_of_year.or(fields.day).unwrap_or(1) - 1)
-                as i32),
+    pub fn parse_date_leniently<R: ZoneRules>(&self, text: &str) -> Result<i32> {
+        self.read(text, true, |fields, _: Option<R>| match fields.ms_of_day()? {
+            0 => {
+                let (year, month) = fields.year_and_month()?;
+                Ok(days_from_civil(year, month, fields.day_of_year.or(fields.day).unwrap_or(1)) as i32)
+            }
             _ => Err("a date has no time of day".to_owned()),
         })
     }
