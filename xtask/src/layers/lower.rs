@@ -61,7 +61,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/core/topology",
         ours: &[],
-        others: &["base64", "hashbrown", "murmur3", "rustc-hash", "serde", "serde_json"],
+        others: &["base64", "hashbrown", "murmur3", "rustc-hash", "serde", "serde_json", "thiserror"],
     },
     // Expressions are CEL; `matches` is a regular expression.
     Row { folder: "crates/core/filter", ours: &[], others: &["cel", "regex", "serde_json"] },
@@ -69,7 +69,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/core/schema",
         ours: &["java"],
-        others: &["base64", "md-5", "regex", "regex-syntax", "serde_json"],
+        others: &["base64", "md-5", "regex", "regex-syntax", "serde_json", "thiserror"],
     },
     // Files come as CSV or JSON, in UTF-8 or UTF-16.
     Row {
@@ -95,11 +95,13 @@ pub(super) const ROWS: &[Row] = &[
             "hashbrown",
             "jiff",
             "md-5",
+            "percent-encoding",
             "regex",
             "rustc-hash",
             "serde",
             "serde_json",
             "sqlparser",
+            "thiserror",
         ],
     },
     Row { folder: "crates/shell/macros", ours: &[], others: &["proc-macro2", "quote", "syn"] },

@@ -8,7 +8,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/failure-store",
         ours: &["client"],
-        others: &["rusqlite", "tokio", "tracing"],
+        others: &["rusqlite", "thiserror", "tokio", "tracing"],
     },
     Row { folder: "crates/services/idempotent", ours: &["client"], others: &["tokio-postgres"] },
     Row {
@@ -68,6 +68,7 @@ pub(super) const ROWS: &[Row] = &[
             "serde",
             "serde_json",
             "syn",
+            "thiserror",
             "tokio",
             "tokio-rustls",
         ],
@@ -126,7 +127,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/streams",
         ours: &["records", "topology", "runtime", "client", "serdes"],
-        others: &["fjall", "tokio", "tracing"],
+        others: &["fjall", "thiserror", "tokio", "tracing"],
     },
     Row {
         folder: "crates/services/connector-api",
