@@ -3,7 +3,8 @@
 use std::fmt::{self, Write};
 
 /// A schema is invalid or above a limit. The message is meant for the user who sent it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct SchemaError {
     message: String,
     is_limit: bool,
@@ -35,14 +36,6 @@ impl SchemaError {
         self.is_limit
     }
 }
-
-impl fmt::Display for SchemaError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for SchemaError {}
 
 /// A user's text in a message: in quotes, with control characters escaped, and cut off if it is long.
 pub(crate) struct Quoted<'a>(pub &'a str);

@@ -12,12 +12,14 @@
 
 mod avro;
 pub mod binary;
+mod codec;
 mod error;
 mod guid;
 mod incompatibility;
 mod json;
 pub mod limits;
 mod outline;
+mod parameters;
 mod protobuf;
 mod record;
 mod schema;
@@ -25,14 +27,14 @@ mod tags;
 mod value;
 
 pub use avro::view::{AvroField, AvroShape, AvroType};
+pub use codec::{DecimalSeparator, Frame, KEY_ID_HEADER, RecordCodec, RowEncoder, SchemaId, VALUE_ID_HEADER};
 pub use error::SchemaError;
 pub use guid::guid;
 pub use incompatibility::Incompatibility;
 pub use outline::{Outline, OutlineField};
+pub use parameters::{Dependency, Policy, SchemaType};
 pub use protobuf::records::{ProtobufField, ProtobufLabel, ProtobufMessage, ProtobufType};
-pub use record::{
-    AvroStyle, DecimalSeparator, Frame, JsonOptions, KEY_ID_HEADER, RecordCodec, RecordError, RowEncoder,
-    SchemaId, VALUE_ID_HEADER,
-};
-pub use schema::{Dependency, Policy, Schema, SchemaType};
+pub use record::{AvroStyle, JsonOptions, RecordError};
+pub use schema::Schema;
 pub use tags::{EntityTags, EntityType};
+pub use value::{Object as JsonObject, Value as JsonValue};

@@ -22,6 +22,8 @@ pub const MAX_RECORD_BYTES: usize = 16 << 20;
 pub const MAX_JSON_VALUES: usize = 1 << 20;
 /// The deepest nesting of messages in a Protobuf record, as in Google's parsers.
 pub const MAX_MESSAGE_DEPTH: usize = 100;
+/// The highest Protobuf field number, which `max` means in a range.
+pub(crate) const MAX_FIELD_NUMBER: i32 = (1 << 29) - 1;
 /// The most steps for one record, where alternatives have to be tried: validation against a JSON Schema, and the
 /// choice of the branches of Avro unions.
 pub const MAX_RECORD_STEPS: usize = 32_000_000;

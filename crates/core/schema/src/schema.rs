@@ -2,52 +2,16 @@
 
 use std::sync::Arc;
 
+use crate::avro::view::AvroType;
 use crate::avro::{self, AvroSchema};
+use crate::codec::RecordCodec;
 use crate::incompatibility::{READER, WRITER};
 use crate::json::{self, JsonSchema};
 use crate::limits::{MAX_SCHEMA_BYTES, MAX_TOTAL_BYTES, check_size};
+use crate::outline::Outline;
+use crate::parameters::{Dependency, Policy, SchemaType};
 use crate::protobuf::{self, ProtobufSchema};
-use crate::{EntityTags, Incompatibility, RecordCodec, SchemaError, tags, value};
-
-/// The language of a schema: `schemaType` in the REST API.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum SchemaType {
-    Avro,
-    Json,
-    Protobuf,
-}
-
-impl SchemaType {
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Avro => "AVRO",
-            Self::Json => "JSON",
-            Self::Protobuf => "PROTOBUF",
-        }
-    }
-
-    /// The inverse of [`Self::as_str`]. Case matters.
-    pub fn from_name(name: &str) -> Option<Self> {
-        [Self::Avro, Self::Json, Self::Protobuf].into_iter().find(|kind| kind.as_str() == name)
-    }
-}
-
-/// The setting `compatibilityPolicy`, which affects only JSON Schema.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Policy {
-    #[default]
-    Strict,
-    /// Optional properties may be added and removed whatever the content model.
-    Lenient,
-}
-
-/// A referenced schema.
-#[derive(Clone, Copy, Debug)]
-pub struct Dependency<'a> {
-    /// The name of the reference: an Avro type's name, the target of a `$ref`, or the path of an import.
-    pub name: &'a str,
-    pub text: &'a str,
-}
+use crate::{EntityTags, Incompatibility, SchemaError, tags, value};
 
 /// A parsed schema with its references resolved. Cloning is cheap.
 #[derive(Clone, Debug)]
@@ -176,12 +140,17 @@ impl Schema {
     }
 
     /// The root type of an Avro schema.
-    pub fn avro_type(&self) -> Option<crate::AvroType<'_>> {
+    pub fn avro_type(&self) -> Option<AvroType<'_>> {
         if let Model::Avro(schema) = &self.0.model { Some(schema.root_type()) } else { None }
     }
 
+    /// The stored text of a JSON Schema as a tree, with the members in their written order; `None` for the other types.
+    pub fn json_document(&self) -> Option<value::Value> {
+        (self.kind() == SchemaType::Json).then(|| value::parse_first(self.canonical()).ok())?
+    }
+
     /// The fields and an example record; for Protobuf, those of the first message.
-    pub fn outline(&self) -> Result<crate::Outline, SchemaError> {
+    pub fn outline(&self) -> Result<Outline, SchemaError> {
         match &self.0.model {
             Model::Avro(schema) => Ok(avro::outline(schema)),
             Model::Json(_) => json::outline(&self.0.canonical),

@@ -4,11 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{AvroSchema, Field, Name, Naming, Node, NodeId, Primitive, Record, Shape};
+use crate::SchemaError;
 use crate::error::Quoted;
 use crate::limits::{Budget, MAX_NAME_BYTES};
+use crate::parameters::Dependency;
 use crate::value::number::{java_double, through_double};
 use crate::value::{self, Object, Value};
-use crate::{Dependency, SchemaError};
 
 const TYPE_ATTRIBUTES: &[&str] =
     &["type", "name", "namespace", "doc", "aliases", "fields", "symbols", "items", "values", "size"];

@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use super::{DecodeError, Strictness, from_zigzag, read_varint, to_zigzag, write_varint};
+use super::{DecodeError, Strictness, from_zigzag, read_varint, take, to_zigzag, write_varint};
 use crate::limits::{Budget, Exhausted, MAX_DEPTH, RECORD_BASE_VALUES, RECORD_VALUES_PER_BYTE};
-use crate::record::{above_limit, stop, take};
+use crate::record::{above_limit, stop};
 
 /// The limit on decoded values per record byte in lenient mode. It is lower, because lenient callers keep the values in memory.
 const LENIENT_VALUES_PER_BYTE: usize = 4;

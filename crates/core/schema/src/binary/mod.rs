@@ -4,7 +4,7 @@
 pub mod avro;
 pub mod protobuf;
 
-pub use crate::record::error::Stop as DecodeError;
+pub use crate::record::Stop as DecodeError;
 use crate::record::stop;
 
 /// How a decoder handles bytes that no correct encoder produces.
@@ -50,4 +50,10 @@ pub fn to_zigzag(number: i64) -> u64 {
 #[inline]
 pub fn from_zigzag(bits: u64) -> i64 {
     (bits >> 1) as i64 ^ -((bits & 1) as i64)
+}
+
+fn take<'a>(rest: &mut &'a [u8], length: usize) -> Result<&'a [u8], DecodeError> {
+    let available = rest.len();
+    rest.split_off(..length)
+        .ok_or_else(|| stop(format_args!("it ends {} bytes too early", length - available)))
 }

@@ -1,9 +1,8 @@
 //! Protobuf's wire format: a message is a sequence of tags, each with a field number and a wire type, and their values.
 
-use super::{DecodeError, Strictness, read_varint, write_varint};
-use crate::ProtobufType;
-use crate::protobuf::records::{MAX_FIELD_NUMBER, deeper};
-use crate::record::{stop, take};
+use super::{DecodeError, Strictness, read_varint, take, write_varint};
+use crate::limits::{MAX_FIELD_NUMBER, MAX_MESSAGE_DEPTH};
+use crate::record::{above_limit, stop};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WireType {
@@ -31,18 +30,6 @@ impl WireType {
             Self::StartGroup => "a group",
             Self::EndGroup => "the end of a group",
             Self::Fixed32 => "a fixed 32-bit value",
-        }
-    }
-}
-
-impl ProtobufType {
-    /// The wire type of one value. A message can also be encoded as a group.
-    pub fn wire_type(&self) -> WireType {
-        match self {
-            Self::Varint { .. } | Self::Zigzag { .. } | Self::Bool | Self::Enum(_) => WireType::Varint,
-            Self::Fixed { is_64_bits: true, .. } | Self::Double => WireType::Fixed64,
-            Self::Fixed { .. } | Self::Float => WireType::Fixed32,
-            Self::String | Self::Bytes | Self::Message(_) | Self::Other => WireType::Delimited,
         }
     }
 }
@@ -183,4 +170,14 @@ pub fn write_bytes(out: &mut Vec<u8>, number: u64, bytes: &[u8]) {
     write_tag(out, number, WireType::Delimited);
     write_varint(out, bytes.len() as u64);
     out.extend_from_slice(bytes);
+}
+
+/// The depth of a message inside one at `depth`.
+pub(crate) fn deeper(depth: usize) -> Result<usize, DecodeError> {
+    if depth >= MAX_MESSAGE_DEPTH {
+        return Err(above_limit(format_args!(
+            "its messages are nested more than {MAX_MESSAGE_DEPTH} levels deep"
+        )));
+    }
+    Ok(depth + 1)
 }

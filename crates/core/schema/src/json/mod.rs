@@ -14,9 +14,10 @@ mod tags;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::SchemaError;
+use crate::parameters::Dependency;
 use crate::value::number::through_big_decimal;
 use crate::value::{self, Value};
-use crate::{Dependency, SchemaError};
 
 pub(crate) use compatibility::incompatibilities;
 pub(crate) use outline::outline;

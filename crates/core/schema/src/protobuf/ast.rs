@@ -1,8 +1,5 @@
 //! The declarations of a `.proto` file, each kind in the order written. Comments are not kept.
 
-/// The highest field number, which `max` means in a range.
-pub const MAX_FIELD_NUMBER: i32 = (1 << 29) - 1;
-
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct File {
     pub syntax: Option<Syntax>,

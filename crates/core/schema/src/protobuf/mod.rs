@@ -20,7 +20,8 @@ mod well_known;
 use ast::File;
 use symbols::Symbols;
 
-use crate::{Dependency, EntityTags, SchemaError};
+use crate::parameters::Dependency;
+use crate::{EntityTags, SchemaError};
 
 pub(crate) use compatibility::incompatibilities;
 

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use super::ast::{
-    Enum, EnumValue, Extend, Extensions, Field, FieldType, File, Group, Label, MAX_FIELD_NUMBER, Message,
-    Method, Oneof, Payload, Range, Reserved, Service, Syntax, scalar_number,
+    Enum, EnumValue, Extend, Extensions, Field, FieldType, File, Group, Label, Message, Method, Oneof,
+    Payload, Range, Reserved, Service, Syntax, scalar_number,
 };
 use super::options;
 use super::scanner::{Parsed, Scanner};
 use crate::SchemaError;
 use crate::error::Quoted;
+use crate::limits::MAX_FIELD_NUMBER;
 
 pub fn parse(text: &str) -> Parsed<File> {
     let mut parser = Parser { scanner: Scanner::new(text), syntax: None };

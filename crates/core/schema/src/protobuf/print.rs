@@ -4,11 +4,11 @@
 use std::fmt::Display;
 
 use super::ast::{
-    Enum, Extend, Extensions, Field, File, Group, Label, MAX_FIELD_NUMBER, Message, Method, Oneof,
-    OptionValue, Payload, ProtoOption, Range, Reserved, Service,
+    Enum, Extend, Extensions, Field, File, Group, Label, Message, Method, Oneof, OptionValue, Payload,
+    ProtoOption, Range, Reserved, Service,
 };
 use crate::SchemaError;
-use crate::limits::MAX_SCHEMA_BYTES;
+use crate::limits::{MAX_FIELD_NUMBER, MAX_SCHEMA_BYTES};
 
 pub fn print(file: &File) -> Result<String, SchemaError> {
     let mut printer = Printer::default();

@@ -2,13 +2,13 @@
 
 use std::fmt;
 
-use crate::SchemaType;
 use crate::error::Quoted;
 use crate::limits::{Exhausted, MAX_DEPTH};
+use crate::parameters::SchemaType;
 use crate::value::Value;
 
 /// A record does not fit its schema or is above a limit.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct RecordError {
     /// The path of the invalid value, such as `lines[2].count`. Empty for the record as a whole.
     pub field: String,
@@ -45,19 +45,10 @@ impl fmt::Display for RecordError {
     }
 }
 
-impl std::error::Error for RecordError {}
-
 /// An error in decoding or encoding a record. It collects the path of the invalid value as it propagates.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("The record is invalid: {}.", .0.problem)]
 pub struct Stop(Box<Details>);
-
-impl fmt::Display for Stop {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "The record is invalid: {}.", self.0.problem)
-    }
-}
-
-impl std::error::Error for Stop {}
 
 impl From<Stop> for String {
     fn from(error: Stop) -> String {
@@ -102,7 +93,8 @@ impl Stop {
         self
     }
 
-    pub(crate) fn is_limit(&self) -> bool {
+    /// True if the record was refused for its size, depth or complexity.
+    pub fn is_limit(&self) -> bool {
         self.0.cause == Cause::Limit
     }
 

@@ -8,8 +8,7 @@ mod union;
 mod write;
 
 use super::{AvroSchema, Node, NodeId, Primitive, Shape};
-use crate::record::cell::TimeField;
-use crate::record::rows::{FieldInfo, Fields, Types};
+use crate::record::fields::{FieldInfo, Fields, TimeField, Types};
 use logical::Logical;
 
 pub(crate) use edit::check_branches;

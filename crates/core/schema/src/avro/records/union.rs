@@ -3,7 +3,7 @@
 
 use super::logical::Logical;
 use crate::avro::{AvroSchema, Node, NodeId, Primitive, Shape};
-use crate::record::rows::Types;
+use crate::record::fields::Types;
 
 impl Node {
     /// The order in which union branches are tried, lowest first. Branches that could round a number or take any text come after those

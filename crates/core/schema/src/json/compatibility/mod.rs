@@ -15,9 +15,10 @@ use std::collections::BTreeMap;
 use regex::Regex;
 
 use super::{JsonSchema, Node, NodeId, Shape};
+use crate::Incompatibility;
 use crate::incompatibility::Pair;
 use crate::limits::{Budget, Exhausted, MAX_STEPS};
-use crate::{Incompatibility, Policy};
+use crate::parameters::Policy;
 use report::{Entry, ListId, Problem, Step};
 
 pub(crate) fn incompatibilities(

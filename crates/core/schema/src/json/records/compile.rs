@@ -6,14 +6,15 @@ use std::rc::Rc;
 
 use super::regex::Regex;
 use super::{CountRange, Node, NodeId, NumberRule, Properties, Relation, Rule, Validator, Values, key};
+use crate::SchemaError;
 use crate::error::Quoted;
 use crate::json::references::{Location, Resolver};
 use crate::json::{Combinator, Draft, parse_dependencies, parse_document};
 use crate::limits::{Budget, Exhausted, MAX_STEPS};
-use crate::record::rows::Types;
+use crate::parameters::Dependency;
+use crate::record::fields::Types;
 use crate::value::Value;
 use crate::value::decimal::Decimal;
-use crate::{Dependency, SchemaError};
 
 const BASE_STEPS: usize = 128 << 10;
 

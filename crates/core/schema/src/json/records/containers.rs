@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::check::{Checked, Checker, Evaluated};
 use super::{CountRange, NodeId, Properties, Rule};
 use crate::error::Quoted;
-use crate::record::rows::Types;
+use crate::record::fields::Types;
 use crate::record::{missing_field, stop};
 use crate::value::{Object, Value};
 

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use super::Combinator;
-use crate::record::rows::{FieldInfo, Fields, Types};
+use crate::record::fields::{FieldInfo, Fields, Types};
 use crate::value::decimal::Decimal;
 use crate::value::{JsonString, Value};
 use regex::Regex;

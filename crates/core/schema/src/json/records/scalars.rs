@@ -6,7 +6,7 @@ use super::check::{Checked, Checker, Failure};
 use super::regex::Regex;
 use super::{CountRange, NumberRule, Relation, Rule, Values, key};
 use crate::error::Quoted;
-use crate::record::rows::Types;
+use crate::record::fields::Types;
 use crate::record::{mismatch, stop};
 use crate::value::Value;
 use crate::value::decimal::Decimal;

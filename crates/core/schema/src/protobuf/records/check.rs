@@ -1,7 +1,8 @@
 //! Validates a record in one pass, without building a tree.
 
 use super::wire::{Raw, WireType, read_tag, read_value};
-use super::{Cardinality, Field, Kind, MessageId, Messages, deeper, undefined};
+use super::{Cardinality, Field, Kind, MessageId, Messages, undefined};
+use crate::binary::protobuf::deeper;
 use crate::record::{Stop, Walked, missing_field, stop};
 
 pub fn validate(messages: &Messages, id: MessageId, record: &[u8]) -> Walked {

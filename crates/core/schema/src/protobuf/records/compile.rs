@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use super::{Cardinality, Encoding, Enum, Field, Integer, Kind, Message, MessageId, Messages, Special};
 use crate::SchemaError;
-use crate::limits::{Budget, Exhausted, MAX_NAME_BYTES, MAX_STEPS};
-use crate::protobuf::ast::{self, FieldType, File, Label, MAX_FIELD_NUMBER, Syntax, standard_option};
+use crate::limits::{Budget, Exhausted, MAX_FIELD_NUMBER, MAX_NAME_BYTES, MAX_STEPS};
+use crate::protobuf::ast::{self, FieldType, File, Label, Syntax, standard_option};
 use crate::protobuf::symbols::{find, qualify};
 use crate::protobuf::{ProtobufSchema, parse};
 

@@ -1,6 +1,7 @@
 //! The messages of a schema with their names resolved, for programs that read and write records in a data model of their own.
 
 use super::{Cardinality, Encoding, Field, Integer, Kind, Message, Messages};
+use crate::binary::protobuf::WireType;
 use crate::protobuf::ast::{OptionValue, ProtoOption};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,4 +111,16 @@ pub(super) fn parameters(options: &[ProtoOption]) -> Vec<(String, String)> {
         entry => std::slice::from_ref(entry),
     });
     entries.filter_map(|entry| text(entry, "key").zip(text(entry, "value"))).collect()
+}
+
+impl ProtobufType {
+    /// The wire type of one value. A message can also be encoded as a group.
+    pub fn wire_type(&self) -> WireType {
+        match self {
+            Self::Varint { .. } | Self::Zigzag { .. } | Self::Bool | Self::Enum(_) => WireType::Varint,
+            Self::Fixed { is_64_bits: true, .. } | Self::Double => WireType::Fixed64,
+            Self::Fixed { .. } | Self::Float => WireType::Fixed32,
+            Self::String | Self::Bytes | Self::Message(_) | Self::Other => WireType::Delimited,
+        }
+    }
 }

@@ -7,7 +7,8 @@ use base64::engine::general_purpose::STANDARD_NO_PAD;
 
 use super::special::{self, Special};
 use super::wire::{WireType, write_bits, write_delimited, write_group, write_tag};
-use super::{Cardinality, Enum, Field, Integer, Kind, Message, MessageId, Messages, deeper, undefined};
+use super::{Cardinality, Enum, Field, Integer, Kind, Message, MessageId, Messages, undefined};
+use crate::binary::protobuf::deeper;
 use crate::error::Quoted;
 use crate::record::{Walked, mismatch, missing_field, stop, unknown_field};
 use crate::value::decimal::Decimal;

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::special::Special;
 use super::wire::{WireType, read_tag, read_value, write_tag};
 use super::{Cardinality, Kind, MessageId, Messages};
-use crate::record::{Walked, stop, write_varint};
+use crate::binary::write_varint;
+use crate::record::{Walked, stop};
 
 /// A message or a field, as stored and as encoded from its JSON.
 #[derive(Clone, Copy)]

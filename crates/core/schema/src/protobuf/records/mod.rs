@@ -17,12 +17,10 @@ use std::collections::BTreeMap;
 
 use crate::SchemaError;
 use crate::error::Quoted;
-use crate::limits::MAX_MESSAGE_DEPTH;
-use crate::record::rows::{FieldInfo, Fields, Types};
-use crate::record::{Stop, Walked, above_limit, stop};
+use crate::record::fields::{FieldInfo, Fields, Types};
+use crate::record::{Stop, Walked, stop};
 use special::Special;
 
-pub(crate) use super::ast::MAX_FIELD_NUMBER;
 pub(crate) use check::validate;
 pub(crate) use compile::compile;
 pub(crate) use describe::describe;
@@ -236,16 +234,6 @@ impl Fields for Messages {
         };
         Some(FieldInfo { types, is_required: field.cardinality == Cardinality::Required, owner, time: None })
     }
-}
-
-/// The depth of a message inside one at `depth`.
-pub(crate) fn deeper(depth: usize) -> Walked<usize> {
-    if depth >= MAX_MESSAGE_DEPTH {
-        return Err(above_limit(format_args!(
-            "its messages are nested more than {MAX_MESSAGE_DEPTH} levels deep"
-        )));
-    }
-    Ok(depth + 1)
 }
 
 fn undefined(type_name: &str) -> Stop {

@@ -1,10 +1,10 @@
 //! The wire types of compiled fields, and strict reading of tags and values.
 
 use super::{Encoding, Integer, Kind};
-use crate::binary::Strictness;
 use crate::binary::protobuf::Reader;
 pub use crate::binary::protobuf::{Raw, WireType, write_bits, write_delimited, write_group, write_tag};
-use crate::record::{Walked, from_zigzag, to_zigzag};
+use crate::binary::{Strictness, from_zigzag, to_zigzag};
+use crate::record::Walked;
 
 impl Kind {
     pub fn wire_type(&self) -> WireType {

@@ -1,8 +1,9 @@
 //! Encodes an edited record so that everything outside the edit stays as it was.
 
-use super::{AvroStyle, JsonOptions, Model, RecordCodec, RecordError, parse, stop};
+use super::{Model, RecordCodec, parse};
 use crate::avro::records::check_branches;
 use crate::protobuf::records::{Versions, merge};
+use crate::record::{AvroStyle, JsonOptions, RecordError, Stop, stop};
 use crate::value::Value;
 
 impl RecordCodec {
@@ -13,7 +14,7 @@ impl RecordCodec {
     pub fn edit(&self, original: &[u8], text: &str, out: &mut Vec<u8>) -> Result<(), RecordError> {
         let mut edited = Vec::new();
         self.from_json(text, &mut edited)?;
-        let finish = |stop: super::Stop| stop.finish(self.kind());
+        let finish = |stop: Stop| stop.finish(self.kind());
         match &self.model {
             Model::Json(_) => out.extend(edited),
             Model::Avro(schema) => {

@@ -1,77 +1,16 @@
 //! From a row of text cells, such as a line of CSV, to a record. The cells become a JSON value, each according to the
 //! type of its field, and that value is encoded like any other.
 
-use std::ops::BitOr;
-
-use super::cell::{DecimalSeparator, TimeField, convert};
-use super::{Model, RecordCodec, RecordError, Walked, above_limit, check_length, stop};
+use super::cell::{DecimalSeparator, convert};
+use super::{Model, RecordCodec};
 use crate::error::Quoted;
+use crate::record::fields::{FieldInfo, Fields, Types};
+use crate::record::{RecordError, Walked, above_limit, check_length, stop};
 use crate::value::Value;
-use crate::value::decimal::Decimal;
 
 /// The most columns, and the most parts of a column's name.
 const MAX_COLUMNS: usize = 4096;
 const MAX_NAME_PARTS: usize = 32;
-
-/// A set of JSON types.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Types(u8);
-
-impl Types {
-    pub const NULL: Self = Self(1);
-    pub const BOOLEAN: Self = Self(2);
-    pub const INTEGER: Self = Self(4);
-    /// Numbers with a fraction.
-    pub const FRACTION: Self = Self(8);
-    pub const NUMBER: Self = Self(4 | 8);
-    pub const STRING: Self = Self(16);
-    pub const ARRAY: Self = Self(32);
-    pub const OBJECT: Self = Self(64);
-
-    pub fn intersects(self, other: Self) -> bool {
-        self.0 & other.0 != 0
-    }
-
-    pub fn of(value: &Value) -> Self {
-        match value {
-            Value::Null => Self::NULL,
-            Value::Bool(_) => Self::BOOLEAN,
-            Value::Number(digits) if !digits.contains(['.', 'e', 'E']) => Self::INTEGER,
-            Value::Number(digits) if Decimal::parse(digits).is_some_and(|it| it.is_integer()) => {
-                Self::INTEGER
-            }
-            Value::Number(_) => Self::FRACTION,
-            Value::String(_) => Self::STRING,
-            Value::Array(_) => Self::ARRAY,
-            Value::Object(_) => Self::OBJECT,
-        }
-    }
-}
-
-impl BitOr for Types {
-    type Output = Self;
-
-    fn bitor(self, other: Self) -> Self {
-        Self(self.0 | other.0)
-    }
-}
-
-/// The schema lookups for mapping columns to fields. An owner is a record, message or object, by its position in the schema.
-pub(crate) trait Fields {
-    fn names(&self, owner: usize) -> Vec<&str>;
-    /// Looks up a field of a record, message or object; `None` if it cannot have a field of this name.
-    fn field(&self, owner: usize, name: &str) -> Option<FieldInfo>;
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct FieldInfo {
-    pub types: Types,
-    pub is_required: bool,
-    /// The position in the schema of the field's type, if that type has nested fields.
-    pub owner: Option<usize>,
-    /// Set if a number in this field is a date or a time.
-    pub time: Option<TimeField>,
-}
 
 /// Encodes rows that have the same columns. See [`RecordCodec::rows`].
 #[derive(Clone, Debug)]

@@ -7,11 +7,11 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::{
-    Model, RecordCodec, RecordError, Walked, from_zigzag, read_varint, stop, to_zigzag, write_varint,
-};
+use super::{Model, RecordCodec};
+use crate::binary::{self, Strictness, from_zigzag, to_zigzag, write_varint};
 use crate::limits::MAX_DEPTH;
 use crate::protobuf::records::{MessageId, Messages};
+use crate::record::{RecordError, Walked, stop};
 
 /// The record header with the schema id of the key.
 pub const KEY_ID_HEADER: &str = "__key_schema_id";
@@ -121,4 +121,8 @@ fn read_indexes(messages: &Messages, rest: &mut &[u8]) -> Walked<MessageId> {
         message = messages.declared_in(Some(message), next()?)?;
     }
     Ok(message)
+}
+
+fn read_varint(rest: &mut &[u8]) -> Walked<u64> {
+    binary::read_varint(rest, Strictness::Strict)
 }

@@ -1,10 +1,11 @@
 //! From the text of one cell to a JSON value. Spreadsheets write numbers and dates by their locale, so a cell that has two
 //! readings is refused.
 
-use super::rows::{FieldInfo, Types};
-use super::time::{self, SECOND};
-use super::{Walked, ambiguous, parse};
+use super::parse;
 use crate::error::Quoted;
+use crate::record::fields::{FieldInfo, TimeField, Types};
+use crate::record::time::{self, SECOND};
+use crate::record::{Walked, ambiguous};
 use crate::value::Value;
 use crate::value::decimal::Decimal;
 
@@ -27,16 +28,6 @@ pub enum DecimalSeparator {
     Point,
     /// The decimal separator is a comma: `1234,5` or `1.234,5`.
     Comma,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum TimeField {
-    Date,
-    Time,
-    /// A timestamp field, whose `unit` is given in nanoseconds.
-    Timestamp {
-        unit: i128,
-    },
 }
 
 /// A cell that fits none of the types stays a string: the encoder reads it as a date or reports it.
