@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use std::marker::PhantomData;
 use std::time::Duration;
 
+use crate::dataflow::{Environment, Subtopology};
 use crate::error::{Error, Result};
 use crate::format::{Field, Formats, Part};
 use crate::record::{Data, Record, Value};
 use crate::store::{Entry, MemoryStore, ReadStore, Restorer, Store, StoreSpec};
-use crate::task::{CommitOffset, Environment, InputRecord, Task, TaskConfig, TaskMetrics};
-use crate::topology::{Subtopology, Topology};
+use crate::task::{CommitOffset, InputRecord, Task, TaskConfig, TaskMetrics};
+use crate::topology::Topology;
 use crate::window::{Window, to_ms};
 
 /// A record as it is in a topic.

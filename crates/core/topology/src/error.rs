@@ -1,42 +1,38 @@
 //! Errors of building and of running a topology.
 
-use std::fmt;
-
 use crate::record::Header;
-use crate::store::StoreError;
 
 pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The errors found when building a topology.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", mistakes.join("\n"))]
 pub struct BuildError {
     /// One message for each error in the topology; never empty.
     pub mistakes: Vec<String>,
 }
 
-impl fmt::Display for BuildError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.mistakes.join("\n"))
-    }
-}
-
-impl std::error::Error for BuildError {}
-
 /// The error of a task or a store query. Except after `BadRecord` and `Unavailable`, the task must be discarded.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// An input record cannot be deserialized or has no valid timestamp. It counts as consumed and has changed no state.
+    #[error("The record at offset {} of {}-{} cannot be read: {}", .0.offset, .0.topic, .0.partition, .0.reason)]
     BadRecord(Box<BadRecord>),
     /// A format could not fetch what it needs for an input record. The record stays queued for another attempt.
+    #[error("{0}")]
     Unavailable(String),
     /// A key or value could not be serialized, or stored bytes could not be deserialized.
+    #[error("{0}")]
     Format(String),
     /// A byte store failed.
+    #[error("A state store failed: {0}")]
     Store(StoreError),
     /// A processor or an operator failed.
+    #[error("{0}")]
     Processor(String),
     /// A call does not fit the topology, for example because it names an unknown store or a wrong type.
+    #[error("{0}")]
     Usage(String),
 }
 
@@ -61,23 +57,12 @@ pub struct BadRecord {
     pub reason: String,
 }
 
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::BadRecord(record) => {
-                let BadRecord { topic, partition, offset, reason, .. } = &**record;
-                write!(f, "The record at offset {offset} of {topic}-{partition} cannot be read: {reason}")
-            }
-            Error::Store(error) => write!(f, "A state store failed: {error}"),
-            Error::Unavailable(text) | Error::Format(text) | Error::Processor(text) | Error::Usage(text) => {
-                f.write_str(text)
-            }
-        }
-    }
-}
+/// A failure of a byte store.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct StoreError(pub String);
 
-impl std::error::Error for Error {}
-
+// `#[from]` would make the cause a `source`, and printers of cause chains would repeat its text.
 impl From<StoreError> for Error {
     fn from(error: StoreError) -> Error {
         Error::Store(error)

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 
 use crate::error::{Error, Result};
 use crate::record::{Data, Header, Value};
-use crate::window::{Window, Windowed, to_ms};
+use crate::window::{Window, Windowed, millis, to_ms};
 
 /// Serializes and deserializes keys or values of the type `T` (Java's `Serde`). It is never called for null.
 ///
@@ -68,22 +68,15 @@ impl fmt::Display for Part {
 }
 
 /// A serialization or deserialization error.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
     /// The data does not fit the format.
+    #[error("{0}")]
     Invalid(String),
     /// Something that the format needs has failed, such as a request for a schema. The data may be valid.
+    #[error("{0}")]
     Unavailable(String),
 }
-
-impl fmt::Display for FormatError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (FormatError::Invalid(text) | FormatError::Unavailable(text)) = self;
-        f.write_str(text)
-    }
-}
-
-impl std::error::Error for FormatError {}
 
 fn invalid(error: impl ToString) -> FormatError {
     FormatError::Invalid(error.to_string())
@@ -323,5 +316,33 @@ pub struct Formats {
 impl Formats {
     pub(crate) fn raw() -> Formats {
         Formats { key: AnyFormat::raw(), value: AnyFormat::raw() }
+    }
+}
+
+/// Lets type-erased operators build and take apart the keys `Windowed<K>` of one type `K`.
+#[derive(Clone, Copy)]
+pub struct WindowedKeys {
+    pub(crate) join: fn(Value, Window) -> Value,
+    pub(crate) split: fn(&Value) -> (&dyn std::any::Any, Window),
+    /// Builds the windowed key format from the key format and the window size, which is `None` for sessions.
+    pub(crate) format: fn(AnyFormat, Option<i64>) -> AnyFormat,
+}
+
+impl WindowedKeys {
+    /// The conversions between keys of type `K` and `Windowed<K>`.
+    pub fn of<K: Data>() -> WindowedKeys {
+        WindowedKeys {
+            join: |key, window| Value::new(Windowed { key: key.take::<K>(), window }),
+            split: |key| {
+                let windowed = key.get::<Windowed<K>>();
+                (&windowed.key, windowed.window)
+            },
+            format: |key, size_ms| match size_ms {
+                Some(size_ms) => {
+                    AnyFormat::new::<Windowed<K>>(TimeWindowed::new(Retyped(key), millis(size_ms as u64)))
+                }
+                None => AnyFormat::new::<Windowed<K>>(SessionWindowed(Retyped(key))),
+            },
+        }
     }
 }

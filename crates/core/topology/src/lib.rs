@@ -32,12 +32,15 @@
 
 #![warn(missing_docs)]
 
+mod dataflow;
 mod driver;
 mod dsl;
 mod error;
 mod format;
 pub mod graph;
+mod id;
 mod operator;
+mod output;
 mod processor;
 mod reader;
 mod record;
@@ -47,29 +50,27 @@ mod topology;
 mod unusable;
 mod window;
 
+pub use dataflow::{Clock, Environment, InternalTopic, Schedule, Subtopology, WatermarkKind, WatermarkSpec};
 pub use driver::{RawRecord, TestDriver, TestTable};
 pub use dsl::{
     Builder, Cogroup, GlobalTable, GroupedStream, GroupedTable, SessionStream, Stream, Table, Topic,
     WindowedStream,
 };
-pub use error::{BadRecord, BuildError, Error};
+pub use error::{BadRecord, BuildError, Error, StoreError};
 pub use format::{
     Bytes, Field, Format, FormatError, Json, Number, Part, SessionWindowed, Text, TimeWindowed,
 };
+pub use id::StoreId;
 pub use operator::Suppressed;
-pub use processor::{
-    KeyValueStore, Processor, ProcessorContext, SessionStore, StoreHandle, StoreId, WindowStore,
-};
+pub use output::{OutputRecord, Partitioning};
+pub use processor::{KeyValueStore, Processor, ProcessorContext, SessionStore, StoreHandle, WindowStore};
 pub use record::{Data, Header, Record};
 pub use store::{
-    Entry, Materialized, MemoryStore, Order, Page, ReadStore, Restorer, Store, StoreError, StoreKind,
-    StoreSpec, WindowFilter,
+    Entry, Materialized, MemoryStore, Order, Page, ReadStore, Restorer, Store, StoreKind, StoreSpec,
+    WindowFilter,
 };
-pub use task::{
-    Clock, CommitOffset, Environment, InputRecord, OffsetMetadata, OutputRecord, Partitioning, Schedule,
-    Task, TaskConfig, TaskMetrics, Watermark, WatermarkKind, WatermarkSpec,
-};
-pub use topology::{InternalTopic, Subtopology, Topology};
+pub use task::{CommitOffset, InputRecord, OffsetMetadata, Task, TaskConfig, TaskMetrics, Watermark};
+pub use topology::Topology;
 pub use unusable::{Cause, UnusableRecord};
 pub use window::{
     SessionWindows, SlidingWindows, TimeWindows, Window, Windowed, Windows, Within, days, hours, millis,

@@ -3,11 +3,13 @@
 use std::marker::PhantomData;
 use std::time::Duration;
 
+use crate::dataflow::{AnyProcessor, Clock, Context, Event, Node, Operator, Schedule};
 use crate::error::{Error, Result};
-use crate::operator::{Emitter, Node, Operator};
+use crate::id::StoreId;
+use crate::operator::Emitter;
+use crate::output::Output;
 use crate::record::{AnyRecord, Data, Origin, Record, Value};
 use crate::store::{State, StoreKey};
-use crate::task::{Clock, Context, Output, Schedule};
 use crate::window::{Window, to_ms};
 
 /// Processes records with keys `K` and values `V`. Each task has its own instance. An error fails the task.
@@ -141,10 +143,6 @@ impl<K, V> ProcessorContext<'_, '_, K, V> {
         })
     }
 }
-
-/// Identifies a store within its topology.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct StoreId(pub(crate) usize);
 
 /// A store that can be connected to processors.
 pub trait StoreHandle {
@@ -321,17 +319,6 @@ impl<K: Data, V: Data> SessionStore<K, V> {
     }
 }
 
-pub(crate) enum Event {
-    Init,
-    Record(AnyRecord),
-    Punctuation(Schedule, i64),
-}
-
-/// A [`Processor`] with its types erased.
-pub(crate) trait AnyProcessor: Send {
-    fn handle(&mut self, cx: &mut Context<'_>, node: &Node, event: Event) -> Result<()>;
-}
-
 pub(crate) struct Typed<K, V, P>(pub P, pub PhantomData<fn(K, V)>);
 
 impl<K: Data, V: Data, P: Processor<K, V>> AnyProcessor for Typed<K, V, P> {
@@ -355,22 +342,11 @@ pub(crate) struct ProcessorSupplier(pub Box<dyn Fn() -> Box<dyn AnyProcessor> + 
 
 impl Operator for ProcessorSupplier {
     fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()> {
-        handle(cx, node, Event::Record(record))
+        cx.call_processor(node, Event::Record(record))
     }
 
     fn start(&self, cx: &mut Context<'_>, node: &Node) -> Result<()> {
         cx.node(node.id).processor = Some(self.0());
-        handle(cx, node, Event::Init)
+        cx.call_processor(node, Event::Init)
     }
-}
-
-pub(crate) fn punctuate(cx: &mut Context<'_>, node: &Node, schedule: Schedule, time: i64) -> Result<()> {
-    handle(cx, node, Event::Punctuation(schedule, time))
-}
-
-fn handle(cx: &mut Context<'_>, node: &Node, event: Event) -> Result<()> {
-    let mut processor = cx.node(node.id).processor.take().expect("the graph has no cycle");
-    let result = processor.handle(cx, node, event);
-    cx.node(node.id).processor = Some(processor);
-    result
 }

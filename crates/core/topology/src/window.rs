@@ -2,9 +2,6 @@
 
 use std::time::Duration;
 
-use crate::format::{AnyFormat, Retyped, SessionWindowed, TimeWindowed};
-use crate::record::{Data, Value};
-
 /// A duration in milliseconds.
 pub const fn millis(count: u64) -> Duration {
     Duration::from_millis(count)
@@ -194,33 +191,5 @@ impl Within {
     #[must_use]
     pub fn eager(self) -> Self {
         Within { eager: true, ..self }
-    }
-}
-
-/// Lets type-erased operators build and take apart the keys `Windowed<K>` of one type `K`.
-#[derive(Clone, Copy)]
-pub struct WindowedKeys {
-    pub(crate) join: fn(Value, Window) -> Value,
-    pub(crate) split: fn(&Value) -> (&dyn std::any::Any, Window),
-    /// Builds the windowed key format from the key format and the window size, which is `None` for sessions.
-    pub(crate) format: fn(AnyFormat, Option<i64>) -> AnyFormat,
-}
-
-impl WindowedKeys {
-    /// The conversions between keys of type `K` and `Windowed<K>`.
-    pub fn of<K: Data>() -> WindowedKeys {
-        WindowedKeys {
-            join: |key, window| Value::new(Windowed { key: key.take::<K>(), window }),
-            split: |key| {
-                let windowed = key.get::<Windowed<K>>();
-                (&windowed.key, windowed.window)
-            },
-            format: |key, size_ms| match size_ms {
-                Some(size_ms) => {
-                    AnyFormat::new::<Windowed<K>>(TimeWindowed::new(Retyped(key), millis(size_ms as u64)))
-                }
-                None => AnyFormat::new::<Windowed<K>>(SessionWindowed(Retyped(key))),
-            },
-        }
     }
 }

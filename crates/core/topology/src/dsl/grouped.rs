@@ -4,12 +4,12 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 
 use super::{Builder, Handle, Stream, Table};
-use crate::format::{AnyFormat, Format, Number};
+use crate::format::{AnyFormat, Format, Number, WindowedKeys};
 use crate::graph::{Aggregation, Flow, Regrouped, Windowing};
 use crate::operator::{Accumulator, Initializer};
 use crate::record::{Data, Value};
 use crate::store::Materialized;
-use crate::window::{SessionWindows, Windowed, WindowedKeys, Windows};
+use crate::window::{SessionWindows, Windowed, Windows};
 
 fn accumulator<K: Data, V: Data, A: Data>(
     add: impl Fn(&K, &V, &mut A) + Send + Sync + 'static,

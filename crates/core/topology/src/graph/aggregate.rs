@@ -3,14 +3,16 @@
 use super::stream::repartition_name;
 use super::{Flow, Graph, Role, TopicKind, key_value_layout};
 use crate::Part;
-use crate::format::{AnyFormat, Formats};
+use crate::dataflow::Operator;
+use crate::format::{AnyFormat, Formats, WindowedKeys};
+use crate::id::NodeId;
 use crate::operator::{
-    Accumulator, Aggregate, Aggregator, Initializer, NodeId, Operator, PassThrough, Regroup, RowFn,
-    SessionAggregate, SlidingAggregate, TableAggregate, WindowAggregate,
+    Accumulator, Aggregate, Aggregator, Initializer, PassThrough, Regroup, RowFn, SessionAggregate,
+    SlidingAggregate, TableAggregate, WindowAggregate,
 };
 use crate::record::Value;
 use crate::store::{Layout, Materialized, Segmented, Shape};
-use crate::window::{SessionWindows, WindowedKeys, Windows};
+use crate::window::{SessionWindows, Windows};
 
 /// The windows of an aggregation.
 #[derive(Clone)]

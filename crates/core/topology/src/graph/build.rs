@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Graph, Role, TopicKind};
+use crate::dataflow::{Plan, PlannedTopic};
 use crate::error::BuildError;
-use crate::operator::NodeId;
-use crate::topology::{Plan, PlannedTopic, Topology};
+use crate::id::NodeId;
+use crate::topology::Topology;
 
 const MAX_TOPIC_LENGTH: usize = 249;
 

@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Flow, GlobalTableId, Graph, Role, TopicKind};
+use crate::dataflow::RecordFn;
 use crate::format::{AnyFormat, Formats};
+use crate::id::NodeId;
 use crate::operator::{
-    ForeignKeyJoin, ForeignKeyStep, GlobalJoin, JoinKind, Joiner, NodeId, RecordFn, RowFn, Side, Step,
-    StreamJoin, StreamJoinResult, StreamJoinSide, StreamTableJoin, TableJoin, TableJoinSide, TableSource,
+    ForeignKeyJoin, ForeignKeyStep, GlobalJoin, JoinKind, Joiner, RowFn, Side, Step, StreamJoin,
+    StreamJoinResult, StreamJoinSide, StreamTableJoin, TableJoin, TableJoinSide, TableSource,
 };
 use crate::record::Value;
 use crate::store::{Layout, Materialized, Segmented, Shape};

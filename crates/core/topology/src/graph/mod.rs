@@ -35,17 +35,16 @@ use std::collections::BTreeMap;
 pub use aggregate::{Aggregation, Regrouped, Windowing};
 pub use table::GlobalTableId;
 
-pub use crate::format::{AnyFormat, Formats};
-pub use crate::operator::{
-    Accumulator, Emitter, Initializer, JoinKind, Joiner, RecordFn, RowFn, TimestampExtractor, TimestampReader,
-};
-use crate::operator::{Node, NodeId, Operator, Sink, Source};
-use crate::processor::StoreId;
+use crate::dataflow::{Node, Operator, Source};
+pub use crate::dataflow::{RecordFn, TimestampExtractor, TimestampReader};
+pub use crate::format::{AnyFormat, Formats, WindowedKeys};
+use crate::id::{NodeId, StoreId};
+use crate::operator::Sink;
+pub use crate::operator::{Accumulator, Emitter, Initializer, JoinKind, Joiner, RowFn};
 use crate::record::TopicId;
 pub use crate::record::{AnyRecord, Headers, Value};
 use crate::store::{Layout, Materialized, StoreSpec};
 pub use crate::unusable::Refusal;
-pub use crate::window::WindowedKeys;
 
 /// A source or sink topic of the application, with erased key and value types.
 #[derive(Clone)]

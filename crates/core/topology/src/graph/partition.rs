@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::{Graph, TopicKind};
-use crate::operator::NodeId;
+use crate::dataflow::{InternalTopic, PlannedTopic, Subtopology};
+use crate::id::NodeId;
 use crate::store::Layout;
-use crate::topology::{InternalTopic, PlannedTopic, Subtopology};
 
 /// Changelogs keep windows and versions this much longer than their stores, as in Kafka Streams.
 const ADDITIONAL_RETENTION_MS: i64 = 86_400_000;

@@ -4,10 +4,12 @@ use std::marker::PhantomData;
 use std::time::Duration;
 
 use super::{AnyTopic, Flow, Graph, Role, TopicKind, key_value_layout};
+use crate::dataflow::{RecordFn, Source};
 use crate::error::Result;
 use crate::format::Formats;
-use crate::operator::{Branch, Emitter, NodeId, PassThrough, RecordFn, Sink, SinkTopic, Source, Transform};
-use crate::processor::{Processor, ProcessorSupplier, StoreId, Typed};
+use crate::id::{NodeId, StoreId};
+use crate::operator::{Branch, Emitter, PassThrough, Sink, SinkTopic, Transform};
+use crate::processor::{Processor, ProcessorSupplier, Typed};
 use crate::record::{AnyRecord, Data, TopicId};
 use crate::store::{Layout, Materialized, Segmented, Shape};
 use crate::window::to_ms;

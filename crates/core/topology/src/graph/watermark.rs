@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{Flow, Formats, Graph, Role, TopicKind};
-use crate::operator::{Align, AlignSide, NodeId};
+use crate::dataflow::{PlannedTopic, Subtopology, WatermarkKind, WatermarkSpec};
+use crate::id::NodeId;
+use crate::operator::{Align, AlignSide};
 use crate::record::TopicId;
 use crate::store::{Layout, Materialized};
-use crate::task::{WatermarkKind, WatermarkSpec};
-use crate::topology::{PlannedTopic, Subtopology};
 
 impl Graph {
     /// Decides in a record's source partition whether it is late, and closes windows after a repartition only when all source

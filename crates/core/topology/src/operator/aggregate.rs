@@ -2,11 +2,12 @@
 //!
 //! An aggregation has one node for each input (several for a cogroup). They all update the store of one table node.
 
-use super::{Accumulator, Initializer, Node, NodeId, Operator};
+use super::{Accumulator, Initializer};
+use crate::dataflow::{Context, Node, Operator, WatermarkKind};
 use crate::error::Result;
+use crate::id::NodeId;
 use crate::record::{AnyRecord, Row, Value};
 use crate::store::StoreKey;
-use crate::task::{Context, WatermarkKind};
 use crate::window::{SessionWindows, TimeWindows, Window};
 
 /// The result table and functions that every aggregation operator has.

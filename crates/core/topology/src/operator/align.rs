@@ -6,30 +6,23 @@
 
 use std::sync::Arc;
 
-use super::{Node, NodeId, Operator};
+use crate::dataflow::{AlignmentBuffer, Context, Node, Operator, Provenance, WatermarkKind};
 use crate::error::{Error, Result};
 use crate::format::{Field, Formats};
-use crate::processor::StoreId;
+use crate::id::{NodeId, StoreId};
 use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Header, Headers};
 use crate::store::{Layout, StoreKey};
-use crate::task::{Context, Provenance, WatermarkKind};
 
-/// The time range and positions of the records that a task buffers to align a join's inputs.
-#[derive(Clone, Copy)]
-pub(crate) struct Held {
-    pub earliest: i64,
-    pub latest: i64,
-    /// The join side and sequence number of the first buffered record. A scan that starts there skips the tombstones of a store on
-    /// disk.
-    first: (u8, i64),
-    last_sequence: i64,
-}
-
-impl Held {
-    fn add(held: &mut Option<Held>, (time, side, sequence): Position) {
+impl AlignmentBuffer {
+    fn add(held: &mut Option<AlignmentBuffer>, (time, side, sequence): Position) {
         let first = (side, sequence);
-        let held = held.get_or_insert(Held { earliest: time, latest: time, first, last_sequence: sequence });
+        let held = held.get_or_insert(AlignmentBuffer {
+            earliest: time,
+            latest: time,
+            first,
+            last_sequence: sequence,
+        });
         (held.earliest, held.first) = (held.earliest, held.first).min((time, first));
         held.latest = held.latest.max(time);
         held.last_sequence = held.last_sequence.max(sequence);
@@ -41,7 +34,7 @@ type Position = (i64, u8, i64);
 
 pub(crate) struct Align {
     pub store: StoreId,
-    /// The operator nodes of the two join sides. The first keeps the [`Held`] state of both.
+    /// The operator nodes of the two join sides. The first keeps the [`AlignmentBuffer`] state of both.
     pub nodes: [NodeId; 2],
     pub formats: [Formats; 2],
     /// Whether the first side updates a table and was not repartitioned. The task has then read its records up to the time of
@@ -62,7 +55,7 @@ impl Operator for AlignSide {
             return cx.forward(node, record);
         }
         let position = (provenance.time, *side, held.map_or(0, |it| it.last_sequence + 1));
-        Held::add(&mut cx.node(align.nodes[0]).held, position);
+        AlignmentBuffer::add(&mut cx.node(align.nodes[0]).held, position);
         let topic = &cx.plan.stores[align.store.0].topic;
         let value = encode(&align.formats[usize::from(*side)], topic, &record, &provenance)?;
         align.put(cx, position, Some(&value))
@@ -72,7 +65,7 @@ impl Operator for AlignSide {
         let AlignSide(align, 0) = self else { return Ok(()) };
         let mut held = None;
         cx.store(align.store).scan(&[0], &[1], |key, _| {
-            Held::add(&mut held, position_of(key)?);
+            AlignmentBuffer::add(&mut held, position_of(key)?);
             Ok(true)
         })?;
         cx.node(node.id).held = held;
@@ -94,7 +87,7 @@ impl Operator for AlignSide {
             if earliest <= time && due.len() < max_records {
                 due.push((position, value.to_vec()));
             } else {
-                remaining = Some(Held { earliest, first: (side, sequence), ..held });
+                remaining = Some(AlignmentBuffer { earliest, first: (side, sequence), ..held });
             }
             Ok(remaining.is_none())
         })?;

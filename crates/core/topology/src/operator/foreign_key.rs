@@ -12,14 +12,15 @@
 
 use std::sync::Arc;
 
-use super::{JoinKind, Joiner, LATEST, Node, NodeId, Operator, RowFn};
+use super::{JoinKind, Joiner, LATEST, RowFn};
+use crate::dataflow::{Context, Node, Operator};
 use crate::error::{Error, Result};
 use crate::format::{Field, Formats};
-use crate::processor::StoreId;
+use crate::id::{NodeId, StoreId};
+use crate::output::Route;
 use crate::reader::Reader;
 use crate::record::{AnyRecord, TopicId, Value};
 use crate::store::{Layout, StoreKey, prefix_end};
-use crate::task::{Context, Route};
 
 const NO_HASH: u8 = 0x80;
 const HASH_SEED: u32 = 104_729;

@@ -1,13 +1,12 @@
 //! Joins of a stream with a table or a global table. Only the stream's records trigger them.
 
-use super::buffered::Buffered;
-use super::{JoinKind, Joiner, Node, NodeId, Operator, RecordFn};
+use super::{JoinKind, Joiner};
+use crate::dataflow::{Buffered, Context, Node, Operator, RecordFn, WatermarkKind};
 use crate::error::{Error, Result};
 use crate::format::Field;
-use crate::processor::StoreId;
+use crate::id::{NodeId, StoreId};
 use crate::record::{AnyRecord, Headers, Value};
 use crate::store::{Layout, StoreKey};
-use crate::task::{Context, WatermarkKind};
 
 /// Emits the result for a record and the row that was found for it.
 fn emit(

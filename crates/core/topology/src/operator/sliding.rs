@@ -4,11 +4,10 @@
 //! window starts at t + 1. A right window is stored only once a record falls into it. A row's timestamp is that of its last record.
 
 use super::aggregate::Aggregator;
-use super::{Node, Operator};
+use crate::dataflow::{Context, Node, Operator, WatermarkKind};
 use crate::error::Result;
 use crate::record::{AnyRecord, Row};
 use crate::store::StoreKey;
-use crate::task::{Context, WatermarkKind};
 use crate::window::{SlidingWindows, Window};
 
 pub(crate) struct SlidingAggregate {

@@ -1,72 +1,11 @@
 //! Sources, sinks and operators without state.
 
-use super::{Node, NodeId, Operator, RecordFn, TimestampExtractor, TimestampReader, table};
+use crate::dataflow::{Context, Node, Operator, RecordFn};
 use crate::error::Result;
-use crate::format::{AnyFormat, Field, FormatError, Formats, Part};
+use crate::format::{AnyFormat, Field, Formats};
+use crate::output::{Destination, Pending, Route};
 use crate::record::{AnyRecord, TopicId, Value};
-use crate::task::{Context, Destination, Pending, Provenance, Route};
 use crate::unusable::Cause;
-
-/// How the records of an input topic are deserialized.
-pub(crate) struct Source {
-    pub node: NodeId,
-    pub topic: TopicId,
-    pub formats: Formats,
-    pub extractor: Option<TimestampExtractor>,
-    /// Whether each value holds the new row, the old row or both.
-    pub changes: bool,
-    /// Whether each value starts with a [`Provenance`].
-    pub has_provenance: bool,
-    pub timestamp_reader: Option<TimestampReader>,
-}
-
-impl Source {
-    /// Sets the key, value and timestamp of `record`.
-    pub fn decode(
-        &self,
-        topic: &str,
-        key: Option<&[u8]>,
-        value: Option<&[u8]>,
-        partition_time: i64,
-        record: &mut AnyRecord,
-    ) -> Result<Option<Provenance>, FormatError> {
-        let (provenance, value) = if self.has_provenance {
-            let invalid =
-                || FormatError::Invalid("it was not written by a topology with watermarks".to_owned());
-            let (provenance, value) = value.and_then(Provenance::split).ok_or_else(invalid)?;
-            (Some(provenance), value)
-        } else {
-            (None, value)
-        };
-        let (value, old) = if self.changes { table::split_change(value)? } else { (value, None) };
-        let headers = record.headers.as_slice();
-        let read = |format: &AnyFormat, part, bytes: Option<&[u8]>| {
-            let Some(bytes) = bytes else { return Ok(None) };
-            format.try_read(Field { topic, part, headers }, bytes).map(Some).map_err(|error| match error {
-                FormatError::Invalid(reason) => {
-                    FormatError::Invalid(format!("its {part} is invalid: {reason}"))
-                }
-                unavailable => unavailable,
-            })
-        };
-        record.key = read(&self.formats.key, Part::Key, key)?;
-        record.value = read(&self.formats.value, Part::Value, value)?;
-        record.old = read(&self.formats.value, Part::Value, old)?;
-        if let Some(read_timestamp) = &self.timestamp_reader {
-            record.timestamp = read_timestamp(record)?;
-        }
-        match &self.extractor {
-            Some(extract) => record.timestamp = extract(record, partition_time),
-            None if record.timestamp < 0 => {
-                return Err(FormatError::Invalid(
-                    "it has no timestamp; give its topic a timestamp extractor".into(),
-                ));
-            }
-            None => {}
-        }
-        Ok(provenance)
-    }
-}
 
 pub(crate) enum SinkTopic {
     Fixed(TopicId),

@@ -6,14 +6,14 @@
 
 use std::sync::Arc;
 
-use super::{JoinKind, Joiner, Node, NodeId, Operator, Side};
+use super::{JoinKind, Joiner, Side};
+use crate::dataflow::{Context, Node, Operator, WatermarkKind};
 use crate::error::{Error, Result};
 use crate::format::Field;
-use crate::processor::StoreId;
+use crate::id::{NodeId, StoreId};
 use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Headers};
 use crate::store::{Layout, StoreKey};
-use crate::task::{Context, WatermarkKind};
 use crate::window::Within;
 
 /// The first byte of a list whose items each have a length.

@@ -2,19 +2,15 @@
 //!
 //! The buffer is in memory. At each commit its changes go to the store and the changelog, from which a new task fills it.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::buffered::Buffered;
-use super::{Node, NodeId, Operator};
+use crate::dataflow::{Buffered, Context, Node, Operator, Plan, SuppressBuffer, WatermarkKind};
 use crate::error::{Error, Result};
-use crate::format::Field;
-use crate::processor::StoreId;
+use crate::format::{Field, WindowedKeys};
+use crate::id::{NodeId, StoreId};
 use crate::record::{AnyRecord, Headers, Row, Value};
 use crate::store::{Layout, StoreKey};
-use crate::task::{Context, WatermarkKind};
-use crate::topology::Plan;
-use crate::window::{WindowedKeys, to_ms};
+use crate::window::to_ms;
 
 /// How long [`Table::suppress`](crate::Table::suppress) holds updates back, and how many. By default the buffer has no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,38 +49,6 @@ impl Suppressed {
     #[must_use]
     pub fn fail_when_full(self) -> Self {
         Suppressed { emit_early: false, ..self }
-    }
-}
-
-#[derive(Default)]
-pub(crate) struct SuppressBuffer {
-    /// The buffer time and the update of each serialized key.
-    entries: BTreeMap<Vec<u8>, (i64, Buffered)>,
-    by_time: BTreeSet<(i64, Vec<u8>)>,
-    changed: BTreeSet<Vec<u8>>,
-    bytes: usize,
-}
-
-impl SuppressBuffer {
-    /// Buffers an update. A key that is already buffered keeps its buffer time and its prior value.
-    fn put(&mut self, plan: &Plan, key: Vec<u8>, time: i64, mut update: Buffered) {
-        if let Some((_, buffered)) = self.entries.get_mut(&key) {
-            self.bytes -= buffered.size(plan);
-            update.prior = buffered.prior.take();
-            self.bytes += update.size(plan);
-            *buffered = update;
-        } else {
-            self.bytes += 8 + key.len() + update.size(plan);
-            self.by_time.insert((time, key.clone()));
-            self.entries.insert(key, (time, update));
-        }
-    }
-
-    fn remove_first(&mut self, plan: &Plan) {
-        let (_, key) = self.by_time.pop_first().expect("an entry");
-        let (_, update) = self.entries.remove(&key).expect("both collections have the same keys");
-        self.bytes -= 8 + key.len() + update.size(plan);
-        self.changed.insert(key);
     }
 }
 

@@ -1,11 +1,13 @@
 //! Operators on the updates of one table.
 
-use super::{LATEST, Node, NodeId, Operator, RowFn};
+use super::{LATEST, RowFn};
+use crate::dataflow::{BOTH, Context, NEW, Node, OLD, Operator};
 use crate::error::Result;
-use crate::format::{Field, FormatError, Formats};
-use crate::reader::{Reader, put_varint_length};
+use crate::format::{Field, Formats};
+use crate::id::NodeId;
+use crate::output::Route;
+use crate::reader::put_varint_length;
 use crate::record::{AnyRecord, Row, TopicId, Value};
-use crate::task::{Context, Route};
 
 /// Turns a stream into a table.
 pub(crate) struct TableSource;
@@ -73,10 +75,6 @@ impl Operator for TableMap {
     }
 }
 
-const OLD: u8 = 0;
-const NEW: u8 = 1;
-const BOTH: u8 = 2;
-
 /// Gives the old and the new row of each update their group's key, and writes them to a repartition topic.
 pub(crate) struct Regroup {
     pub parent: NodeId,
@@ -121,21 +119,4 @@ impl Operator for Regroup {
         }
         Ok(())
     }
-}
-
-type NewAndOld<'a> = (Option<&'a [u8]>, Option<&'a [u8]>);
-
-/// Splits a value that [`Regroup`] wrote.
-pub(super) fn split_change(value: Option<&[u8]>) -> Result<NewAndOld<'_>, FormatError> {
-    let parts = value.and_then(<[u8]>::split_last).and_then(|(flag, rest)| match *flag {
-        OLD => Some((None, Some(rest))),
-        NEW => Some((Some(rest), None)),
-        BOTH => {
-            let mut reader = Reader(rest);
-            let length = reader.varint_length()?;
-            Some((Some(reader.bytes(length)?), Some(reader.0)))
-        }
-        _ => None,
-    });
-    parts.ok_or_else(|| FormatError::Invalid("its value is not the change of a regrouped table".to_owned()))
 }

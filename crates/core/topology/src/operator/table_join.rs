@@ -1,9 +1,10 @@
 //! The join of two tables by their keys. An update of either side looks up the other.
 
-use super::{JoinKind, Joiner, LATEST, Node, NodeId, Operator, Side};
+use super::{JoinKind, Joiner, LATEST, Side};
+use crate::dataflow::{Context, Node, Operator};
 use crate::error::Result;
+use crate::id::NodeId;
 use crate::record::{AnyRecord, Row, Value};
-use crate::task::Context;
 
 /// The result table of a table-table join.
 #[derive(Clone)]

@@ -13,9 +13,8 @@
 //! A segment is a span of time. Within one, a key's windows are adjacent, and an expired segment is one range of keys. After the
 //! length, the key of a window or session is exactly the key in its changelog.
 
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, StoreError};
 use crate::reader::Reader;
-use crate::store::StoreError;
 use crate::window::Window;
 
 pub(super) const DATA: u8 = 0;

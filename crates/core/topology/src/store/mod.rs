@@ -21,8 +21,9 @@ mod writer;
 use std::any::Any;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::fmt;
 use std::ops::Bound;
+
+use crate::error::StoreError;
 
 pub use filter::WindowFilter;
 pub(crate) use layout::{Layout, Segmented, Shape, StoreKey, prefix_end};
@@ -30,18 +31,6 @@ pub use query::{Entry, Page};
 pub use spec::{Materialized, StoreKind, StoreSpec};
 pub(crate) use state::{Eviction, Put, State};
 pub use writer::Restorer;
-
-/// A failure of a byte store.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StoreError(pub String);
-
-impl fmt::Display for StoreError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for StoreError {}
 
 /// The direction of a scan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use super::layout::{Layout, Segmented, Shape, StoreKey};
 use crate::error::Result;
-use crate::format::{Field, Formats, Part};
-use crate::operator::NodeId;
+use crate::format::{Field, Formats, Part, WindowedKeys};
+use crate::id::NodeId;
 use crate::record::{Data, Value};
-use crate::window::{Window, WindowedKeys, to_ms};
+use crate::window::{Window, to_ms};
 
 /// The name and the options of a store. A `&str` converts into one with the defaults: on disk, cached, with a changelog.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -15,8 +15,8 @@ use super::recent::{Item, RecentWindows};
 use super::writer::{WATERMARK_HEADER, Writer};
 use super::{Order, Store, StoreSpec, query, versioned};
 use crate::error::Result;
+use crate::output::Output;
 use crate::record::{AnyRecord, Headers, Row, Value};
-use crate::task::Output;
 use crate::window::Window;
 
 /// The outcome of writing an update to a state store.

@@ -2,12 +2,10 @@
 
 use std::collections::VecDeque;
 
-use super::provenance::{Original, Provenance};
+use crate::dataflow::{Original, Plan, Provenance, Source};
 use crate::error::{BadRecord, Error, Result};
 use crate::format::FormatError;
-use crate::operator::Source;
 use crate::record::{AnyRecord, Header, Headers, Origin};
-use crate::topology::Plan;
 
 /// A consumed record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

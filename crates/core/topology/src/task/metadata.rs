@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
+use crate::dataflow::WatermarkKind;
 use crate::reader::{Reader, put_nullable};
 
 const VERSION: u8 = 2;
@@ -55,9 +56,9 @@ impl OffsetMetadata {
     }
 
     /// The largest watermark that tasks downstream may have, given the records that this task has read and not emitted.
-    pub fn watermark_limit(&self, kind: super::WatermarkKind) -> i64 {
+    pub fn watermark_limit(&self, kind: WatermarkKind) -> i64 {
         let held = self.operators.get(EARLIEST_HELD).map(|time| time.saturating_sub(1));
-        let own = self.operators.get(WATERMARK).copied().filter(|_| kind == super::WatermarkKind::Windows);
+        let own = self.operators.get(WATERMARK).copied().filter(|_| kind == WatermarkKind::Windows);
         held.into_iter().chain(own).min().unwrap_or(i64::MAX)
     }
 }

@@ -3,31 +3,23 @@
 //! A runtime repeats: [`Task::add`] and [`Task::set_position`] after a fetch, [`Task::process`], [`Task::punctuate`], and producing
 //! [`Task::output`]. To commit it calls [`Task::flush`], produces the output, and commits [`Task::offsets`] and the stores.
 
-mod context;
 mod input;
 mod metadata;
-mod output;
-mod provenance;
-mod punctuation;
 mod watermark;
 
 use std::collections::VecDeque;
 
-pub(crate) use context::Context;
-use context::TaskState;
 pub use input::InputRecord;
 use input::Inputs;
 pub use metadata::OffsetMetadata;
-pub(crate) use output::{Destination, Output, Pending, Route};
-pub use output::{OutputRecord, Partitioning};
-pub(crate) use provenance::Provenance;
-pub use punctuation::{Clock, Schedule};
-pub use watermark::{Watermark, WatermarkKind, WatermarkSpec};
+pub use watermark::Watermark;
 
+use crate::dataflow::{Clock, Context, Environment, Subtopology, TaskState};
 use crate::error::{Error, Result};
-use crate::operator::NodeId;
-use crate::store::{ReadStore, State, Store};
-use crate::topology::{Subtopology, Topology};
+use crate::id::NodeId;
+use crate::output::OutputRecord;
+use crate::store::{State, Store};
+use crate::topology::Topology;
 use crate::unusable::UnusableRecord;
 
 /// The settings of a task.
@@ -46,15 +38,6 @@ impl Default for TaskConfig {
     fn default() -> Self {
         TaskConfig { cache_bytes: 10 << 20, max_idle_ms: 0, emit_interval_ms: 1000 }
     }
-}
-
-/// The clock and the global stores that the runtime supplies to a task.
-#[derive(Clone, Copy)]
-pub struct Environment<'a> {
-    /// The wall clock, in milliseconds since 1970.
-    pub now_ms: i64,
-    /// The global stores, in the order of [`Topology::global_stores`].
-    pub global_stores: &'a [&'a dyn ReadStore],
 }
 
 /// An offset to commit.
@@ -301,7 +284,7 @@ impl Task {
 
     /// The records to produce, in their order.
     pub fn output(&self) -> impl Iterator<Item = OutputRecord<'_>> {
-        self.state.output.records(&self.topology.0, self.state.partition)
+        self.state.output.records(&self.topology.0.written_topics, self.state.partition)
     }
 
     /// The memory of [`Task::output`]; zero if there is none.

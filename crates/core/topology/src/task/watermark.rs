@@ -1,35 +1,13 @@
 //! Event time after a repartition. The records of a repartition topic come from tasks that run at different speeds, so their
 //! timestamps do not show which records are still to come. The runtime derives that from the upstream tasks' commits.
 
+use super::Task;
 use super::metadata::WATERMARK;
-use super::{Context, Environment, Task};
+use crate::dataflow::{Context, Environment, WatermarkKind};
 use crate::error::Result;
 
 /// A task that lags keeps this many watermarks; a further one replaces the last.
 const MAX_PENDING: usize = 16;
-
-/// The purpose of an event-time watermark.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WatermarkKind {
-    /// A watermark for closing windows and removing them from stores.
-    Windows,
-    /// A watermark for releasing the records that wait in a [`Graph::align`](crate::graph::Graph::align).
-    Alignment,
-}
-
-/// A subtopology that needs watermarks, and where its records come from.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct WatermarkSpec {
-    /// The index of the subtopology that needs the watermarks.
-    pub subtopology: usize,
-    /// The purpose of the subtopology's watermarks.
-    pub kind: WatermarkKind,
-    /// The source topics whose timestamps determine the watermark.
-    pub source_topics: Vec<String>,
-    /// The repartition topics that other subtopologies read between the source topics and this one, each after those that feed it.
-    pub intermediate_topics: Vec<String>,
-}
 
 /// States that all records up to a time are before given offsets.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,7 +21,8 @@ pub struct Watermark {
 }
 
 impl Task {
-    /// Makes the task wait for [`Task::add_watermark`]. A runtime calls it for each [`WatermarkSpec`], after [`Task::resume`].
+    /// Makes the task wait for [`Task::add_watermark`]. A runtime calls it for each [`WatermarkSpec`](crate::WatermarkSpec),
+    /// after [`Task::resume`].
     pub fn expect_watermarks(&mut self, kind: WatermarkKind) {
         match kind {
             WatermarkKind::Alignment => self.state.aligns = true,

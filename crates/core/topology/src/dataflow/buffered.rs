@@ -1,16 +1,18 @@
 //! A record that waits in a suppression or a stream-table join, and its value in their changelogs:
 //! timestamp, offset, topic, partition, headers; the prior, old and new values; the time by which it is buffered.
 
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::Plan;
 use crate::error::{Error, Result};
 use crate::reader::{Reader, put_nullable};
 use crate::record::{AnyRecord, Headers, Origin, Value};
 use crate::store::StoreSpec;
-use crate::topology::Plan;
 
 /// Written instead of the old value's length if the old value equals the prior value.
 const SAME_AS_PRIOR: [u8; 4] = (-2_i32).to_be_bytes();
 
-pub(super) struct Buffered {
+pub(crate) struct Buffered {
     /// The row before the first update that is held back.
     pub prior: Option<Vec<u8>>,
     old: Option<Vec<u8>>,
@@ -91,5 +93,38 @@ impl Buffered {
         parse().ok_or_else(|| {
             Error::Format(format!("A value of {} is not a buffered record of version 3.", spec.topic))
         })
+    }
+}
+
+/// The updates that a suppression holds back in one task.
+#[derive(Default)]
+pub(crate) struct SuppressBuffer {
+    /// The buffer time and the update of each serialized key.
+    pub entries: BTreeMap<Vec<u8>, (i64, Buffered)>,
+    pub by_time: BTreeSet<(i64, Vec<u8>)>,
+    pub changed: BTreeSet<Vec<u8>>,
+    pub bytes: usize,
+}
+
+impl SuppressBuffer {
+    /// Buffers an update. A key that is already buffered keeps its buffer time and its prior value.
+    pub fn put(&mut self, plan: &Plan, key: Vec<u8>, time: i64, mut update: Buffered) {
+        if let Some((_, buffered)) = self.entries.get_mut(&key) {
+            self.bytes -= buffered.size(plan);
+            update.prior = buffered.prior.take();
+            self.bytes += update.size(plan);
+            *buffered = update;
+        } else {
+            self.bytes += 8 + key.len() + update.size(plan);
+            self.by_time.insert((time, key.clone()));
+            self.entries.insert(key, (time, update));
+        }
+    }
+
+    pub fn remove_first(&mut self, plan: &Plan) {
+        let (_, key) = self.by_time.pop_first().expect("an entry");
+        let (_, update) = self.entries.remove(&key).expect("both collections have the same keys");
+        self.bytes -= 8 + key.len() + update.size(plan);
+        self.changed.insert(key);
     }
 }

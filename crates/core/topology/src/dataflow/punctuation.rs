@@ -1,6 +1,6 @@
 //! The punctuation schedules of a task's processors.
 
-use crate::operator::NodeId;
+use crate::id::NodeId;
 
 /// The clock that drives a punctuation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,17 +2,35 @@
 
 use std::collections::BTreeMap;
 
-use super::output::{Destination, Output, Pending, Route};
 use super::punctuation::Schedules;
-use super::{Clock, Environment, Provenance};
+use super::{AnyProcessor, Clock, Event, Node, Plan, Provenance, SuppressBuffer};
 use crate::error::{BadRecord, Error, Result};
-use crate::operator::{Held, Node, NodeId, SuppressBuffer};
-use crate::processor::{AnyProcessor, StoreId};
+use crate::id::{NodeId, StoreId};
+use crate::output::{Destination, Output, Pending, Route};
 use crate::record::{AnyRecord, Row, TopicId, Value};
-use crate::store::{Eviction, Put, State, StoreKey};
-use crate::topology::Plan;
+use crate::store::{Eviction, Put, ReadStore, State, StoreKey};
 use crate::unusable::{Cause, Refusal, UnusableRecord};
 use crate::window::Window;
+
+/// The clock and the global stores that the runtime supplies to a task.
+#[derive(Clone, Copy)]
+pub struct Environment<'a> {
+    /// The wall clock, in milliseconds since 1970.
+    pub now_ms: i64,
+    /// The global stores, in the order of [`Topology::global_stores`](crate::Topology::global_stores).
+    pub global_stores: &'a [&'a dyn ReadStore],
+}
+
+/// The time range and positions of the records that a task buffers to align a join's inputs.
+#[derive(Clone, Copy)]
+pub(crate) struct AlignmentBuffer {
+    pub earliest: i64,
+    pub latest: i64,
+    /// The join side and sequence number of the first buffered record. A scan that starts there skips the tombstones of a store on
+    /// disk.
+    pub first: (u8, i64),
+    pub last_sequence: i64,
+}
 
 /// The in-memory state of one operator in one task. None of it survives a restart.
 pub(crate) struct NodeState {
@@ -23,7 +41,7 @@ pub(crate) struct NodeState {
     /// Whether the operator must look for closed windows before the next commit.
     pub has_deferred_output: bool,
     /// The buffered records, if the operator aligns the inputs of a join by time.
-    pub held: Option<Held>,
+    pub held: Option<AlignmentBuffer>,
     /// For a join whose records wait in a store: the timestamp that decides when or where the next scan starts.
     pub scan_time: Option<i64>,
     pub buffer: SuppressBuffer,
@@ -281,18 +299,25 @@ impl Context<'_> {
         Destination::Written(self.plan.topics[topic.0 as usize].written.expect("a topic that a node writes"))
     }
 
+    pub fn call_processor(&mut self, node: &Node, event: Event) -> Result<()> {
+        let mut processor = self.node(node.id).processor.take().expect("the graph has no cycle");
+        let result = processor.handle(self, node, event);
+        self.node(node.id).processor = Some(processor);
+        result
+    }
+
     /// Runs the punctuations that are due. Returns whether there were any.
-    pub(super) fn punctuate(&mut self, clock: Clock, time: i64) -> Result<bool> {
+    pub fn punctuate(&mut self, clock: Clock, time: i64) -> Result<bool> {
         let mut punctuated = false;
         while let Some((node, schedule)) = self.task.schedules.take_due(clock, time) {
-            crate::processor::punctuate(self, self.plan.node(node), schedule, time)?;
+            self.call_processor(self.plan.node(node), Event::Punctuation(schedule, time))?;
             punctuated = true;
         }
         Ok(punctuated)
     }
 
     /// Stores, logs and emits the dirty entries of one cache.
-    pub(super) fn flush_cache(&mut self, index: usize) -> Result<()> {
+    pub fn flush_cache(&mut self, index: usize) -> Result<()> {
         let table = self.task.stores[index].spec.emitter.map(|table| self.plan.node(table));
         let table = table.filter(|table| !table.children.is_empty());
         for slot in self.task.stores[index].take_dirty() {
@@ -305,7 +330,7 @@ impl Context<'_> {
     }
 
     /// Shrinks the largest caches until all fit. As in Kafka Streams, meeting one dirty entry flushes its whole cache.
-    pub(super) fn evict(&mut self, limit: usize) -> Result<()> {
+    pub fn evict(&mut self, limit: usize) -> Result<()> {
         while self.task.stores.iter().map(State::cache_bytes).sum::<usize>() > limit {
             let stores = self.task.stores.iter_mut().enumerate();
             let (index, largest) = stores.max_by_key(|(_, state)| state.cache_bytes()).expect("a cache");

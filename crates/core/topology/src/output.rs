@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use crate::error::Result;
 use crate::record::{Header, Headers};
-use crate::topology::Plan;
 
 /// How the producer chooses a record's partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,11 +117,15 @@ impl Output {
         self.records.shrink_to(Self::RETAINED_BYTES / size_of::<Pending>());
     }
 
-    pub fn records<'a>(&'a self, plan: &'a Plan, partition: i32) -> impl Iterator<Item = OutputRecord<'a>> {
+    pub fn records<'a>(
+        &'a self,
+        written_topics: &'a [String],
+        partition: i32,
+    ) -> impl Iterator<Item = OutputRecord<'a>> {
         self.records.iter().map(move |record| {
             let key = record.key.clone().map(|range| &self.bytes[range]);
             let (topic, topic_id) = match &record.destination {
-                Destination::Written(id) => (plan.written_topics[*id].as_str(), Some(*id)),
+                Destination::Written(id) => (written_topics[*id].as_str(), Some(*id)),
                 Destination::Named(name) => (name.as_str(), None),
             };
             let (partitioning, changelog_of) = match (record.route, key) {

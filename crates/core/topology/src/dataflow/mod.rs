@@ -1,0 +1,96 @@
+//! The execution model: a [`Plan`] of nodes, whose operators pass records to each other through a task's [`Context`].
+//!
+//! The modules `operator` and `processor` implement [`Operator`], and `task` supplies the input records.
+
+mod buffered;
+mod context;
+mod plan;
+mod provenance;
+mod punctuation;
+mod source;
+
+pub(crate) use buffered::{Buffered, SuppressBuffer};
+pub use context::Environment;
+pub(crate) use context::{AlignmentBuffer, Context, TaskState};
+pub use plan::{InternalTopic, Subtopology, WatermarkKind, WatermarkSpec};
+pub(crate) use plan::{Plan, PlannedTopic};
+pub(crate) use provenance::{Original, Provenance};
+pub use punctuation::{Clock, Schedule};
+pub(crate) use source::{BOTH, NEW, OLD, Source};
+pub use source::{TimestampExtractor, TimestampReader};
+
+use std::sync::Arc;
+
+use crate::error::Result;
+use crate::id::{NodeId, StoreId};
+use crate::record::{AnyRecord, Row, TopicId, Value};
+
+/// A user function of a record.
+pub type RecordFn<T> = Arc<dyn Fn(&AnyRecord) -> T + Send + Sync>;
+
+/// An operator at its place in the graph.
+pub(crate) struct Node {
+    pub id: NodeId,
+    pub label: &'static str,
+    pub operator: Box<dyn Operator>,
+    pub children: Vec<NodeId>,
+    /// The store that materializes this table.
+    pub store: Option<StoreId>,
+    pub other_stores: Vec<StoreId>,
+    pub writes: Option<TopicId>,
+    /// Whether this table's updates carry the old row.
+    pub send_old: bool,
+    /// Whether this table is versioned, or derived from one without a store of its own.
+    pub versioned: bool,
+}
+
+impl Node {
+    pub fn table_store(&self) -> StoreId {
+        self.store.expect("a materialized table")
+    }
+}
+
+pub(crate) trait Operator: Send + Sync {
+    fn process(&self, cx: &mut Context<'_>, node: &Node, record: AnyRecord) -> Result<()>;
+
+    /// Computes the row of a table that has no store.
+    fn lookup(&self, _: &mut Context<'_>, node: &Node, _key: &Value, _as_of: i64) -> Result<Option<Row>> {
+        unreachable!("build() rejects lookups in a {} without a store", node.label)
+    }
+
+    /// Runs before a task's first record.
+    fn start(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
+        Ok(())
+    }
+
+    /// The kind of watermarks that the operator needs after a repartition, if any.
+    fn watermark_kind(&self) -> Option<WatermarkKind> {
+        None
+    }
+
+    /// Emits the results that are due at the operator's stream time, such as closed windows, without a new input record.
+    fn emit_due(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
+        Ok(())
+    }
+
+    /// Emits at most `max_records` of the records that wait for alignment up to a time. Returns whether there were any.
+    fn release(&self, _: &mut Context<'_>, _: &Node, _time: i64, _max_records: usize) -> Result<bool> {
+        Ok(false)
+    }
+
+    /// Runs before each commit, after the caches have been flushed. It must not forward.
+    fn flush(&self, _: &mut Context<'_>, _: &Node) -> Result<()> {
+        Ok(())
+    }
+}
+
+pub(crate) enum Event {
+    Init,
+    Record(AnyRecord),
+    Punctuation(Schedule, i64),
+}
+
+/// A [`Processor`](crate::Processor) with its types erased.
+pub(crate) trait AnyProcessor: Send {
+    fn handle(&mut self, cx: &mut Context<'_>, node: &Node, event: Event) -> Result<()>;
+}

@@ -1,0 +1,96 @@
+//! The immutable result of building a topology, which all tasks share.
+
+use super::{Node, Source};
+use crate::format::Formats;
+use crate::id::NodeId;
+use crate::record::TopicId;
+use crate::store::StoreSpec;
+
+pub(crate) struct Plan {
+    pub application_id: String,
+    pub nodes: Vec<Node>,
+    pub sources: Vec<Source>,
+    pub topics: Vec<PlannedTopic>,
+    pub written_topics: Vec<String>,
+    pub stores: Vec<StoreSpec>,
+    pub global_stores: Vec<StoreSpec>,
+    pub subtopologies: Vec<Subtopology>,
+    pub uses_watermarks: bool,
+    pub watermarks: Vec<WatermarkSpec>,
+}
+
+pub(crate) struct PlannedTopic {
+    pub name: String,
+    /// The index in [`Plan::written_topics`].
+    pub written: Option<usize>,
+    /// The topic's formats, for the test driver; `None` unless a user named the topic or it repartitions a stream.
+    pub formats: Option<Formats>,
+}
+
+impl Plan {
+    pub fn node(&self, id: NodeId) -> &Node {
+        &self.nodes[id.0]
+    }
+
+    pub fn topic(&self, id: TopicId) -> &str {
+        &self.topics[id.0 as usize].name
+    }
+
+    pub fn topic_id(&self, name: &str) -> Option<TopicId> {
+        self.topics.iter().position(|topic| topic.name == name).map(|index| TopicId(index as u32))
+    }
+}
+
+/// A connected part of a topology. One task runs it for each partition of its inputs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Subtopology {
+    /// All topics that the subtopology reads. The `input` of a task's methods is an index into this.
+    pub inputs: Vec<String>,
+    /// The input topics that are not internal to the application.
+    pub source_topics: Vec<String>,
+    /// The repartition topics that the subtopology reads.
+    pub repartition_source_topics: Vec<InternalTopic>,
+    /// The repartition topics that the subtopology writes.
+    pub repartition_sink_topics: Vec<String>,
+    /// The changelog topics of the subtopology's stores.
+    pub changelog_topics: Vec<InternalTopic>,
+    /// Disjoint sets of inputs that must have the same number of partitions.
+    pub copartition_groups: Vec<Vec<String>>,
+    /// The subtopology's stores, as indexes into [`Topology::stores`](crate::Topology::stores).
+    pub stores: Vec<usize>,
+    pub(crate) nodes: Vec<NodeId>,
+}
+
+/// A repartition or changelog topic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InternalTopic {
+    /// The topic name, which starts with the application id.
+    pub name: String,
+    /// The number of partitions, if the topology fixes it.
+    pub partitions: Option<i32>,
+    /// The topic configuration, sorted by name.
+    pub configs: Vec<(String, String)>,
+}
+
+/// The purpose of an event-time watermark.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WatermarkKind {
+    /// A watermark for closing windows and removing them from stores.
+    Windows,
+    /// A watermark for releasing the records that wait in a [`Graph::align`](crate::graph::Graph::align).
+    Alignment,
+}
+
+/// A subtopology that needs watermarks, and where its records come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WatermarkSpec {
+    /// The index of the subtopology that needs the watermarks.
+    pub subtopology: usize,
+    /// The purpose of the subtopology's watermarks.
+    pub kind: WatermarkKind,
+    /// The source topics whose timestamps determine the watermark.
+    pub source_topics: Vec<String>,
+    /// The repartition topics that other subtopologies read between the source topics and this one, each after those that feed it.
+    pub intermediate_topics: Vec<String>,
+}
