@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::catalog::{ColumnRole, SourceKind};
 use crate::error::Position;
+use crate::source::{ColumnRole, SourceKind};
 use crate::types::Type;
 
 /// A statement. [`Planner::plan`](crate::Planner::plan) takes those down to `Select`; the others need no planning.

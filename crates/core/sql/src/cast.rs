@@ -3,11 +3,11 @@
 use bigdecimal::num_bigint::BigInt;
 use bigdecimal::{BigDecimal, RoundingMode, ToPrimitive, Zero};
 
-use crate::functions::Outcome;
+use crate::error::ValueError;
 use crate::limits::MAX_PRECISION;
 use crate::temporal::{self, DAY_MS};
 use crate::types::Type;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 /// Whether CAST converts values of one type to the other.
 pub(crate) fn is_castable(from: &Type, to: &Type) -> bool {
@@ -31,7 +31,7 @@ pub(crate) fn is_castable(from: &Type, to: &Type) -> bool {
 
 /// Converts a value as CAST does. Integers wrap around, decimals round half up, and structs match their fields by name.
 pub fn cast(value: &Value, from: &Type, to: &Type) -> Outcome {
-    let unsupported = || format!("{from} cannot be cast to {to}.");
+    let unsupported = || ValueError::mismatch(format!("{from} cannot be cast to {to}."));
     Ok(match (value, from, to) {
         (Value::Null, ..) | (Value::String(_), _, Type::String) => value.clone(),
         (_, _, Type::String) => value.display(from).to_string().into(),
@@ -59,7 +59,7 @@ pub fn cast(value: &Value, from: &Type, to: &Type) -> Outcome {
         }
         (Value::Map(entries), Type::Map(from_key, from), Type::Map(to_key, to)) => {
             let entry = |(key, value)| Ok((cast(key, from_key, to_key)?, cast(value, from, to)?));
-            Value::map(entries.iter().map(entry).collect::<Result<Vec<_>, String>>()?)
+            Value::map(entries.iter().map(entry).collect::<Result<Vec<_>, ValueError>>()?)
         }
         (Value::Struct(values), Type::Struct(from), Type::Struct(to)) => {
             let fields = to.iter().map(|to| {
@@ -96,7 +96,7 @@ pub(crate) fn parse(text: &str, to: &Type) -> Outcome {
     value.ok_or_else(|| invalid(text, to))
 }
 
-pub(crate) fn invalid(text: &str, ty: &Type) -> String {
+pub(crate) fn invalid(text: &str, ty: &Type) -> ValueError {
     const MAX_QUOTED_BYTES: usize = 60;
     let example = match ty {
         Type::Date => ", such as '2024-01-31'",
@@ -104,7 +104,10 @@ pub(crate) fn invalid(text: &str, ty: &Type) -> String {
         Type::Timestamp => ", such as '2024-01-31T23:59:59.999'",
         _ => "",
     };
-    format!("'{}' is not a valid {ty}{example}.", &text[..text.floor_char_boundary(MAX_QUOTED_BYTES)])
+    ValueError::mismatch(format!(
+        "'{}' is not a valid {ty}{example}.",
+        &text[..text.floor_char_boundary(MAX_QUOTED_BYTES)]
+    ))
 }
 
 /// Parses a boolean: `true`, `yes`, `false`, `no`, or a prefix of one of them.
@@ -131,10 +134,10 @@ pub fn fit_decimal(number: BigDecimal, precision: u32, scale: u32) -> Outcome {
         number.with_scale_round(scale.into(), RoundingMode::HalfUp)
     };
     if rounded.digits() > u64::from(precision) && !rounded.is_zero() {
-        return Err(format!(
+        return Err(ValueError::out_of_range(format!(
             "{} does not fit into DECIMAL({precision}, {scale}).",
             rounded.to_plain_string()
-        ));
+        )));
     }
     Ok(rounded.into())
 }

@@ -1,6 +1,9 @@
-//! Why a statement is refused.
+//! The errors of statements and of single values.
 
 use std::fmt;
+
+use headwater_schema::binary::DecodeError;
+use headwater_topology::FormatError;
 
 pub(crate) type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -22,7 +25,7 @@ impl PartialEq for Position {
 }
 
 /// A statement error with a message for the user. `Display` puts the line and column first.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct Error {
     pub kind: ErrorKind,
     pub message: String,
@@ -80,7 +83,104 @@ impl fmt::Display for Error {
     }
 }
 
-impl std::error::Error for Error {}
+/// Why a value cannot be computed, deserialized or serialized. It is boxed, so that results stay small on per-record paths.
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub struct ValueError(Box<Details>);
+
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+struct Details {
+    kind: ValueErrorKind,
+    /// The complete text for the user; the source need not be printed.
+    message: String,
+    source: Option<Box<dyn std::error::Error + Send + Sync>>,
+}
+
+/// The category of a [`ValueError`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ValueErrorKind {
+    /// Bytes or text are not valid in their encoding.
+    Malformed,
+    /// A value does not convert to a type, or a schema does not allow it.
+    Mismatch,
+    /// A function does not accept an argument, such as a pattern or a unit.
+    Argument,
+    /// A number, date or time is outside the range of its type.
+    OutOfRange,
+    /// A result, or the work for it, exceeds a limit.
+    Limit,
+    DivisionByZero,
+}
+
+impl ValueError {
+    #[cold]
+    fn new(kind: ValueErrorKind, message: String) -> ValueError {
+        ValueError(Box::new(Details { kind, message, source: None }))
+    }
+
+    pub(crate) fn malformed(message: impl Into<String>) -> ValueError {
+        ValueError::new(ValueErrorKind::Malformed, message.into())
+    }
+
+    pub(crate) fn mismatch(message: impl Into<String>) -> ValueError {
+        ValueError::new(ValueErrorKind::Mismatch, message.into())
+    }
+
+    pub(crate) fn argument(message: impl Into<String>) -> ValueError {
+        ValueError::new(ValueErrorKind::Argument, message.into())
+    }
+
+    pub(crate) fn out_of_range(message: impl Into<String>) -> ValueError {
+        ValueError::new(ValueErrorKind::OutOfRange, message.into())
+    }
+
+    pub(crate) fn limit(message: impl Into<String>) -> ValueError {
+        ValueError::new(ValueErrorKind::Limit, message.into())
+    }
+
+    pub(crate) fn division_by_zero() -> ValueError {
+        ValueError::new(ValueErrorKind::DivisionByZero, "Division by zero.".to_owned())
+    }
+
+    pub(crate) fn with_source(
+        mut self,
+        source: impl std::error::Error + Send + Sync + 'static,
+    ) -> ValueError {
+        self.0.source = Some(Box::new(source));
+        self
+    }
+
+    /// Puts the name of a field before the message.
+    pub(crate) fn in_field(mut self, name: &str) -> ValueError {
+        self.0.message = format!("{name}: {}", self.0.message);
+        self
+    }
+
+    pub fn kind(&self) -> ValueErrorKind {
+        self.0.kind
+    }
+}
+
+impl From<DecodeError> for ValueError {
+    fn from(error: DecodeError) -> ValueError {
+        let kind = if error.is_limit() { ValueErrorKind::Limit } else { ValueErrorKind::Malformed };
+        ValueError::new(kind, error.to_string()).with_source(error)
+    }
+}
+
+impl From<ValueError> for FormatError {
+    fn from(error: ValueError) -> FormatError {
+        FormatError::Invalid(error.into())
+    }
+}
+
+impl From<ValueError> for String {
+    fn from(error: ValueError) -> String {
+        error.0.message
+    }
+}
 
 /// ` Did you mean X?` for the candidate that is nearest to a misspelled word, or nothing.
 pub fn suggestion<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {

@@ -13,7 +13,9 @@
 //! The crate has no access to brokers, HTTP, users or clocks except through [`Topics`] and [`Host`]. `docs/process/sql-reference.md`
 //! describes the language.
 
+mod aggregation;
 pub mod ast;
+mod builtins;
 mod cast;
 mod catalog;
 mod error;
@@ -25,8 +27,11 @@ pub mod limits;
 mod parser;
 mod plan;
 mod planner;
+mod record;
 mod runtime;
+mod source;
 mod temporal;
+mod timestamp;
 mod types;
 mod value;
 mod zone;
@@ -34,15 +39,10 @@ mod zone;
 use std::sync::Arc;
 
 pub use cast::cast;
-pub use catalog::{
-    Catalog, Change, Column, ColumnRole, Command, KeyWindow, PersistentQuery, Source, SourceKind,
-    TimestampColumn, TopicState,
-};
-pub use error::{Error, ErrorKind, Position, suggestion};
-pub use format::infer::TypeSurvey;
+pub use catalog::{Catalog, Change, Command, PersistentQuery, TopicState};
+pub use error::{Error, ErrorKind, Position, ValueError, ValueErrorKind, suggestion};
 pub use format::{
-    Format, FormatSpec, JsonStyle, ProtobufNulls, RecordReader, RecordWriter, WriterSchema, describe_bytes,
-    read_json, write_json,
+    Format, FormatSpec, JsonStyle, ProtobufNulls, TypeSurvey, WriterSchema, read_json, write_json,
 };
 pub use host::{Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics};
 pub use parser::{KEYWORDS, is_complete, parse, split, substitute};
@@ -51,7 +51,9 @@ pub use planner::{
     Bounds, Input, Insert, NewTopic, PROCESSING_LOG, Planned, Planner, Prepared, Select,
     processing_log_source,
 };
+pub use record::{RecordReader, RecordWriter, describe_bytes};
 pub use runtime::{Built, Decoded, InputDecoder, Next, ResultRow, Run, TableStore, WriteLimits};
+pub use source::{Column, ColumnRole, KeyWindow, Source, SourceKind, TimestampColumn};
 pub use types::{Field, Type};
 pub use value::{JavaDouble, Row, Value};
 

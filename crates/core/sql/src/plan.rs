@@ -9,9 +9,10 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::ast::{JoinKind, Window, Within};
-use crate::catalog::{KeyWindow, Source};
 use crate::expr::{Expr, joined};
 use crate::format::FormatSpec;
+use crate::source::{KeyWindow, Source};
+use crate::temporal::DAY_MS;
 use crate::types::Field;
 
 /// The version of stored commands. It increases when a release writes commands that an earlier one could read but would misinterpret.
@@ -135,7 +136,7 @@ impl Plan {
             Step::Aggregate(aggregate) if !aggregate.emit_final => aggregate.window,
             _ => None,
         })?;
-        let retention_ms = self.options.retention_ms.unwrap_or(crate::runtime::retention_ms(&window));
+        let retention_ms = self.options.retention_ms.unwrap_or(retention_ms(&window));
         (self.options.watermarks && window.retention_ms.is_none()).then_some(retention_ms)
     }
 
@@ -271,4 +272,15 @@ impl fmt::Display for Plan {
             writeln!(f, "Write {kind} {name} to topic {topic}")
         })
     }
+}
+
+/// Without GRACE PERIOD a window stays open until a day after its start, as in ksqlDB; with EMIT FINAL it closes at its end.
+pub(crate) fn grace_ms(window: &Window, emit_final: bool) -> i64 {
+    window.grace_ms.unwrap_or(if emit_final { 0 } else { (DAY_MS - window.shape.length_ms()).max(0) })
+}
+
+/// How long a table keeps its windows, in its store and in its topic.
+pub(crate) fn retention_ms(window: &Window) -> i64 {
+    const BROKER_DEFAULT_MS: i64 = 7 * DAY_MS;
+    window.retention_ms.unwrap_or(BROKER_DEFAULT_MS.max(window.shape.length_ms() + grace_ms(window, false)))
 }

@@ -10,6 +10,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bigdecimal::{BigDecimal, ToPrimitive};
 
+use crate::error::ValueError;
 use crate::temporal;
 use crate::types::Type;
 
@@ -268,3 +269,12 @@ impl fmt::Display for JavaDouble {
         headwater_java::FloatText(self.0).fmt(f)
     }
 }
+
+/// The approximate memory of a row.
+pub(crate) fn row_bytes(row: &[Value]) -> usize {
+    const OVERHEAD: usize = 64;
+    OVERHEAD + row.iter().map(Value::byte_size).sum::<usize>()
+}
+
+/// The value of an expression, or an error. The error goes to the processing log, and the column becomes NULL.
+pub type Outcome = Result<Value, ValueError>;

@@ -3,9 +3,9 @@
 use super::analyze::{Analyzer, boolean};
 use super::{Expr, Op, eval};
 use crate::ast::{self, ExprKind, Literal};
+use crate::builtins::signature::{self, Argument};
+use crate::builtins::{self, Body, Call, Function};
 use crate::error::{Error, Result, suggestion};
-use crate::functions::signature::{self, Argument};
-use crate::functions::{self, Body, Call, Function};
 use crate::temporal;
 use crate::types::Type;
 
@@ -32,8 +32,8 @@ fn as_timestamp(expr: Expr) -> Expr {
 impl Analyzer<'_> {
     pub(super) fn call(&mut self, name: &str, args: &[ast::Expr]) -> Result<Expr> {
         let name = SYNONYMS.iter().find(|(synonym, _)| *synonym == name).map_or(name, |(_, own)| own);
-        let Some(function) = functions::find(name) else {
-            let hint = suggestion(name, functions::all().map(|function| function.name));
+        let Some(function) = builtins::find(name) else {
+            let hint = suggestion(name, builtins::all().map(|function| function.name));
             return Err(Error::new(format!("There is no function {name}.{hint}")));
         };
         if matches!(function.body, Body::Lambda) {

@@ -9,13 +9,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::{Expr, Op, operators};
 use crate::ast::{Arithmetic, Comparison, Literal};
+use crate::builtins::{self, Body, Bound, Call};
 use crate::cast;
-use crate::error::{Error, Result};
-use crate::functions::{self, Body, Bound, Call, Outcome};
+use crate::error::{Error, Result, ValueError};
 use crate::host::{Host, ProcessingError, ProcessingErrorKind};
 use crate::limits::{MAX_EXPRESSION_BYTES, MAX_LAMBDA_CALLS, MAX_STATEMENT_BYTES};
 use crate::types::Type;
-use crate::value::{Row, Value};
+use crate::value::{Outcome, Row, Value};
 
 /// A compiled expression.
 pub(crate) struct Program {
@@ -76,7 +76,7 @@ struct Frame {
     lambda_calls: usize,
     /// The total size of the values that functions have produced.
     bytes: usize,
-    failure: Option<String>,
+    failure: Option<ValueError>,
     /// Whether an operator has had an operand for which standard SQL gives NULL.
     has_met_null: bool,
     /// Whether an operator or a cast has had a result outside the range of its integer type.
@@ -176,7 +176,7 @@ pub(crate) fn log(host: &dyn Host, message: String) {
 pub(crate) fn constant(expr: &Expr, host: &Arc<dyn Host>) -> Option<Value> {
     let varies = |expr: &Expr| match &expr.op {
         Op::Call(name) => {
-            functions::find(name).is_some_and(|function| matches!(function.body, Body::Table(_)))
+            builtins::find(name).is_some_and(|function| matches!(function.body, Body::Table(_)))
         }
         op => matches!(op, Op::Column(..) | Op::Variable(_)),
     };
@@ -247,7 +247,7 @@ fn kind(expr: &Expr, args: &mut Vec<Node>, host: &Arc<dyn Host>) -> Result<(Kind
         Op::Map => Kind::Map,
         Op::Struct => Kind::Struct,
         Op::Call(name) => {
-            let function = functions::find(name).ok_or_else(|| format!("There is no function {name}."))?;
+            let function = builtins::find(name).ok_or_else(|| format!("There is no function {name}."))?;
             let takes_nulls = function.takes_nulls;
             let is_concatenation = name == "CONCAT";
             match (function.body, function.name) {
@@ -298,7 +298,7 @@ impl Frame {
     fn is_exhausted(&mut self) -> bool {
         let is_exhausted = self.lambda_calls > MAX_LAMBDA_CALLS || self.bytes > MAX_EXPRESSION_BYTES;
         if is_exhausted {
-            self.failure.get_or_insert_with(|| format!("It needs more than {MAX_LAMBDA_CALLS} calls of lambdas or {MAX_EXPRESSION_BYTES} bytes for one row."));
+            self.failure.get_or_insert_with(|| ValueError::limit(format!("It needs more than {MAX_LAMBDA_CALLS} calls of lambdas or {MAX_EXPRESSION_BYTES} bytes for one row.")));
         }
         is_exhausted
     }
@@ -491,7 +491,7 @@ impl Node {
                 frame.or_null(if is_complete {
                     Ok(map)
                 } else {
-                    Err("Two entries got the same key.".to_owned())
+                    Err(ValueError::argument("Two entries got the same key."))
                 })
             }
             (Kind::Reduce, _) => match (args[1].eval(row, frame), &collection) {

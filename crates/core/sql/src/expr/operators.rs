@@ -5,12 +5,10 @@ use bigdecimal::{BigDecimal, Zero};
 
 use crate::ast::{Arithmetic, Comparison};
 use crate::cast::fit_decimal;
-use crate::functions::Outcome;
+use crate::error::ValueError;
 use crate::limits::MAX_VALUE_BYTES;
 use crate::types::Type;
-use crate::value::Value;
-
-const DIVISION_BY_ZERO: &str = "Division by zero.";
+use crate::value::{Outcome, Value};
 
 /// Applies an arithmetic operator. Integers wrap around, as in Java.
 pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: &Type) -> Outcome {
@@ -20,7 +18,7 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: 
                 Arithmetic::Add => $a.wrapping_add(*$b),
                 Arithmetic::Subtract => $a.wrapping_sub(*$b),
                 Arithmetic::Multiply => $a.wrapping_mul(*$b),
-                _ if *$b == 0 => return Err(DIVISION_BY_ZERO.to_owned()),
+                _ if *$b == 0 => return Err(ValueError::division_by_zero()),
                 Arithmetic::Divide => $a.wrapping_div(*$b),
                 Arithmetic::Remainder => $a.wrapping_rem(*$b),
             }
@@ -42,14 +40,16 @@ pub(super) fn arithmetic(operator: Arithmetic, left: &Value, right: &Value, ty: 
                 Arithmetic::Add => a + b,
                 Arithmetic::Subtract => a - b,
                 Arithmetic::Multiply => a * b,
-                _ if b.is_zero() => return Err(DIVISION_BY_ZERO.to_owned()),
+                _ if b.is_zero() => return Err(ValueError::division_by_zero()),
                 Arithmetic::Divide => divide(a, b, i64::from(scale) + 1),
                 Arithmetic::Remainder => a % b,
             };
             return fit_decimal(exact, precision, scale);
         }
         (Value::String(a), Value::String(b), _) if a.len() + b.len() > MAX_VALUE_BYTES => {
-            return Err(format!("The string would be longer than {MAX_VALUE_BYTES} bytes."));
+            return Err(ValueError::limit(format!(
+                "The string would be longer than {MAX_VALUE_BYTES} bytes."
+            )));
         }
         (Value::String(a), Value::String(b), _) => [&**a, &**b].concat().into(),
         _ => Value::Null,

@@ -9,11 +9,16 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::{from_number, in_field};
 use crate::cast;
-use crate::functions::Outcome;
+use crate::error::ValueError;
 use crate::types::{Field, Type};
-use crate::value::{Row, Value};
+use crate::value::{Outcome, Row, Value};
 
-pub(super) fn read(bytes: &[u8], columns: &[Field], delimiter: char, row: &mut Row) -> Result<(), String> {
+pub(crate) fn read(
+    bytes: &[u8],
+    columns: &[Field],
+    delimiter: char,
+    row: &mut Row,
+) -> Result<(), ValueError> {
     let line = String::from_utf8_lossy(bytes);
     let mut rest = Some(line.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']));
     let mut count = 0;
@@ -26,13 +31,16 @@ pub(super) fn read(bytes: &[u8], columns: &[Field], delimiter: char, row: &mut R
         count += 1;
     }
     if count != columns.len() {
-        return Err(format!("Expected {} fields separated by {delimiter:?}, found {count}.", columns.len()));
+        return Err(ValueError::mismatch(format!(
+            "Expected {} fields separated by {delimiter:?}, found {count}.",
+            columns.len()
+        )));
     }
     Ok(())
 }
 
 /// The first field, and the text after its delimiter if there is one.
-fn split_field(text: &str, delimiter: char) -> Result<(Cow<'_, str>, Option<&str>), String> {
+fn split_field(text: &str, delimiter: char) -> Result<(Cow<'_, str>, Option<&str>), ValueError> {
     let Some(quoted) = text.strip_prefix('"') else {
         return Ok(text
             .split_once(delimiter)
@@ -40,15 +48,18 @@ fn split_field(text: &str, delimiter: char) -> Result<(Cow<'_, str>, Option<&str
     };
     let mut end = 0;
     loop {
-        end += quoted[end..].find('"').ok_or("A quote is not closed.")?;
+        end += quoted[end..].find('"').ok_or_else(|| ValueError::malformed("A quote is not closed."))?;
         if !quoted[end + 1..].starts_with('"') {
             break;
         }
         end += 2;
     }
     let after = quoted[end + 1..].trim_start_matches(|it: char| it == ' ' && it != delimiter);
-    let rest = (!after.is_empty())
-        .then(|| after.strip_prefix(delimiter).ok_or("A closing quote is followed by text."));
+    let rest = (!after.is_empty()).then(|| {
+        after
+            .strip_prefix(delimiter)
+            .ok_or_else(|| ValueError::malformed("A closing quote is followed by text."))
+    });
     Ok((quoted[..end].replace("\"\"", "\"").into(), rest.transpose()?))
 }
 
@@ -61,7 +72,7 @@ fn parse(text: &str, ty: &Type) -> Outcome {
     }
 }
 
-pub(super) fn write(row: &[Value], delimiter: char, out: &mut Vec<u8>) {
+pub(crate) fn write(row: &[Value], delimiter: char, out: &mut Vec<u8>) {
     for (index, value) in row.iter().enumerate() {
         if index > 0 {
             out.extend_from_slice(delimiter.encode_utf8(&mut [0; 4]).as_bytes());

@@ -8,6 +8,7 @@ use headwater_schema::binary::avro::{write_bytes, write_long};
 use headwater_schema::binary::{Strictness, from_zigzag, read_varint};
 use headwater_topology::{Field, Format, FormatError};
 
+use crate::error::ValueError;
 use crate::value::{Row, Value};
 
 pub(crate) struct Internal;
@@ -19,11 +20,11 @@ impl Format<Row> for Internal {
     }
 
     fn decode(&self, _: Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
-        read_row(bytes).map_err(FormatError::Invalid)
+        read_row(bytes).map_err(FormatError::from)
     }
 }
 
-pub(crate) fn read_row(bytes: &[u8]) -> Result<Row, String> {
+pub(crate) fn read_row(bytes: &[u8]) -> Result<Row, ValueError> {
     Input(bytes).list(0)
 }
 
@@ -97,30 +98,30 @@ impl<'a> Input<'a> {
     /// The nesting limit for decoding: deeper than any SQL type, with room for a recursive schema.
     pub const MAX_DEPTH: usize = 100;
 
-    pub fn take(&mut self, length: usize) -> Result<&'a [u8], String> {
-        self.0.split_off(..length).ok_or_else(|| "The record ends too early.".to_owned())
+    pub fn take(&mut self, length: usize) -> Result<&'a [u8], ValueError> {
+        self.0.split_off(..length).ok_or_else(|| ValueError::malformed("The record ends too early."))
     }
 
-    pub fn array<const N: usize>(&mut self) -> Result<[u8; N], String> {
+    pub fn array<const N: usize>(&mut self) -> Result<[u8; N], ValueError> {
         Ok(self.take(N)?.try_into().expect("N bytes"))
     }
 
-    pub fn long(&mut self) -> Result<i64, String> {
+    pub fn long(&mut self) -> Result<i64, ValueError> {
         Ok(from_zigzag(read_varint(&mut self.0, Strictness::Lenient)?))
     }
 
-    pub fn bytes(&mut self) -> Result<&'a [u8], String> {
+    pub fn bytes(&mut self) -> Result<&'a [u8], ValueError> {
         let length = self.long()?;
         self.take(usize::try_from(length).unwrap_or(usize::MAX))
     }
 
-    pub fn deeper(depth: usize) -> Result<usize, String> {
+    pub fn deeper(depth: usize) -> Result<usize, ValueError> {
         Some(depth + 1)
             .filter(|it| *it <= Input::MAX_DEPTH)
-            .ok_or_else(|| "The record is nested too deeply.".to_owned())
+            .ok_or_else(|| ValueError::limit("The record is nested too deeply."))
     }
 
-    pub fn list(&mut self, depth: usize) -> Result<Row, String> {
+    pub fn list(&mut self, depth: usize) -> Result<Row, ValueError> {
         let (count, depth) = (self.long()?.unsigned_abs() as usize, Input::deeper(depth)?);
         let mut values = Vec::with_capacity(count.min(self.0.len()).min(1_024));
         for _ in 0..count {
@@ -129,7 +130,7 @@ impl<'a> Input<'a> {
         Ok(values)
     }
 
-    fn value(&mut self, depth: usize) -> Result<Value, String> {
+    fn value(&mut self, depth: usize) -> Result<Value, ValueError> {
         Ok(match self.array::<1>()?[0] {
             0 => Value::Null,
             tag @ (1 | 2) => Value::Boolean(tag == 2),
@@ -151,7 +152,7 @@ impl<'a> Input<'a> {
                 Value::map(std::iter::from_fn(|| parts.next().zip(parts.next())))
             }
             14 => Value::Struct(self.list(depth)?.into()),
-            tag => return Err(format!("{tag} is not the tag of a value.")),
+            tag => return Err(ValueError::malformed(format!("{tag} is not the tag of a value."))),
         })
     }
 }
@@ -162,10 +163,10 @@ pub(crate) fn text(bytes: &[u8]) -> Value {
 }
 
 /// Decodes a decimal from its unscaled value in two's complement.
-pub(crate) fn decimal(digits: &[u8], scale: i64) -> Result<Value, String> {
+pub(crate) fn decimal(digits: &[u8], scale: i64) -> Result<Value, ValueError> {
     const MAX: usize = 4 * crate::limits::MAX_PRECISION as usize;
     if digits.len() > MAX || scale.unsigned_abs() > MAX as u64 {
-        return Err("A decimal has too many digits.".to_owned());
+        return Err(ValueError::limit("A decimal has too many digits."));
     }
     Ok(BigDecimal::new(BigInt::from_signed_bytes_be(digits), scale).into())
 }
@@ -189,6 +190,6 @@ mod tests {
         ];
         let mut written = Vec::new();
         write_list(&row, &mut written);
-        assert_eq!((written, read_row(&bytes)), (bytes.to_vec(), Ok(row)));
+        assert_eq!((written, read_row(&bytes).map_err(String::from)), (bytes.to_vec(), Ok(row)));
     }
 }

@@ -14,9 +14,9 @@ use serde_json::value::RawValue;
 
 use super::{find_field, from_number, in_field, mismatch};
 use crate::cast;
-use crate::functions::Outcome;
+use crate::error::ValueError;
 use crate::types::{Field, Type};
-use crate::value::{JavaDouble, Row, Value};
+use crate::value::{JavaDouble, Outcome, Row, Value};
 
 /// How dates and times are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,22 +32,22 @@ pub fn read_json(text: &str, ty: &Type) -> Outcome {
     read(text, Seed { ty, fit: Fit::Declared })
 }
 
-pub(super) fn read<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Result<S::Value, String> {
+pub(crate) fn read<'de, S: DeserializeSeed<'de>>(text: &'de str, seed: S) -> Result<S::Value, ValueError> {
     let mut deserializer = serde_json::Deserializer::from_str(text.strip_prefix('\u{feff}').unwrap_or(text));
     let value = seed.deserialize(&mut deserializer).and_then(|value| deserializer.end().map(|()| value));
     value.map_err(|error| {
         let text = error.to_string();
         if error.is_data() {
-            text.rsplit_once(" at line ").map_or(&*text, |it| it.0).to_owned()
+            ValueError::mismatch(text.rsplit_once(" at line ").map_or(&*text, |it| it.0))
         } else {
-            format!("It is not JSON: {text}.")
+            ValueError::malformed(format!("It is not JSON: {text}.")).with_source(error)
         }
     })
 }
 
 /// How closely a value has to match its type.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Fit {
+pub(crate) enum Fit {
     Declared,
     /// The types are inferred: a fraction in an integer is an error, and fields that are not used are not examined.
     Sampled,
@@ -66,7 +66,7 @@ fn is_inferred_as(raw: &str, ty: &Type) -> bool {
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Seed<'a> {
+pub(crate) struct Seed<'a> {
     pub ty: &'a Type,
     pub fit: Fit,
 }
@@ -82,7 +82,7 @@ impl<'de> DeserializeSeed<'de> for Seed<'_> {
     }
 }
 
-pub(super) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
+pub(crate) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
     match (raw.as_bytes()[0], ty) {
         (b'n', _) => Ok(Value::Null),
         _ if fit == Fit::Strict && !is_inferred_as(raw, ty) => Err(cast::invalid(raw, ty)),
@@ -93,7 +93,9 @@ pub(super) fn scalar(raw: &str, Seed { ty, fit }: Seed<'_>) -> Outcome {
         }
         (b'"', _) => {
             let text: Cow<'_, str> = if raw.contains('\\') {
-                serde_json::from_str::<String>(raw).map_err(|error| error.to_string())?.into()
+                serde_json::from_str::<String>(raw)
+                    .map_err(|error| ValueError::malformed(error.to_string()).with_source(error))?
+                    .into()
             } else {
                 raw[1..raw.len() - 1].into()
             };
@@ -185,7 +187,7 @@ impl<'de> Visitor<'de> for Seed<'_> {
 
 /// Reads an object into a row, or null into an empty row.
 #[derive(Clone, Copy)]
-pub(super) struct Fields<'a> {
+pub(crate) struct Fields<'a> {
     pub fields: &'a [Field],
     /// Whether the query uses each field; empty if it uses all. An unused STRING field is skipped, since any JSON is valid for it.
     pub wanted: &'a [bool],
@@ -314,7 +316,7 @@ pub fn write_json(value: &Value, ty: &Type, style: JsonStyle, out: &mut Vec<u8>)
     }
 }
 
-pub(super) fn write_fields(values: &[Value], fields: &[Field], style: JsonStyle, out: &mut Vec<u8>) {
+pub(crate) fn write_fields(values: &[Value], fields: &[Field], style: JsonStyle, out: &mut Vec<u8>) {
     write_list(*b"{}", fields.iter().zip(values), out, |(field, value), out| {
         write_serde(&field.name, out);
         out.push(b':');

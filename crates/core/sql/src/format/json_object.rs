@@ -15,7 +15,7 @@ const MAX_DIGITS: usize = 18;
 /// The bit in which the two cases of an ASCII letter differ.
 const CASE_BIT: u8 = 0x20;
 
-pub(super) struct ObjectReader {
+pub(crate) struct ObjectReader {
     members: Vec<Member>,
     refuses_unknown: bool,
 }
@@ -292,7 +292,11 @@ mod tests {
             let mut accepted = 0;
             for text in (0..1_000).map(|_| record(random)) {
                 if let Some(row) = reader.read(&object, &text) {
-                    assert_eq!(Ok(row), json::read(&text, object), "seed {seed}: {text}");
+                    assert_eq!(
+                        Ok(row),
+                        json::read(&text, object).map_err(String::from),
+                        "seed {seed}: {text}"
+                    );
                     accepted += 1;
                 }
             }

@@ -1,33 +1,37 @@
 //! JSON Schema to a type and back, with the annotations of Kafka Connect.
 
+use headwater_schema::{JsonObject, JsonValue};
+
 use super::registry::Expansion;
-use super::tree::Tree;
 use crate::types::{Field, Type};
 
 const CONNECT_TYPES: &str = "org.apache.kafka.connect.data.";
 
 /// Converts a JSON Schema to a SQL type. A schema without a single type, such as a union or an external reference, becomes a STRING
 /// that holds the JSON.
-pub(super) fn to_type(root: &Tree, schema: &Tree, expansion: &mut Expansion) -> Option<Type> {
+pub(super) fn to_type(root: &JsonValue, schema: &JsonValue, expansion: &mut Expansion) -> Option<Type> {
     expansion.expand(std::ptr::from_ref(schema).addr(), |expansion| {
-        if let Some(path) = schema.get("$ref").text().strip_prefix('#') {
-            return to_type(root, path.split('/').skip(1).fold(root, Tree::get), expansion);
+        if let Some(path) = text(schema, "$ref").strip_prefix('#') {
+            return to_type(root, path.split('/').skip(1).fold(root, member), expansion);
         }
-        let branches = ["oneOf", "anyOf", "allOf"].iter().flat_map(|keyword| schema.get(keyword).items());
-        if let [only] = branches.filter(|branch| branch.get("type").text() != "null").collect::<Vec<_>>()[..]
-        {
+        let branches = ["oneOf", "anyOf", "allOf"].iter().flat_map(|keyword| items(schema, keyword));
+        if let [only] = branches.filter(|branch| text(branch, "type") != "null").collect::<Vec<_>>()[..] {
             return to_type(root, only, expansion);
         }
-        let names: Vec<&str> =
-            schema.get("type").items().iter().map(Tree::text).filter(|name| *name != "null").collect();
-        let name = if let [only] = names[..] { only } else { schema.get("type").text() };
-        let logical = schema.get("title").text().strip_prefix(CONNECT_TYPES).unwrap_or_default();
-        Some(match (name, logical, schema.get("connect.type").text()) {
+        let names: Vec<&str> = items(schema, "type")
+            .iter()
+            .map(|it| it.as_str().unwrap_or_default())
+            .filter(|name| *name != "null")
+            .collect();
+        let name = if let [only] = names[..] { only } else { text(schema, "type") };
+        let logical = text(schema, "title").strip_prefix(CONNECT_TYPES).unwrap_or_default();
+        let properties = member(schema, "properties").as_object();
+        Some(match (name, logical, text(schema, "connect.type")) {
             (_, "Date", _) => Type::Date,
             (_, "Time", _) => Type::Time,
             (_, "Timestamp", _) => Type::Timestamp,
             (_, "Decimal", _) => {
-                let parameter = |name| schema.get("connect.parameters").get(name).number();
+                let parameter = |name| number(member(schema, "connect.parameters"), name);
                 Type::decimal(
                     parameter("connect.decimal.precision").unwrap_or(64),
                     parameter("scale").unwrap_or(0),
@@ -40,23 +44,41 @@ pub(super) fn to_type(root: &Tree, schema: &Tree, expansion: &mut Expansion) -> 
             ("string", _, "bytes") => Type::Bytes,
             ("array", _, "map") => Type::map(
                 Type::String,
-                to_type(root, schema.get("items").get("properties").get("value"), expansion)?,
+                to_type(root, ["items", "properties", "value"].into_iter().fold(schema, member), expansion)?,
             ),
-            ("array", ..) => Type::array(to_type(root, schema.get("items"), expansion)?),
-            ("object" | "", ..) if !schema.get("properties").members().is_empty() => {
-                let mut properties: Vec<_> = schema.get("properties").members().iter().collect();
-                properties.sort_by_key(|(_, property)| property.get("connect.index").number());
-                let field = |(name, property): &(String, Tree)| {
+            ("array", ..) => Type::array(to_type(root, member(schema, "items"), expansion)?),
+            ("object" | "", ..) if properties.is_some_and(|it| !it.is_empty()) => {
+                let mut properties: Vec<_> = properties.into_iter().flat_map(JsonObject::iter).collect();
+                properties.sort_by_key(|(_, property)| number(property, "connect.index"));
+                let field = |(name, property): (&str, &JsonValue)| {
                     Some(Field::new(name, to_type(root, property, expansion)?))
                 };
                 Type::Struct(properties.into_iter().filter_map(field).collect())
             }
             ("object", ..) => {
-                Type::map(Type::String, to_type(root, schema.get("additionalProperties"), expansion)?)
+                Type::map(Type::String, to_type(root, member(schema, "additionalProperties"), expansion)?)
             }
             _ => Type::String,
         })
     })
+}
+
+/// The member of an object, or JSON null if there is none.
+fn member<'a>(object: &'a JsonValue, name: &str) -> &'a JsonValue {
+    object.as_object().and_then(|object| object.get(name)).unwrap_or(&JsonValue::Null)
+}
+
+fn text<'a>(object: &'a JsonValue, name: &str) -> &'a str {
+    member(object, name).as_str().unwrap_or_default()
+}
+
+fn items<'a>(object: &'a JsonValue, name: &str) -> &'a [JsonValue] {
+    member(object, name).as_array().unwrap_or_default()
+}
+
+/// An integer member, which may be written as a string.
+fn number(object: &JsonValue, name: &str) -> Option<u32> {
+    member(object, name).as_integer().or_else(|| text(object, name).parse().ok())
 }
 
 pub(super) fn derive(ty: &Type) -> String {

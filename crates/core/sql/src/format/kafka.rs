@@ -2,13 +2,14 @@
 
 use super::from_number;
 use super::internal::text;
-use crate::functions::Outcome;
+use crate::error::ValueError;
 use crate::types::Type;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
-pub(super) fn read(bytes: &[u8], ty: &Type) -> Outcome {
-    let wrong_length =
-        |size: usize| format!("{ty} has {size} bytes in the format KAFKA, not {}.", bytes.len());
+pub(crate) fn read(bytes: &[u8], ty: &Type) -> Outcome {
+    let wrong_length = |size: usize| {
+        ValueError::malformed(format!("{ty} has {size} bytes in the format KAFKA, not {}.", bytes.len()))
+    };
     match ty {
         Type::String => Ok(text(bytes)),
         Type::Bytes => Ok(bytes.into()),
@@ -20,7 +21,7 @@ pub(super) fn read(bytes: &[u8], ty: &Type) -> Outcome {
     }
 }
 
-pub(super) fn write(value: &Value, out: &mut Vec<u8>) {
+pub(crate) fn write(value: &Value, out: &mut Vec<u8>) {
     match value {
         Value::String(text) => out.extend_from_slice(text.as_bytes()),
         Value::Bytes(bytes) => out.extend_from_slice(bytes),

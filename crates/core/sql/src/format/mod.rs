@@ -4,32 +4,28 @@
 //! that the record lacks is NULL. A writer writes the schema that the source names, or else one that it derives from the columns.
 
 mod avro;
-mod delimited;
-pub(crate) mod infer;
+pub(crate) mod delimited;
 pub(crate) mod internal;
-mod json;
-mod json_object;
+pub(crate) mod json;
+pub(crate) mod json_object;
 mod json_schema;
-mod kafka;
+pub(crate) mod kafka;
 mod protobuf;
-mod record;
-mod registry;
-mod rows;
-mod tree;
+pub(crate) mod registry;
+mod survey;
 
 use serde::{Deserialize, Serialize};
 
 use crate::cast::{cast, fit_decimal};
-use crate::functions::Outcome;
+use crate::error::ValueError;
 use crate::temporal::DAY_MS;
 use crate::types::{Field, Type};
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 pub use json::{JsonStyle, read_json, write_json};
-pub use record::{RecordReader, RecordWriter, describe_bytes};
 pub use registry::WriterSchema;
 pub(crate) use registry::{derive_schema, subject};
-pub(crate) use rows::{RowReader, RowWriter, holds};
+pub use survey::TypeSurvey;
 
 /// The format of a key or value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -148,7 +144,7 @@ impl FormatSpec {
 }
 
 /// The position of the field with a name. The search starts at `hint`, where it is if both sides have the same order.
-fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<usize> {
+pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<usize> {
     let (before, after) = fields.split_at(hint.min(fields.len()));
     let similar = after.iter().chain(before).position(|field| field.name.eq_ignore_ascii_case(name));
     match similar.map(|index| (index + before.len()) % fields.len()) {
@@ -197,14 +193,14 @@ fn from_number(number: i64, ty: &Type) -> Outcome {
         Type::Timestamp => Some(Value::Timestamp(number)),
         _ => Some(Value::BigInt(number)),
     };
-    value.ok_or_else(|| format!("{number} is outside the range of {ty}."))
+    value.ok_or_else(|| ValueError::out_of_range(format!("{number} is outside the range of {ty}.")))
 }
 
-fn mismatch(found: &str, ty: &Type) -> String {
-    format!("Expected {}, found {found}.", ty.base_name())
+fn mismatch(found: &str, ty: &Type) -> ValueError {
+    ValueError::mismatch(format!("Expected {}, found {found}.", ty.base_name()))
 }
 
 /// Adds a field's name to an error.
-fn in_field(name: &str) -> impl Fn(String) -> String + '_ {
-    move |error| format!("{name}: {error}")
+fn in_field(name: &str) -> impl Fn(ValueError) -> ValueError + '_ {
+    move |error| error.in_field(name)
 }

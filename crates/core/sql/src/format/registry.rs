@@ -1,19 +1,18 @@
 //! Schemas of the registry: compiled for records, turned into types, and derived from types.
 
-use headwater_schema::{RecordCodec, Schema, SchemaType};
+use headwater_schema::{JsonValue, RecordCodec, Schema, SchemaType};
 use headwater_topology::Part;
 
-use super::tree::Tree;
 use super::{Format, FormatSpec, avro, json_schema, protobuf};
 use crate::limits::{MAX_COLUMNS, MAX_TYPE_DEPTH};
 use crate::types::{Field, Type};
 
 /// A schema that has been compiled for reading and writing rows.
-pub struct WriterSchema(pub(super) Model);
+pub struct WriterSchema(pub(crate) Model);
 
-pub(super) enum Model {
+pub(crate) enum Model {
     Avro(avro::Layout),
-    Json(Tree),
+    Json(JsonValue),
     Protobuf(protobuf::Layout, RecordCodec),
 }
 
@@ -23,9 +22,7 @@ impl WriterSchema {
             SchemaType::Avro => {
                 Model::Avro(avro::Layout::new(schema.avro_type().expect("it is an Avro schema")))
             }
-            SchemaType::Json => {
-                Model::Json(serde_json::from_str(schema.canonical()).map_err(|error| error.to_string())?)
-            }
+            SchemaType::Json => Model::Json(schema.json_document().ok_or("The schema is not JSON.")?),
             SchemaType::Protobuf => {
                 let codec = schema.codec().map_err(|error| error.to_string())?;
                 Model::Protobuf(protobuf::Layout::new(&codec), codec)
@@ -42,7 +39,7 @@ impl WriterSchema {
     }
 
     /// For Protobuf, the message of a name, by default the first, and its position in the layout.
-    pub(super) fn message(&self, name: Option<&str>) -> Result<Option<(RecordCodec, usize)>, String> {
+    pub(crate) fn message(&self, name: Option<&str>) -> Result<Option<(RecordCodec, usize)>, String> {
         let Model::Protobuf(layout, first) = &self.0 else { return Ok(None) };
         let codec = name
             .map_or(Ok(first.clone()), |name| first.with_message(name))

@@ -4,8 +4,8 @@ use sqlparser::tokenizer::Token;
 
 use super::cursor::Cursor;
 use crate::ast::{ColumnDefinition, Create, Listing, Name, Properties, Statement};
-use crate::catalog::{ColumnRole, SourceKind};
 use crate::error::{Error, Result};
+use crate::source::{ColumnRole, SourceKind};
 
 type Rule = fn(&mut Cursor<'_, '_>) -> Result<Statement>;
 

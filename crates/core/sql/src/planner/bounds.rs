@@ -6,9 +6,9 @@ use std::sync::Arc;
 use headwater_topology::Part;
 
 use crate::ast::Comparison;
-use crate::catalog::{Source, SourceKind};
 use crate::expr::{Expr, Op, eval};
 use crate::host::Host;
+use crate::source::{Source, SourceKind};
 use crate::types::Type;
 use crate::value::{Row, Value};
 

@@ -6,17 +6,19 @@ use std::sync::Arc;
 use headwater_schema::{Schema, SchemaId};
 use headwater_topology::Part;
 
-use super::properties::{With, of_part};
+use super::properties::{WithClause, of_part};
 use super::{NewTopic, Planner, Prepared, from};
 use crate::ast::{ColumnDefinition, Create, Name};
-use crate::catalog::{Change, Column, ColumnRole, PersistentQuery, Source, SourceKind};
+use crate::catalog::{Change, PersistentQuery};
 use crate::error::{Error, Result, suggestion};
 use crate::expr::scope::is_pseudo_column;
-use crate::format::{self, Format, FormatSpec, WriterSchema, infer};
+use crate::format::{self, Format, FormatSpec, WriterSchema};
 use crate::host::TopicInfo;
 use crate::limits::{MAX_COLUMNS, SAMPLE_RECORDS};
 use crate::plan::Plan;
-use crate::runtime::TimestampReader;
+use crate::record::infer;
+use crate::source::{Column, ColumnRole, Source, SourceKind};
+use crate::timestamp::TimestampReader;
 use crate::types::{Field, Type};
 
 pub(super) fn to_columns(fields: Vec<Field>, part: Part) -> impl Iterator<Item = Column> {
@@ -44,7 +46,7 @@ fn declared(definitions: &[ColumnDefinition]) -> Result<Vec<Column>> {
 
 impl Planner<'_> {
     pub(super) fn create(&self, create: &Create, text: &str) -> Result<Prepared> {
-        let with = With::new(&create.properties)?;
+        let with = WithClause::new(&create.properties)?;
         let topic = with
             .text("KAFKA_TOPIC")
             .ok_or_else(|| Error::new("Name the topic: WITH (KAFKA_TOPIC = '…')."))?;
@@ -116,7 +118,7 @@ impl Planner<'_> {
         &self,
         source: &mut Source,
         part: Part,
-        with: With<'_>,
+        with: WithClause<'_>,
         topic_exists: bool,
     ) -> Result<Option<(String, Schema)>> {
         let (mut spec, mut fields) = (source.format(part).clone(), source.fields(part));
@@ -206,7 +208,7 @@ impl Planner<'_> {
     pub(super) fn topic_to_create(
         &self,
         source: &Source,
-        with: With<'_>,
+        with: WithClause<'_>,
         like: Option<TopicInfo>,
     ) -> Result<Option<NewTopic>> {
         let (name, partitions, replicas) =

@@ -8,14 +8,15 @@ use super::create::to_columns;
 use super::query::Mode;
 use super::{Planner, Select, using};
 use crate::ast::{self, Comparison, JoinKind, Query, Relation};
-use crate::catalog::{ColumnRole, KeyWindow, Source, SourceKind};
 use crate::error::{Error, Result, suggestion};
 use crate::expr::analyze::Analyzer;
 use crate::expr::scope::{Entry, Origin, PSEUDO_COLUMNS, Scope};
 use crate::expr::{Expr, Op};
-use crate::format::{Format, FormatSpec, infer};
+use crate::format::{Format, FormatSpec};
 use crate::limits::SAMPLE_RECORDS;
 use crate::plan::{Join, JoinMethod, KeyEncoding, Pipeline, Step};
+use crate::record::infer;
+use crate::source::{ColumnRole, KeyWindow, Source, SourceKind};
 use crate::types::Type;
 
 /// The rows of a query after some of its steps.
@@ -180,14 +181,14 @@ impl Flow {
 }
 
 /// The condition of a join.
-struct On {
+struct JoinPredicates {
     /// Pairs of a left and a right expression that must be equal, over the joined row.
     pairs: Vec<(Expr, Expr)>,
     rest: Vec<Expr>,
 }
 
-impl On {
-    fn new(condition: &Expr, left_width: usize) -> On {
+impl JoinPredicates {
+    fn new(condition: &Expr, left_width: usize) -> JoinPredicates {
         let side = |expr: &Expr| {
             let columns = expr.columns();
             columns
@@ -195,7 +196,7 @@ impl On {
                 .map(|first| *first >= left_width)
                 .filter(|right| columns.iter().all(|it| (*it >= left_width) == *right))
         };
-        let mut on = On { pairs: Vec::new(), rest: Vec::new() };
+        let mut on = JoinPredicates { pairs: Vec::new(), rest: Vec::new() };
         for part in condition.conjuncts() {
             match (&part.op, &part.args[..]) {
                 (Op::Compare(Comparison::Equal), [a, b])
@@ -351,8 +352,8 @@ impl Planner<'_> {
         left.scope.sources.push(alias.clone());
         left.scope.entries.append(&mut right.scope.entries);
         let (left_width, at_condition) = (left.width, |message: &str| Error::at(on.position, message));
-        let On { pairs, mut rest } =
-            On::new(&Analyzer::new(&left.scope, self.host).condition(&on, "ON")?, left_width);
+        let JoinPredicates { pairs, mut rest } =
+            JoinPredicates::new(&Analyzer::new(&left.scope, self.host).condition(&on, "ON")?, left_width);
         let (left_keys, joined_keys): (Vec<Expr>, Vec<Expr>) = pairs.into_iter().unzip();
         let right_keys: Vec<Expr> =
             joined_keys.iter().filter_map(|key| key.moved(|index| Some(index - left_width))).collect();

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use headwater_topology::Part;
 
-use super::query;
-use super::{Insert, Planner, Prepared, sink};
+use super::{Insert, Planner, Prepared, query, sink};
 use crate::ast::{self, Name, Properties, Query};
-use crate::catalog::{Change, ColumnRole, Source, SourceKind};
+use crate::catalog::Change;
 use crate::error::{Error, Result, suggestion};
 use crate::expr::analyze::{Analyzer, assign};
 use crate::expr::eval::Program;
 use crate::expr::scope::{ROWTIME, Scope};
 use crate::expr::{Expr, Op};
 use crate::plan::Plan;
+use crate::source::{ColumnRole, Source, SourceKind};
 use crate::types::{Field, Type};
 use crate::value::Value;
 

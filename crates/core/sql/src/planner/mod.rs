@@ -20,10 +20,11 @@ use std::sync::Arc;
 use headwater_schema::Schema;
 
 use crate::ast::{Name, Statement};
-use crate::catalog::{Catalog, Change, Command, Source, SourceKind};
+use crate::catalog::{Catalog, Change, Command};
 use crate::error::{Error, Result};
 use crate::host::{Host, Topics};
 use crate::plan::PLAN_VERSION;
+use crate::source::{Source, SourceKind};
 use crate::value::Row;
 
 pub use bounds::Bounds;

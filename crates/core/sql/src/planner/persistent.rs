@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 
 use super::Planner;
-use super::query::{Mode, Shaped};
+use super::query::{Mode, QueryBody};
 use crate::ast::Query;
-use crate::catalog::{PersistentQuery, Source};
+use crate::catalog::PersistentQuery;
 use crate::error::{Error, Result};
 use crate::host::KeyPlacement;
 use crate::plan::{Options, Pipeline, Step};
+use crate::source::Source;
 
 impl Planner<'_> {
     pub(super) fn new_options(&self, first_source: &Source) -> Result<Options> {
@@ -17,7 +18,7 @@ impl Planner<'_> {
     }
 
     /// Plans a new persistent query so that it relies on a source's partitioning only if its keys were partitioned with murmur2.
-    pub(super) fn shape_persistent(&self, query: &Query) -> Result<(Shaped, Options)> {
+    pub(super) fn shape_persistent(&self, query: &Query) -> Result<(QueryBody, Options)> {
         let mut examined = BTreeSet::new();
         let mut unhashed_topics = BTreeSet::new();
         // Repartitioning one side of a join can make the query rely on the other side's partitioning, so plan until nothing changes.

@@ -6,9 +6,9 @@ use headwater_topology::Part;
 
 use super::Planner;
 use crate::ast::{Literal, Name};
-use crate::catalog::{KeyWindow, TimestampColumn};
 use crate::error::{Error, Result, suggestion};
 use crate::format::{Format, FormatSpec, ProtobufNulls};
+use crate::source::{KeyWindow, TimestampColumn};
 use crate::temporal;
 use crate::types::Field;
 
@@ -22,7 +22,7 @@ const NAMES: &[&str] = &[
 
 /// The properties of a CREATE, whose names are known and unique.
 #[derive(Clone, Copy)]
-pub(super) struct With<'a>(&'a [(Name, Literal)]);
+pub(super) struct WithClause<'a>(&'a [(Name, Literal)]);
 
 /// The name of a property that exists for keys and for values.
 pub(super) fn of_part(part: Part, suffix: &str) -> String {
@@ -40,8 +40,8 @@ fn parse_format(name: &str) -> Result<Format, String> {
     })
 }
 
-impl<'a> With<'a> {
-    pub fn new(properties: &'a [(Name, Literal)]) -> Result<With<'a>> {
+impl<'a> WithClause<'a> {
+    pub fn new(properties: &'a [(Name, Literal)]) -> Result<WithClause<'a>> {
         for (index, (Name { text, position }, _)) in properties.iter().enumerate() {
             if !NAMES.contains(&text.as_str()) {
                 let hint = if text == "TOPIC" {
@@ -54,7 +54,7 @@ impl<'a> With<'a> {
                 return Err(Error::at(*position, format!("{text} is set twice.")));
             }
         }
-        Ok(With(properties))
+        Ok(WithClause(properties))
     }
 
     pub fn text(self, name: &str) -> Option<String> {
@@ -187,7 +187,7 @@ impl Planner<'_> {
     }
 
     /// Whether values with one column are unwrapped, if the statement or the session says so.
-    pub(super) fn unwraps_values(&self, with: With<'_>) -> Result<bool> {
+    pub(super) fn unwraps_values(&self, with: WithClause<'_>) -> Result<bool> {
         let default = self
             .properties
             .get("ksql.persistence.wrap.single.values")
@@ -198,7 +198,7 @@ impl Planner<'_> {
     /// Sets the wrapping of a format for its columns. A key with one column is unwrapped wherever that is possible.
     pub(super) fn wrap(
         &self,
-        with: With<'_>,
+        with: WithClause<'_>,
         part: Part,
         spec: &mut FormatSpec,
         columns: &[Field],

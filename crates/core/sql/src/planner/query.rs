@@ -6,15 +6,15 @@ use super::Planner;
 use super::from::{Flow, KeyColumn};
 use super::projection::{self, Item};
 use super::pushdown::push_down;
+use crate::aggregation::Aggregation;
 use crate::ast::{self, Comparison, Direction, Emit, ExprKind, Literal, Query, WindowShape};
-use crate::catalog::{KeyWindow, SourceKind};
+use crate::builtins::{self, Body};
 use crate::error::{Error, Position, Result};
 use crate::expr::analyze::Analyzer;
 use crate::expr::scope::{Entry, Origin, Scope, WINDOWEND, WINDOWSTART};
 use crate::expr::{Expr, Op};
-use crate::functions::{self, Body};
 use crate::plan::{Aggregate, JoinMethod, KeyEncoding, Pipeline, Step};
-use crate::runtime::aggregation::Aggregation;
+use crate::source::{KeyWindow, SourceKind};
 use crate::types::Type;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub(super) enum Mode {
 }
 
 /// A query planned up to its projection. The expressions are evaluated on the output row of the last step.
-pub(super) struct Shaped {
+pub(super) struct QueryBody {
     pub flow: Flow,
     pub items: Vec<Item>,
     pub order: Vec<(Item, Direction)>,
@@ -48,7 +48,7 @@ fn window_bounds(index: usize, origin: Origin) -> [Entry; 2] {
 }
 
 fn body(expr: &Expr) -> Option<Body> {
-    if let Op::Call(name) = &expr.op { functions::find(name).map(|function| function.body) } else { None }
+    if let Op::Call(name) = &expr.op { builtins::find(name).map(|function| function.body) } else { None }
 }
 
 fn is_aggregate(expr: &Expr) -> bool {
@@ -133,7 +133,7 @@ impl Planner<'_> {
         query: &Query,
         mode: Mode,
         unhashed_topics: &BTreeSet<String>,
-    ) -> Result<Shaped> {
+    ) -> Result<QueryBody> {
         check_clauses(query, mode)?;
         let mut flow = self.from(query, mode, unhashed_topics)?;
         let input = flow.scope.clone();
@@ -183,7 +183,7 @@ impl Planner<'_> {
             .as_ref()
             .map(|it| analyzer.condition(it, "HAVING").map(|typed| item(typed, it.position)))
             .transpose()?;
-        let mut shaped = Shaped { flow, items, order, filter };
+        let mut shaped = QueryBody { flow, items, order, filter };
         shaped.outputs().try_for_each(|item| {
             check_outside_lambdas(&item.expr).map_err(|error| error.or_at(item.position))
         })?;
@@ -201,15 +201,18 @@ impl Planner<'_> {
 
     fn aggregate(
         &self,
-        shaped: &mut Shaped,
+        shaped: &mut QueryBody,
         query: &Query,
         groups: Vec<Item>,
         mut having: Option<Item>,
         mode: Mode,
     ) -> Result<()> {
         check_keys(&groups, "GROUP BY", mode)?;
-        let mut lifter =
-            Lifter { keys: groups.into_iter().map(|key| key.expr).collect(), calls: Vec::new(), mode };
+        let mut lifter = AggregateRewriter {
+            keys: groups.into_iter().map(|key| key.expr).collect(),
+            calls: Vec::new(),
+            mode,
+        };
         // The aggregates are collected first, since the bounds of the window follow them in the row.
         for is_second_pass in [false, true] {
             for item in shaped.outputs().chain(&mut having) {
@@ -222,7 +225,7 @@ impl Planner<'_> {
                 }
             }
         }
-        let (Lifter { keys, calls, .. }, flow) = (lifter, &mut shaped.flow);
+        let (AggregateRewriter { keys, calls, .. }, flow) = (lifter, &mut shaped.flow);
         let of_table = flow.kind == SourceKind::Table && mode != Mode::History;
         let aggregate = Aggregate {
             keys,
@@ -294,13 +297,13 @@ fn check_continuous(aggregate: &Aggregate, compiled: &Aggregation) -> Result<()>
 }
 
 /// Rewrites expressions over the input of an aggregation into ones over its result.
-struct Lifter {
+struct AggregateRewriter {
     keys: Vec<Expr>,
     calls: Vec<Expr>,
     mode: Mode,
 }
 
-impl Lifter {
+impl AggregateRewriter {
     fn lift(&mut self, expr: &Expr) -> Result<Option<Expr>> {
         if let Some(index) = self.keys.iter().position(|key| key == expr) {
             return Ok(Some(Expr::column(index, expr.to_string(), expr.ty.clone())));
@@ -357,7 +360,7 @@ impl Lifter {
     }
 }
 
-impl Shaped {
+impl QueryBody {
     fn outputs(&mut self) -> impl Iterator<Item = &mut Item> {
         self.items.iter_mut().chain(self.order.iter_mut().map(|(item, _)| item))
     }

@@ -6,11 +6,11 @@ use std::fmt;
 use super::query::{self, Mode};
 use super::{Bounds, Planner};
 use crate::ast::{self, Direction, ExprKind, Literal, Query, SelectItem};
-use crate::catalog::{Source, SourceKind};
+use crate::builtins::{self, Body};
 use crate::error::{Error, Result};
 use crate::expr::scope::{Origin, WINDOWSTART};
-use crate::functions::{self, Body};
 use crate::plan::{JoinMethod, Pipeline, Step};
+use crate::source::{Source, SourceKind};
 use crate::types::{Field, Type};
 
 /// The plan of a SELECT, which a [`Run`](crate::Run) carries out. `Display` explains it.
@@ -76,7 +76,7 @@ impl Select {
 }
 
 fn has_aggregate(expr: &ast::Expr) -> bool {
-    let function = if let ExprKind::Call(name) = &expr.kind { functions::find(name) } else { None };
+    let function = if let ExprKind::Call(name) = &expr.kind { builtins::find(name) } else { None };
     function.is_some_and(|it| matches!(it.body, Body::Aggregate(_))) || expr.args.iter().any(has_aggregate)
 }
 
@@ -118,7 +118,7 @@ impl Planner<'_> {
 
     pub(super) fn select(&self, query: &Query) -> Result<Select> {
         let mode = if query.emit.is_some() { Mode::Push } else { Mode::History };
-        let query::Shaped { mut flow, items, order, filter } =
+        let query::QueryBody { mut flow, items, order, filter } =
             self.shape(with_one_group(query).as_ref().unwrap_or(query), mode, &BTreeSet::new())?;
         if let Some(item) = items.iter().find(|item| item.expr.ty.contains(&|ty| *ty == Type::Null)) {
             return Err(Error::at(

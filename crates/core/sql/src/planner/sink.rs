@@ -6,20 +6,21 @@ use headwater_topology::Part;
 use super::create::to_columns;
 use super::persistent::replacement;
 use super::projection::Item;
-use super::properties::{With, of_part};
-use super::query::{self, Mode, Shaped};
+use super::properties::{WithClause, of_part};
+use super::query::{self, Mode, QueryBody};
 use super::{Planner, Prepared};
 use crate::ast::{Create, Query};
-use crate::catalog::{Change, Source, SourceKind};
+use crate::catalog::Change;
 use crate::error::{Error, Result};
 use crate::expr::joined;
 use crate::format::{self, Format, FormatSpec};
 use crate::limits::MAX_DURATION_MS;
-use crate::plan::{Options, Pipeline, Plan, Step};
-use crate::runtime::retention_ms;
+use crate::plan::{Options, Pipeline, Plan, Step, retention_ms};
+use crate::record::holds;
+use crate::source::{Source, SourceKind};
 use crate::types::Field;
 
-impl Shaped {
+impl QueryBody {
     /// Removes the key columns from the SELECT items and returns them. A persistent query must select each key column once.
     pub(super) fn take_keys(&mut self) -> Result<Vec<Item>> {
         let mut keys = Vec::new();
@@ -79,7 +80,12 @@ impl Planner<'_> {
     }
 
     /// Plans the query that writes a new stream or table. A replacement keeps the options of the old plan.
-    fn shape_sink(&self, query: &Query, with: With<'_>, old: Option<&Options>) -> Result<(Shaped, Options)> {
+    fn shape_sink(
+        &self,
+        query: &Query,
+        with: WithClause<'_>,
+        old: Option<&Options>,
+    ) -> Result<(QueryBody, Options)> {
         if let Some(options) = old {
             return Ok((self.shape(query, Mode::Persistent, &options.unhashed_topics)?, options.clone()));
         }
@@ -91,7 +97,7 @@ impl Planner<'_> {
     }
 
     fn create_as(&self, create: &Create, query: &Query, text: &str) -> Result<Prepared> {
-        let (with, name) = (With::new(&create.properties)?, &create.name.text);
+        let (with, name) = (WithClause::new(&create.properties)?, &create.name.text);
         if with.window()?.is_some() {
             return Err(with.error(
                 "WINDOW_TYPE",
@@ -160,7 +166,7 @@ impl Planner<'_> {
     /// representation.
     fn sink_format(
         &self,
-        with: With<'_>,
+        with: WithClause<'_>,
         part: Part,
         pipeline: &Pipeline,
         columns: &[Field],
@@ -197,7 +203,12 @@ impl Planner<'_> {
     }
 
     /// The key or value schema to register for a sink. If the statement names a schema instead, that must be able to hold the columns.
-    fn sink_schema(&self, sink: &Source, part: Part, with: With<'_>) -> Result<Option<(String, Schema)>> {
+    fn sink_schema(
+        &self,
+        sink: &Source,
+        part: Part,
+        with: WithClause<'_>,
+    ) -> Result<Option<(String, Schema)>> {
         let (spec, columns) = (sink.format(part), sink.fields(part));
         let Some(id) = spec.schema_id else {
             let derived = format::derive_schema(spec, &columns).map_err(Error::new)?;
@@ -207,7 +218,7 @@ impl Planner<'_> {
         };
         let known = self.schema_type(spec, &*self.schema_by_id(&format::subject(&sink.topic, part), id)?)?;
         let needed = spec.record_type(&columns);
-        if !format::holds(&known, &needed) {
+        if !holds(&known, &needed) {
             return Err(with.error(
                 &of_part(part, "SCHEMA_ID"),
                 format!("The schema {id} is {known}, which does not hold {needed}."),

@@ -5,9 +5,9 @@ use headwater_topology::Part;
 use super::create::to_columns;
 use super::{Planner, Select};
 use crate::ast::{Query, Relation};
-use crate::catalog::Source;
 use crate::error::{Error, Result};
 use crate::plan::Step;
+use crate::source::Source;
 use crate::types::{Field, Type};
 
 /// The name of the stream on the processing log, unless the catalog has a stream of this name.

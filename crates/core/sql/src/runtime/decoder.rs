@@ -6,11 +6,12 @@ use headwater_topology::{
     Field, Format, FormatError, InputRecord, Part, SessionWindowed, TimeWindowed, Window, Windowed, millis,
 };
 
-use super::source::{Envelope, RowBuilder, TimestampReader, TopicFormat};
-use crate::catalog::KeyWindow;
+use super::source::{Envelope, RowBuilder, TopicFormat};
 use crate::error::Result;
 use crate::host::Host;
 use crate::plan::Pipeline;
+use crate::source::KeyWindow;
+use crate::timestamp::TimestampReader;
 use crate::value::Row;
 
 pub(super) type Key = (Row, Option<Window>);

@@ -1,7 +1,6 @@
 //! Carries out plans. A continuous query becomes a topology (`topology`), which the Streams library runs, or for a push query `push`.
 //! A history query has all its input, so `history` runs the same steps on maps in memory, without serializing any state.
 
-pub(crate) mod aggregation;
 mod decoder;
 mod history;
 mod push;
@@ -23,9 +22,7 @@ use push::Push;
 
 pub use history::{Decoded, InputDecoder};
 pub use sink::{TableStore, WriteLimits};
-pub(crate) use source::TimestampReader;
 pub use topology::Built;
-pub(crate) use topology::retention_ms;
 
 /// A row of a result.
 #[derive(Clone, Debug, PartialEq)]
@@ -151,11 +148,6 @@ impl Run {
 fn out_of_memory(max_bytes: usize) -> Error {
     let advice = "Narrow it with WHERE or LIMIT, group by fewer keys, or make it a persistent query";
     Error::new(format!("The query needs more than its {max_bytes} bytes of memory. {advice}."))
-}
-
-fn row_bytes(row: &[Value]) -> usize {
-    const OVERHEAD: usize = 64;
-    OVERHEAD + row.iter().map(Value::byte_size).sum::<usize>()
 }
 
 /// Reports a record that the query cannot use, and fails unless the [`Host`] chooses to skip it.

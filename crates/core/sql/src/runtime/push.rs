@@ -14,13 +14,13 @@ use headwater_topology::{
 use super::decoder::Decoder;
 use super::source::split_key;
 use super::topology::Builder;
-use super::{ResultRow, out_of_memory, report, row_bytes};
+use super::{ResultRow, out_of_memory, report};
 use crate::error::{Error, Result};
 use crate::format::internal::{Internal, read_row};
 use crate::host::Host;
 use crate::plan::Step;
 use crate::planner::{KeyPart, Select};
-use crate::value::{Row, Value};
+use crate::value::{Row, Value, row_bytes};
 
 /// The in-memory sink topic of a push query; no record reaches a broker. The first column of each result says whether it is a
 /// tombstone.

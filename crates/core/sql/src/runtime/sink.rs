@@ -5,14 +5,15 @@ use std::sync::Arc;
 use headwater_topology::graph::{AnyFormat, Formats};
 use headwater_topology::{Bytes, Field, Format, FormatError, Header, Part, RawRecord, StoreSpec, Window};
 
-use super::source::{TimestampReader, is_null_key};
+use super::source::is_null_key;
 use super::topology::TableStep;
-use crate::catalog::{KeyWindow, Source};
 use crate::error::Result;
-use crate::format::RecordWriter;
 use crate::format::internal::max_size;
 use crate::host::Host;
 use crate::limits::MAX_KEY_BYTES;
+use crate::record::RecordWriter;
+use crate::source::{KeyWindow, Source};
+use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 
 /// The broker's limits on produced records. A rejected record would fail its whole transaction, again after each restart.

@@ -2,20 +2,19 @@
 
 use std::sync::Arc;
 
-use headwater_java::date_time_formatter::DateTimeFormatter;
 use headwater_topology::graph::{self, AnyFormat};
 use headwater_topology::{
     Field, Format, FormatError, Header, Part, SessionWindowed, TimeWindowed, Window, Windowed, millis,
 };
 
-use crate::catalog::{ColumnRole, KeyWindow, Source, TimestampColumn};
-use crate::error::{Error, Result, suggestion};
-use crate::format::{FormatSpec, RowReader, RowWriter};
+use crate::error::Result;
+use crate::format::FormatSpec;
 use crate::host::Host;
 use crate::plan::Pipeline;
-use crate::types::{self, Type};
+use crate::record::{RowReader, RowWriter};
+use crate::source::{ColumnRole, KeyWindow};
+use crate::types;
 use crate::value::{Row, Value};
-use crate::zone::Zone;
 
 /// The format of a source's keys or values. It also writes keys for stores, unless they need a schema id.
 pub(super) struct TopicFormat {
@@ -52,7 +51,7 @@ impl Format<Row> for TopicFormat {
             .as_ref()
             .expect("the planner repartitions such keys first")
             .write(row, out)
-            .map_err(FormatError::Invalid)
+            .map_err(FormatError::from)
     }
 
     fn decode(&self, field: Field<'_>, bytes: &[u8]) -> Result<Row, FormatError> {
@@ -86,57 +85,6 @@ pub(super) fn split_key(key: Option<&graph::Value>, is_windowed: bool) -> (&[Val
 /// Whether a key is null: it has no columns, or its only column is NULL.
 pub(super) fn is_null_key(key: &[Value]) -> bool {
     matches!(key, [] | [Value::Null])
-}
-
-/// Takes the time of a record from a column.
-pub(crate) struct TimestampReader {
-    part: Part,
-    index: usize,
-    name: String,
-    pattern: Option<(DateTimeFormatter, Zone)>,
-}
-
-impl TimestampReader {
-    pub fn new(source: &Source) -> Result<Option<TimestampReader>> {
-        let Some(TimestampColumn { column: name, pattern }) = &source.timestamp else { return Ok(None) };
-        let found = [Part::Value, Part::Key].into_iter().find_map(|part| {
-            source
-                .fields(part)
-                .into_iter()
-                .enumerate()
-                .find(|(_, field)| field.name == *name)
-                .map(|(index, field)| (part, index, field.ty))
-        });
-        let (part, index, ty) = found.ok_or_else(|| {
-            let hint = suggestion(name, source.columns.iter().map(|column| column.name.as_str()));
-            Error::new(format!("TIMESTAMP names the column {name}, which does not exist.{hint}"))
-        })?;
-        let pattern = match (ty, pattern) {
-            (Type::BigInt | Type::Timestamp, None) => None,
-            (Type::String, Some(pattern)) => {
-                Some((DateTimeFormatter::compile(pattern).map_err(Error::new)?, Zone::utc()))
-            }
-            _ => {
-                return Err(Error::new(format!(
-                    "The TIMESTAMP column {name} must be BIGINT or TIMESTAMP, or STRING with a TIMESTAMP_FORMAT."
-                )));
-            }
-        };
-        Ok(Some(TimestampReader { part, index, name: name.clone(), pattern }))
-    }
-
-    /// A tombstone keeps the timestamp of its record, unless the column is in the key.
-    pub(super) fn read(&self, key: &[Value], value: Option<&[Value]>, timestamp: i64) -> Result<i64, String> {
-        let Some(row) = (if self.part == Part::Key { Some(key) } else { value }) else {
-            return Ok(timestamp);
-        };
-        let time = match (row.get(self.index), &self.pattern) {
-            (Some(Value::String(text)), Some((pattern, zone))) => pattern.parse_timestamp(text, zone),
-            (value, _) => value.and_then(Value::as_i64).ok_or_else(|| "It is NULL.".to_owned()),
-        };
-        let time = time.and_then(|ms| if ms < 0 { Err("It is before 1970.".to_owned()) } else { Ok(ms) });
-        time.map_err(|reason| format!("The TIMESTAMP column {} is invalid. {reason}", self.name))
-    }
 }
 
 /// The record's key, headers and metadata, which supply a row's non-value columns.

@@ -15,19 +15,22 @@ use headwater_topology::{
     millis,
 };
 
-use super::aggregation::{Aggregation, Refused};
 use super::explode;
 use super::sink::{SinkWriter, TableStore, WriteLimits};
-use super::source::{Envelope, RowBuilder, TimestampReader, TopicFormat, is_null_key, key_format, split_key};
+use super::source::{Envelope, RowBuilder, TopicFormat, is_null_key, key_format, split_key};
+use crate::aggregation::{Aggregation, AggregationError};
 use crate::ast::{self, JoinKind, WindowShape};
-use crate::catalog::{ColumnRole, SourceKind};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::eval::{self, Program, eval_all};
 use crate::format::internal::Internal;
 use crate::host::Host;
-use crate::plan::{Aggregate, Join, JoinMethod, KeyEncoding, Options, Pipeline, Plan, Step};
+use crate::plan::{
+    Aggregate, Join, JoinMethod, KeyEncoding, Options, Pipeline, Plan, Step, grace_ms, retention_ms,
+};
+use crate::source::{ColumnRole, SourceKind};
 use crate::temporal::DAY_MS;
+use crate::timestamp::TimestampReader;
 use crate::value::{Row, Value};
 
 /// A persistent query that is ready for the Streams library.
@@ -94,17 +97,6 @@ impl Plan {
     }
 }
 
-/// Without GRACE PERIOD a window stays open until a day after its start, as in ksqlDB; with EMIT FINAL it closes at its end.
-fn grace_ms(window: &ast::Window, emit_final: bool) -> i64 {
-    window.grace_ms.unwrap_or(if emit_final { 0 } else { (DAY_MS - window.shape.length_ms()).max(0) })
-}
-
-/// How long a table keeps its windows, in its store and in its topic.
-pub(crate) fn retention_ms(window: &ast::Window) -> i64 {
-    const BROKER_DEFAULT_MS: i64 = 7 * DAY_MS;
-    window.retention_ms.unwrap_or(BROKER_DEFAULT_MS.max(window.shape.length_ms() + grace_ms(window, false)))
-}
-
 fn duration(ms: i64) -> Duration {
     millis(ms as u64)
 }
@@ -119,13 +111,13 @@ fn complete_key(keys: &[Program], row: &[Value]) -> Option<graph::Value> {
 }
 
 /// Adds a row to the aggregate states or subtracts it, given the row and its offset.
-type Change = fn(&Aggregation, &mut Row, &Row, i64) -> Result<(), Refused>;
+type Change = fn(&Aggregation, &mut Row, &Row, i64) -> Result<(), AggregationError>;
 
 fn accumulator(aggregation: &Arc<Aggregation>, change: Change) -> Accumulator {
     let aggregation = aggregation.clone();
     Arc::new(move |record, row, mut aggregate| {
         if let Some((states, row)) = aggregate.as_mut().zip(row)
-            && let Err(Refused { cause, reason }) =
+            && let Err(AggregationError { cause, reason }) =
                 change(&aggregation, states.get_mut(), row.get(), record.offset())
         {
             return Some(graph::Value::new(Refusal { aggregate, cause, reason }));

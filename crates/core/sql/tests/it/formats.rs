@@ -1,7 +1,9 @@
 //! The binary formats against the JSON mapping of `headwater_schema`, and on damaged records.
 
+use std::error::Error;
+
 use headwater_schema::{Frame, JsonOptions, RecordCodec, SchemaId};
-use headwater_sql::{Host, RecordReader};
+use headwater_sql::{Host, RecordReader, Type, Value, ValueErrorKind, cast, read_json};
 use headwater_testkit::{Random, seeds};
 use headwater_topology::{Part, RawRecord};
 
@@ -153,4 +155,15 @@ fn protobuf_groups_are_read_and_written() {
             .expect("no query");
         assert_eq!(session.run("SELECT * FROM s;")[1..], [r#"[{"N":8}]"#, r#"[{"N":7},{"N":null}]"#]);
     }
+}
+
+#[test]
+fn value_errors_have_a_kind_and_keep_their_source() {
+    let truncated = read_json("[1,", &Type::array(Type::Integer)).unwrap_err();
+    assert_eq!(truncated.kind(), ValueErrorKind::Malformed);
+    assert!(truncated.source().is_some_and(|source| source.is::<serde_json::Error>()));
+    assert_eq!(read_json("true", &Type::Integer).unwrap_err().kind(), ValueErrorKind::Mismatch);
+    let overflow = cast(&Value::Integer(100), &Type::Integer, &Type::decimal(2, 0)).unwrap_err();
+    assert_eq!(overflow.kind(), ValueErrorKind::OutOfRange);
+    assert_eq!(overflow.to_string(), "100 does not fit into DECIMAL(2, 0).");
 }

@@ -58,6 +58,7 @@ const EDGE_CASES: &[(&str, &str)] = &[
     ("TO_JSON_STRING(FROM_DAYS(0))", "\"1970-01-01\""),
     ("URL_EXTRACT_HOST('not a url')", "error"),
     ("URL_EXTRACT_PORT('http://example.com/a:1')", "null"),
+    ("URL_ENCODE_PARAM('a b+é~*-_.%')", "a+b%2B%C3%A9%7E*-_.%25"),
     ("UNIX_DATE()", "1"),
     ("FORMAT_TIMESTAMP(FROM_UNIXTIME(0), 'HH', 'Mars/Olympus')", "error"),
     ("FORMAT_TIMESTAMP(FROM_UNIXTIME(9223372036854775807), 'HH')", "error"),

@@ -12,7 +12,7 @@ use crate::types::{Field, Type};
 /// The name that ksqlDB gives its records. Existing subjects accept no other as compatible.
 pub(super) const DEFAULT_NAME: &str = "io.confluent.ksql.avro_schemas.KsqlDataSourceSchema";
 
-pub(super) struct Layout {
+pub(crate) struct Layout {
     nodes: Vec<Node>,
     root: usize,
 }
@@ -61,7 +61,7 @@ impl Layout {
         if let [key, value] = &members[..] { Some([key.node, value.node]) } else { None }
     }
 
-    pub fn root_type(&self, expansion: &mut Expansion) -> Option<Type> {
+    pub(super) fn root_type(&self, expansion: &mut Expansion) -> Option<Type> {
         self.to_type(self.root, expansion)
     }
 

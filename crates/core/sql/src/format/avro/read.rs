@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use headwater_schema::binary::{Strictness, avro};
 
 use super::{Layout, Member, Node};
-use crate::format::internal;
-use crate::format::{adapt, find_field, from_number, in_field, mismatch};
-use crate::functions::Outcome;
+use crate::error::ValueError;
+use crate::format::{adapt, find_field, from_number, in_field, internal, mismatch};
 use crate::types::{Field, Type};
-use crate::value::{Row, Value};
+use crate::value::{Outcome, Row, Value};
 
 struct Reader<'a> {
     layout: &'a Layout,
@@ -122,7 +121,7 @@ impl Reader<'_> {
         self.value(*node, ty)
     }
 
-    fn record(&mut self, members: &[Member], fields: &[Field], wanted: &[bool]) -> Result<Row, String> {
+    fn record(&mut self, members: &[Member], fields: &[Field], wanted: &[bool]) -> Result<Row, ValueError> {
         let (mut row, mut hint) = (vec![Value::Null; fields.len()], 0);
         for member in members {
             let index = find_field(fields, &member.name, hint);
@@ -139,7 +138,10 @@ impl Reader<'_> {
         Ok(row)
     }
 
-    fn blocks(&mut self, mut item: impl FnMut(&mut Self) -> Result<(), String>) -> Result<(), String> {
+    fn blocks(
+        &mut self,
+        mut item: impl FnMut(&mut Self) -> Result<(), ValueError>,
+    ) -> Result<(), ValueError> {
         let mut blocks = avro::Blocks::default();
         while self.input.next_item(&mut blocks)? {
             item(self)?;

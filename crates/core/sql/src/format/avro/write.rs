@@ -4,13 +4,14 @@ use bigdecimal::RoundingMode;
 use headwater_schema::binary::avro::{write_block, write_bytes, write_long};
 
 use super::{Layout, Member, Node};
+use crate::error::ValueError;
 use crate::format::registry::Expansion;
 use crate::format::{find_field, in_field, read_json};
 use crate::types::{Field, Type};
 use crate::value::Value;
 
 impl Layout {
-    pub fn write(&self, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Result<(), String> {
+    pub fn write(&self, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Result<(), ValueError> {
         match &self.nodes[self.root] {
             Node::Bytes(own, None) => {
                 out.extend(to_bytes(value, own, None).ok_or_else(|| misfit(value, ty))?)
@@ -20,7 +21,7 @@ impl Layout {
         Ok(())
     }
 
-    fn write_node(&self, id: usize, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Result<(), String> {
+    fn write_node(&self, id: usize, value: &Value, ty: &Type, out: &mut Vec<u8>) -> Result<(), ValueError> {
         let misfit = || misfit(value, ty);
         match (&self.nodes[id], value, ty) {
             (Node::Null, Value::Null, _) => {}
@@ -41,7 +42,11 @@ impl Layout {
             (Node::Bytes(own, size), ..) => out.extend(to_bytes(value, own, *size).ok_or_else(misfit)?),
             (Node::Enum(symbols), Value::String(text), _) => {
                 let index = symbols.iter().position(|symbol| **symbol == **text);
-                write_long(out, index.ok_or_else(|| format!("The enum has no symbol {text}."))? as i64);
+                write_long(
+                    out,
+                    index.ok_or_else(|| ValueError::mismatch(format!("The enum has no symbol {text}.")))?
+                        as i64,
+                );
             }
             (Node::Array(item), Value::Array(items), Type::Array(ty)) => {
                 write_block(out, items.iter(), |out, value| self.write_node(*item, value, ty, out))?;
@@ -55,7 +60,12 @@ impl Layout {
             }
             (Node::Map(node), Value::Map(entries), Type::Map(_, ty)) => {
                 write_block(out, entries.iter(), |out, (key, value)| {
-                    write_bytes(out, key.as_str().ok_or("A key of a map is NULL.")?.as_bytes());
+                    write_bytes(
+                        out,
+                        key.as_str()
+                            .ok_or_else(|| ValueError::mismatch("A key of a map is NULL."))?
+                            .as_bytes(),
+                    );
                     self.write_node(*node, value, ty, out)
                 })?
             }
@@ -78,7 +88,7 @@ impl Layout {
         member: &Member,
         found: Option<(&Value, &Field)>,
         out: &mut Vec<u8>,
-    ) -> Result<(), String> {
+    ) -> Result<(), ValueError> {
         let is_union = matches!(self.nodes[member.node], Node::Union(_));
         match (found, member.default.as_deref()) {
             (Some((value, field)), _) if is_union || !value.is_null() => {
@@ -98,7 +108,7 @@ impl Layout {
         value: &Value,
         ty: &Type,
         out: &mut Vec<u8>,
-    ) -> Result<(), String> {
+    ) -> Result<(), ValueError> {
         let start = out.len();
         let has_several = self.branches(branches).nth(1).is_some();
         let mut failure = None;
@@ -121,11 +131,11 @@ impl Layout {
     }
 }
 
-fn misfit(value: &Value, ty: &Type) -> String {
+fn misfit(value: &Value, ty: &Type) -> ValueError {
     if value.is_null() {
-        "The schema does not allow NULL.".to_owned()
+        ValueError::mismatch("The schema does not allow NULL.")
     } else {
-        format!("The schema does not allow this {ty}.")
+        ValueError::mismatch(format!("The schema does not allow this {ty}."))
     }
 }
 

@@ -11,7 +11,7 @@ use super::ProtobufNulls;
 use super::registry::{Expansion, check_field_name};
 use crate::types::{Field, Type};
 
-pub(super) struct Layout {
+pub(crate) struct Layout {
     messages: Vec<(ProtobufMessage, Role)>,
     by_name: BTreeMap<String, usize>,
     codec: RecordCodec,
@@ -69,7 +69,7 @@ impl Layout {
     }
 
     /// The SQL type of a Protobuf message. The members of a oneof become ordinary fields.
-    pub fn message_type(&self, id: usize, expansion: &mut Expansion) -> Option<Type> {
+    pub(super) fn message_type(&self, id: usize, expansion: &mut Expansion) -> Option<Type> {
         expansion.expand(id, |expansion| {
             let fields = self.messages[id].0.fields.iter();
             Some(Type::Struct(

@@ -7,12 +7,12 @@ use headwater_schema::binary::{Strictness, from_zigzag};
 use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufType};
 
 use super::{Layout, Role};
+use crate::error::ValueError;
 use crate::format::internal::{self, Input};
 use crate::format::{adapt, find_field, from_number, in_field, mismatch};
-use crate::functions::Outcome;
 use crate::temporal;
 use crate::types::{Field, Type};
-use crate::value::{Row, Value};
+use crate::value::{Outcome, Row, Value};
 
 impl Layout {
     /// Decodes a Protobuf message into a row. A string field whose entry in `wanted` is false is left NULL.
@@ -23,7 +23,7 @@ impl Layout {
         fields: &[Field],
         wanted: &[bool],
         depth: usize,
-    ) -> Result<Row, String> {
+    ) -> Result<Row, ValueError> {
         let (declared, mut hint) = (&self.messages[id].0.fields, 0);
         let target = |field: &ProtobufField| {
             let index = find_field(fields, &field.name, hint)?;
@@ -47,7 +47,7 @@ impl Layout {
         targets: &[Option<(usize, &Type)>],
         row: &mut [Value],
         depth: usize,
-    ) -> Result<(), String> {
+    ) -> Result<(), ValueError> {
         let declared = &self.messages[id].0.fields;
         let depth = Input::deeper(depth)?;
         let mut reader = Reader::new(bytes, Strictness::Lenient);
@@ -84,14 +84,14 @@ impl Layout {
         ty: &Type,
         value: &mut Value,
         depth: usize,
-    ) -> Result<(), String> {
+    ) -> Result<(), ValueError> {
         let (own, is_repeated) =
             (&field.field_type, matches!(field.label, ProtobufLabel::Repeated | ProtobufLabel::Map));
         let is_packed = is_repeated && wire_type == WireType::Delimited && own.wire_type() != wire_type;
         // The stored text of a descriptor shows its groups as plain messages.
         let is_group = wire_type == WireType::StartGroup && matches!(own, ProtobufType::Message(_));
         if wire_type != own.wire_type() && !is_packed && !is_group {
-            return Err("The field has another wire type than its schema says.".to_owned());
+            return Err(ValueError::malformed("The field has another wire type than its schema says."));
         }
         if is_repeated && value.is_null() {
             *value = if matches!(ty, Type::Map(..)) { Value::map([]) } else { Value::array([]) };
@@ -175,7 +175,10 @@ impl Layout {
             Role::Timestamp => {
                 Value::Timestamp((parts[1].bits as i64).saturating_mul(1_000).saturating_add(b / 1_000_000))
             }
-            Role::Date => Value::Date(temporal::days(a, b, c).ok_or("The date does not exist.")?),
+            Role::Date => Value::Date(
+                temporal::days(a, b, c)
+                    .ok_or_else(|| ValueError::out_of_range("The date does not exist."))?,
+            ),
             Role::Time => from_number(((a * 60 + b) * 60 + c) * 1_000 + d / 1_000_000, &Type::Time)?,
             _ => internal::decimal(parts[1].bytes, c)?,
         };

@@ -7,18 +7,19 @@ use headwater_schema::binary::to_zigzag;
 use headwater_schema::{ProtobufField, ProtobufLabel, ProtobufType};
 
 use super::{Layout, Role};
+use crate::error::ValueError;
 use crate::format::{find_field, in_field};
 use crate::temporal;
 use crate::types::{Field, Type};
 use crate::value::Value;
 
-type Written = Result<(), String>;
+type Written = Result<(), ValueError>;
 
-fn misfit(value: &Value, ty: &Type) -> String {
+fn misfit(value: &Value, ty: &Type) -> ValueError {
     if value.is_null() {
-        "A Protobuf list cannot hold NULL.".to_owned()
+        ValueError::mismatch("A Protobuf list cannot hold NULL.")
     } else {
-        format!("The schema does not allow this {ty}.")
+        ValueError::mismatch(format!("The schema does not allow this {ty}."))
     }
 }
 

@@ -7,14 +7,13 @@ use hashbrown::HashTable;
 use headwater_topology::Window;
 use rustc_hash::FxHasher;
 
+use crate::aggregation::Aggregation;
 use crate::ast::WindowShape;
 use crate::error::Result;
 use crate::expr::eval::Program;
 use crate::host::Host;
 use crate::plan::Aggregate;
-use crate::runtime::aggregation::Aggregation;
-use crate::runtime::row_bytes;
-use crate::value::{Row, Value};
+use crate::value::{Row, Value, row_bytes};
 
 /// A key's aggregate states in each of its windows, ordered by window start. Without a WINDOW clause there is one entry.
 type Windows = Vec<(Window, Row)>;

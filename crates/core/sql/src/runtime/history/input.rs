@@ -8,16 +8,16 @@ use headwater_topology::{BadRecord, Cause, FormatError, InputRecord, UnusableRec
 use super::Memory;
 use super::spill::Version;
 use super::table::Table;
-use crate::catalog::SourceKind;
 use crate::error::{Error, ErrorKind, Result};
 use crate::expr::eval::Program;
 use crate::host::Host;
 use crate::plan::Pipeline;
 use crate::planner::Select;
 use crate::runtime::decoder::{Decoder, Key};
+use crate::runtime::report;
 use crate::runtime::source::is_null_key;
-use crate::runtime::{report, row_bytes};
-use crate::value::{Row, Value};
+use crate::source::SourceKind;
+use crate::value::{Row, Value, row_bytes};
 
 /// [`InputDecoder::decode`] stops when its rows take this much memory.
 const MAX_DECODED_BYTES: usize = 2 << 20;

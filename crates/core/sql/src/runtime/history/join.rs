@@ -8,8 +8,7 @@ use crate::error::Result;
 use crate::expr::eval::{Program, eval_all};
 use crate::host::Host;
 use crate::plan::{Join, JoinMethod};
-use crate::runtime::row_bytes;
-use crate::value::{Row, Value};
+use crate::value::{Row, Value, row_bytes};
 
 pub(super) struct Lookup {
     kind: JoinKind,

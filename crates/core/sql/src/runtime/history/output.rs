@@ -7,8 +7,8 @@ use super::Memory;
 use crate::ast::Direction;
 use crate::error::Result;
 use crate::planner::Select;
-use crate::runtime::{ResultRow, row_bytes};
-use crate::value::Row;
+use crate::runtime::ResultRow;
+use crate::value::{Row, row_bytes};
 
 pub(super) struct Output {
     pub memory: Memory,

@@ -12,8 +12,7 @@ use crate::error::{Error, Result};
 use crate::format::internal::read_row;
 use crate::host::Host;
 use crate::runtime::decoder::Key;
-use crate::runtime::row_bytes;
-use crate::value::Row;
+use crate::value::{Row, row_bytes};
 
 const MAX_BATCH_BYTES: usize = 1 << 20;
 /// The share of a B-tree's nodes that one entry takes.

@@ -129,7 +129,9 @@ fn serialize(world: &World, source: &Source, part: Part, json: &Json) -> Result<
             } else {
                 value.as_slice().unwrap_or_default().to_vec()
             };
-            RecordWriter::new(source, &world.host).map_err(|error| error.to_string())?.write_part(part, &row)
+            Ok(RecordWriter::new(source, &world.host)
+                .map_err(|error| error.to_string())?
+                .write_part(part, &row)?)
         }
     }
 }

@@ -1,16 +1,21 @@
-//! Whole records of a stream or table, outside of queries.
+//! Reads and writes the records of a stream or table. This combines the formats with the schemas that the [`Host`] looks up.
+
+pub(crate) mod infer;
+mod rows;
 
 use std::sync::Arc;
 
 use headwater_schema::Frame;
 use headwater_topology::{self as topology, Part};
 
-use super::{Format, FormatSpec, JsonStyle, RowReader, RowWriter, infer, subject, write_json};
-use crate::catalog::{ColumnRole, Source, SourceKind};
-use crate::error::Result;
+use crate::error::{Result, ValueError};
+use crate::format::{Format, FormatSpec, JsonStyle, kafka, subject, write_json};
 use crate::host::Host;
+use crate::source::{ColumnRole, Source, SourceKind};
 use crate::types::Type;
 use crate::value::{Row, Value};
+
+pub(crate) use rows::{RowReader, RowWriter, holds};
 
 /// Serializes rows for the topic of a source.
 pub struct RecordWriter {
@@ -32,7 +37,7 @@ impl RecordWriter {
     }
 
     /// Serializes a record's key and value from a row that has all of the source's columns.
-    pub fn write(&self, row: &[Value]) -> Result<Parts, String> {
+    pub fn write(&self, row: &[Value]) -> Result<Parts, ValueError> {
         let part = |role: ColumnRole| -> Row {
             self.source
                 .columns
@@ -44,14 +49,17 @@ impl RecordWriter {
         };
         let key = part(ColumnRole::Key);
         if self.source.kind == SourceKind::Table && key.iter().any(Value::is_null) {
-            return Err(format!("The PRIMARY KEY of the table {} needs a value.", self.source.name));
+            return Err(ValueError::mismatch(format!(
+                "The PRIMARY KEY of the table {} needs a value.",
+                self.source.name
+            )));
         }
         let key = if matches!(key[..], [Value::Null]) { None } else { self.write_part(Part::Key, &key)? };
         Ok((key, self.write_part(Part::Value, &part(ColumnRole::Value))?))
     }
 
     /// Serializes a key or a value from a row that has only its columns.
-    pub fn write_part(&self, part: Part, row: &[Value]) -> Result<Option<Vec<u8>>, String> {
+    pub fn write_part(&self, part: Part, row: &[Value]) -> Result<Option<Vec<u8>>, ValueError> {
         if part == Part::Key { &self.key } else { &self.value }.to_bytes(row)
     }
 }
@@ -94,8 +102,7 @@ pub fn describe_bytes(topic: &str, part: Part, bytes: &[u8], host: &Arc<dyn Host
         write_json(&value, &ty, JsonStyle::Result, &mut json);
         Some((spec.format.name(), String::from_utf8(json).ok()?))
     };
-    let number =
-        |name, ty| super::kafka::read(bytes, &ty).ok().map(|value| (name, value.display(&ty).to_string()));
+    let number = |name, ty| kafka::read(bytes, &ty).ok().map(|value| (name, value.display(&ty).to_string()));
     match infer::as_text(bytes) {
         Some(text)
             if text.trim_start().starts_with(['{', '['])

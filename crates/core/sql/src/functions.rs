@@ -1,8 +1,9 @@
-//! Runs a built-in function's documented example, so that a test can check the function reference.
+//! The function reference: the definitions of the built-in functions, and a way to run their examples.
 
 use std::sync::Arc;
 
-use super::{Body, Function};
+use crate::aggregation::Aggregation;
+pub use crate::builtins::{Aggregator, Binder, Body, Bound, Call, Function, all, families, find};
 use crate::error::{Error, Result};
 use crate::expr::Expr;
 use crate::expr::analyze::Analyzer;
@@ -11,8 +12,8 @@ use crate::expr::scope::{Entry, Origin, Scope};
 use crate::host::Host;
 use crate::parser::parse_expression;
 use crate::plan::Aggregate;
-use crate::runtime::aggregation::Aggregation;
 use crate::types::Type;
+pub use crate::value::Outcome;
 use crate::value::Value;
 
 /// The text of the example's value. The rows of a table function are shown as an array.

@@ -7,10 +7,11 @@ use serde::de::{Deserializer as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use super::{Compiled, check_size, text};
-use crate::functions::Body::{Plain, Prepared};
-use crate::functions::{Bound, Call, Function, Outcome};
+use crate::builtins::Body::{Plain, Prepared};
+use crate::builtins::{Bound, Call, Function};
+use crate::error::ValueError;
 use crate::types::Type;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 /// The maximum number of segments in a JSON path. Each segment parses its part of the document again.
 const MAX_PATH_STEPS: usize = 64;
@@ -43,9 +44,11 @@ pub(super) const ROWS: &[Function] = &[
 ];
 
 /// Parses a JSON string; `None` if it is blank.
-fn parse(json: &str) -> Result<Option<&RawValue>, String> {
+fn parse(json: &str) -> Result<Option<&RawValue>, ValueError> {
     let parsed = (!json.trim().is_empty()).then(|| serde_json::from_str(json));
-    parsed.transpose().map_err(|error| format!("The text is not JSON: {error}."))
+    parsed
+        .transpose()
+        .map_err(|error| ValueError::malformed(format!("The text is not JSON: {error}.")).with_source(error))
 }
 
 fn elements(json: &RawValue) -> Option<Vec<&RawValue>> {
@@ -187,11 +190,11 @@ fn to_json_string(call: &Call<'_>) -> Result<Bound, String> {
     Ok(Box::new(move |args| Ok(json_of(&args[0], &ty)?.into())))
 }
 
-fn json_of(value: &Value, ty: &Type) -> Result<String, String> {
+fn json_of(value: &Value, ty: &Type) -> Result<String, ValueError> {
     let object = |members: BTreeMap<String, (&Value, &Type)>| {
         let members =
             members.iter().map(|(name, (value, ty))| Ok(format!("{}:{}", quoted(name), json_of(value, ty)?)));
-        Ok::<_, String>(format!("{{{}}}", members.collect::<Result<Vec<_>, String>>()?.join(",")))
+        Ok::<_, ValueError>(format!("{{{}}}", members.collect::<Result<Vec<_>, ValueError>>()?.join(",")))
     };
     let json = match (value, ty) {
         (Value::Array(items), Type::Array(ty)) => {

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Aggregator, items, ordered};
-use crate::functions::Call;
+use crate::builtins::Call;
+use crate::error::ValueError;
 use crate::types::Type;
 use crate::value::Value;
 
@@ -37,7 +38,7 @@ impl Aggregator for Collect {
         Value::array([])
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         if slice(state).len() < self.max_values && !(self.distinct && slice(state).contains(&args[0])) {
             items(state).push(args[0].clone());
         }
@@ -48,20 +49,20 @@ impl Aggregator for Collect {
         !self.distinct
     }
 
-    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), String> {
+    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
         if let Some(index) = slice(state).iter().rposition(|value| *value == args[0]) {
             items(state).remove(index);
         }
         Ok(())
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         slice(other).chunks(1).try_for_each(|value| self.add(state, value, 0))
     }
 }
 
 /// Changes the count of a value in a map, and removes it at zero.
-fn tally(state: &mut Value, value: &Value, by: i64, max_values: usize) -> Result<(), String> {
+fn tally(state: &mut Value, value: &Value, by: i64, max_values: usize) -> Result<(), ValueError> {
     let Value::Map(counts) = state else { unreachable!("the state is a map") };
     let counts: &mut BTreeMap<Value, Value> = Arc::make_mut(counts);
     match counts.get(value).and_then(Value::as_i64) {
@@ -73,7 +74,7 @@ fn tally(state: &mut Value, value: &Value, by: i64, max_values: usize) -> Result
     Ok(())
 }
 
-fn merge_tallies(state: &mut Value, other: &Value, max_values: usize) -> Result<(), String> {
+fn merge_tallies(state: &mut Value, other: &Value, max_values: usize) -> Result<(), ValueError> {
     let mut counts = other.as_map().into_iter().flatten();
     counts.try_for_each(|(value, count)| tally(state, value, count.as_i64().unwrap_or(0), max_values))
 }
@@ -86,7 +87,7 @@ impl Aggregator for Histogram {
         Value::map([])
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         tally(state, &args[0], i64::from(!args[0].is_null()), self.0)
     }
 
@@ -94,11 +95,11 @@ impl Aggregator for Histogram {
         true
     }
 
-    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), String> {
+    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
         tally(state, &args[0], -1, self.0)
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         merge_tallies(state, other, self.0)
     }
 }
@@ -110,7 +111,7 @@ impl Aggregator for Attribute {
         Value::map([])
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         tally(state, &args[0], 1, MAX_VALUES)
     }
 
@@ -118,11 +119,11 @@ impl Aggregator for Attribute {
         true
     }
 
-    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), String> {
+    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
         tally(state, &args[0], -1, MAX_VALUES)
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         merge_tallies(state, other, MAX_VALUES)
     }
 
@@ -168,7 +169,7 @@ impl Aggregator for ByOffset {
         Value::array([])
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), ValueError> {
         if !(self.ignore_nulls && args[0].is_null()) {
             items(state).extend([sequence.into(), args[0].clone()]);
             self.trim(items(state));
@@ -176,7 +177,7 @@ impl Aggregator for ByOffset {
         Ok(())
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         let mut entries: Vec<&[Value]> = slice(state).chunks(2).chain(slice(other).chunks(2)).collect();
         entries.sort_by_key(|entry| &entry[0]);
         *state = entries.concat().into();
@@ -221,7 +222,7 @@ impl Aggregator for TopK {
         Value::array([])
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         let columns = &args[..args.len() - 1];
         self.insert(state, &args[0], || {
             if let [only] = columns { only.clone() } else { Value::structure(columns.to_vec()) }
@@ -229,7 +230,7 @@ impl Aggregator for TopK {
         Ok(())
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         slice(other).iter().for_each(|entry| self.insert(state, TopK::sort_key(entry), || entry.clone()));
         Ok(())
     }

@@ -5,9 +5,10 @@ use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use md5::{Digest as _, Md5};
 
 use super::{check_size, text};
-use crate::functions::Body::{Plain, Prepared};
-use crate::functions::{Bound, Call, Function, Outcome};
-use crate::value::Value;
+use crate::builtins::Body::{Plain, Prepared};
+use crate::builtins::{Bound, Call, Function};
+use crate::error::ValueError;
+use crate::value::{Outcome, Value};
 
 #[rustfmt::skip]
 pub(super) const ROWS: &[Function] = &[
@@ -40,28 +41,30 @@ enum Encoding {
 }
 
 impl Encoding {
-    fn named(name: &str) -> Result<Encoding, String> {
+    fn named(name: &str) -> Result<Encoding, ValueError> {
         let all =
             [("hex", Self::Hex), ("utf8", Self::Utf8), ("ascii", Self::Ascii), ("base64", Self::Base64)];
         let found = all.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
-        found.map(|(_, it)| it).ok_or_else(|| format!("'{name}' is not 'hex', 'utf8', 'ascii' or 'base64'."))
+        found.map(|(_, it)| it).ok_or_else(|| {
+            ValueError::argument(format!("'{name}' is not 'hex', 'utf8', 'ascii' or 'base64'."))
+        })
     }
 
-    fn read(self, text: &str) -> Result<Vec<u8>, String> {
+    fn read(self, text: &str) -> Result<Vec<u8>, ValueError> {
         match self {
             Self::Utf8 => Ok(text.into()),
             Self::Ascii => Ok(text.chars().map(|it| if it.is_ascii() { it as u8 } else { b'?' }).collect()),
             Self::Base64 => STANDARD_NO_PAD
                 .decode(text.trim_end_matches('='))
-                .map_err(|_| "The text is not Base64.".to_owned()),
+                .map_err(|_| ValueError::malformed("The text is not Base64.")),
             Self::Hex => {
                 let bytes: Option<Vec<u8>> = text.as_bytes().chunks(2).map(hex_byte).collect();
-                bytes.ok_or_else(|| "The text is not pairs of hexadecimal digits.".to_owned())
+                bytes.ok_or_else(|| ValueError::malformed("The text is not pairs of hexadecimal digits."))
             }
         }
     }
 
-    fn write(self, bytes: &[u8]) -> Result<String, String> {
+    fn write(self, bytes: &[u8]) -> Result<String, ValueError> {
         let text: String = match self {
             Self::Utf8 => String::from_utf8_lossy(bytes).into_owned(),
             Self::Ascii => bytes
@@ -89,7 +92,7 @@ fn encode(args: &[Value]) -> Outcome {
     let (input, from, to) = (text(args, 0), Encoding::named(text(args, 1))?, Encoding::named(text(args, 2))?);
     let quoted = input.strip_prefix(['x', 'X']).and_then(|rest| rest.strip_prefix('\'')?.strip_suffix('\''));
     let bytes = match (from, input.strip_prefix("0x")) {
-        _ if from == to => return Err("The two encodings have to differ.".to_owned()),
+        _ if from == to => return Err(ValueError::argument("The two encodings have to differ.")),
         (Encoding::Hex, Some(digits)) => from.read(&("0".repeat(digits.len() % 2) + digits)),
         (Encoding::Hex, None) => from.read(quoted.unwrap_or(input)),
         (Encoding::Base64, _) => {
@@ -101,14 +104,16 @@ fn encode(args: &[Value]) -> Outcome {
     Ok(if to == Encoding::Hex { output.to_lowercase() } else { output }.into())
 }
 
-fn big_endian<const N: usize>(args: &[Value]) -> Result<[u8; N], String> {
+fn big_endian<const N: usize>(args: &[Value]) -> Result<[u8; N], ValueError> {
     let given = args[0].as_bytes().unwrap_or_default();
     let mut bytes = <[u8; N]>::try_from(given)
-        .map_err(|_| format!("The number needs {N} bytes, not {}.", given.len()))?;
+        .map_err(|_| ValueError::argument(format!("The number needs {N} bytes, not {}.", given.len())))?;
     match args.get(1).and_then(Value::as_str).map(str::to_uppercase).as_deref() {
         None | Some("BIG_ENDIAN") => {}
         Some("LITTLE_ENDIAN") => bytes.reverse(),
-        Some(other) => return Err(format!("'{other}' is not 'BIG_ENDIAN' or 'LITTLE_ENDIAN'.")),
+        Some(other) => {
+            return Err(ValueError::argument(format!("'{other}' is not 'BIG_ENDIAN' or 'LITTLE_ENDIAN'.")));
+        }
     }
     Ok(bytes)
 }

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use super::strings::bounded_array;
 use super::{check_size, integer, integer_or, text};
-use crate::functions::Body::{Plain, Prepared};
-use crate::functions::{Bound, Call, Function, Outcome};
+use crate::builtins::Body::{Plain, Prepared};
+use crate::builtins::{Bound, Call, Function};
+use crate::error::ValueError;
 use crate::types::{Field, Type};
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 const OF_TWO: &[&str] = &["(left ARRAY<T>, right ARRAY<T>) ARRAY<T>"];
 const ELEMENT: &[&str] = &["(array ARRAY<T>) T"];
@@ -128,7 +129,7 @@ fn series(args: &[Value]) -> Outcome {
     let (first, last) = (integer(args, 0), integer(args, 1));
     let step = integer_or(args, 2, if last > first { 1 } else { -1 });
     if step == 0 || first != last && (last > first) != (step > 0) {
-        return Err(format!("Steps of {step} do not lead from {first} to {last}."));
+        return Err(ValueError::argument(format!("Steps of {step} do not lead from {first} to {last}.")));
     }
     let numbers = std::iter::successors(Some(first), |number| number.checked_add(step));
     let numbers = numbers.take_while(|number| (first.min(last)..=first.max(last)).contains(number));

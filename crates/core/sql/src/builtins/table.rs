@@ -1,8 +1,9 @@
 //! Functions that shape the rows of a result.
 
-use super::{Body, Function, Outcome};
+use super::{Body, Function};
+use crate::error::ValueError;
 use crate::limits::MAX_ELEMENTS;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 pub(super) const ROWS: &[Function] = &[
     Function::new(
@@ -32,7 +33,9 @@ fn cube(args: &[Value]) -> Outcome {
     let items = args[0].as_slice().unwrap_or_default();
     let present = items.iter().filter(|item| !item.is_null()).count();
     if present >= 32 || items.len() << present > MAX_ELEMENTS {
-        return Err(format!("The combinations would have more than {MAX_ELEMENTS} elements."));
+        return Err(ValueError::limit(format!(
+            "The combinations would have more than {MAX_ELEMENTS} elements."
+        )));
     }
     Ok(Value::array((0..1_usize << present).map(|mask| {
         let mut bits = (0..present).rev().map(move |bit| mask >> bit & 1 == 1);

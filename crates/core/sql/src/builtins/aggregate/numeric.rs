@@ -4,13 +4,14 @@ use std::cmp::Ordering;
 
 use super::{Aggregator, items};
 use crate::cast::{cast, fit_decimal};
+use crate::error::ValueError;
 use crate::types::Type;
 use crate::value::Value;
 
 pub(super) struct Count;
 
 impl Count {
-    fn change(state: &mut Value, by: i64) -> Result<(), String> {
+    fn change(state: &mut Value, by: i64) -> Result<(), ValueError> {
         *state = Value::BigInt(state.as_i64().unwrap_or(0) + by);
         Ok(())
     }
@@ -25,7 +26,7 @@ impl Aggregator for Count {
         Value::BigInt(0)
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         Count::change(state, Count::of(args))
     }
 
@@ -33,11 +34,11 @@ impl Aggregator for Count {
         true
     }
 
-    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), String> {
+    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
         Count::change(state, -Count::of(args))
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         Count::change(state, other.as_i64().unwrap_or(0))
     }
 }
@@ -46,8 +47,9 @@ impl Aggregator for Count {
 pub(super) struct Sum(pub Type);
 
 impl Sum {
-    fn change(&self, state: &mut Value, value: &Value, sign: i32) -> Result<(), String> {
-        let overflow = || format!("overflows {}. CAST its argument to a wider type.", self.0);
+    fn change(&self, state: &mut Value, value: &Value, sign: i32) -> Result<(), ValueError> {
+        let overflow =
+            || ValueError::out_of_range(format!("overflows {}. CAST its argument to a wider type.", self.0));
         *state = match (&*state, value, &self.0) {
             (_, Value::Array(items), _) => {
                 let mut sum = state.clone();
@@ -80,7 +82,7 @@ impl Aggregator for Sum {
         cast(&Value::Integer(0), &Type::Integer, &self.0).expect("every numeric type has zero")
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         self.change(state, &args[0], 1)
     }
 
@@ -88,11 +90,11 @@ impl Aggregator for Sum {
         true
     }
 
-    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), String> {
+    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
         self.change(state, &args[0], -1)
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         self.change(state, other, 1)
     }
 }
@@ -105,11 +107,11 @@ impl Aggregator for Extreme {
         Value::Null
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         self.merge(state, &args[0])
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         if !other.is_null() && (state.is_null() || other.cmp(state) == self.0) {
             *state = other.clone();
         }
@@ -140,7 +142,7 @@ impl Moments {
     }
 
     /// Merges sums into a statistic's state. A negative count subtracts them.
-    fn combine(state: &mut Value, [m, x, xx, y, yy, xy]: Sums) -> Result<(), String> {
+    fn combine(state: &mut Value, [m, x, xx, y, yy, xy]: Sums) -> Result<(), ValueError> {
         let [n, sum_x, sum_xx, sum_y, sum_yy, sum_xy] = Moments::read(state);
         let total = n + m;
         let (dx, dy, weight) = if n * m == 0.0 {
@@ -163,7 +165,7 @@ impl Moments {
         Ok(())
     }
 
-    fn change(state: &mut Value, args: &[Value], sign: f64) -> Result<(), String> {
+    fn change(state: &mut Value, args: &[Value], sign: f64) -> Result<(), ValueError> {
         match (args[0].as_f64(), args.get(1).map_or(Some(0.0), Value::as_f64)) {
             (Some(x), Some(y)) => Moments::combine(state, [sign, sign * x, 0.0, sign * y, 0.0, 0.0]),
             _ => Ok(()),
@@ -181,7 +183,7 @@ impl Aggregator for Moments {
         Value::structure(vec![Value::Double(0.0); count])
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         Moments::change(state, args, 1.0)
     }
 
@@ -189,11 +191,11 @@ impl Aggregator for Moments {
         true
     }
 
-    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), String> {
+    fn subtract(&self, state: &mut Value, args: &[Value]) -> Result<(), ValueError> {
         Moments::change(state, args, -1.0)
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         Moments::combine(state, Moments::read(other))
     }
 

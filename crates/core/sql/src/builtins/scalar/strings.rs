@@ -1,10 +1,11 @@
 //! Functions of strings; some also take bytes. As in Java, positions and lengths count UTF-16 units, so an emoji counts twice.
 
 use super::{check_size, integer, integer_or, text};
-use crate::functions::Body::{Plain, Prepared};
-use crate::functions::{Bound, Call, Function, Outcome};
+use crate::builtins::Body::{Plain, Prepared};
+use crate::builtins::{Bound, Call, Function};
+use crate::error::ValueError;
 use crate::limits::MAX_ELEMENTS;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 const OF_TEXT: &[&str] = &["(text STRING) STRING"];
 const PADDING: &[&str] =
@@ -88,7 +89,7 @@ fn chr(args: &[Value]) -> Outcome {
         let unit = piece
             .split_at_checked(4)
             .and_then(|(digits, rest)| Some((u16::from_str_radix(digits, 16).ok()?, rest)));
-        let (unit, rest) = unit.ok_or("\\u needs four hexadecimal digits.")?;
+        let (unit, rest) = unit.ok_or_else(|| ValueError::argument("\\u needs four hexadecimal digits."))?;
         decoded.extend([unit].into_iter().chain(rest.encode_utf16()));
     }
     Ok(from_units(&decoded))
@@ -190,10 +191,15 @@ fn mask(args: &[Value], first_mask: usize, select: fn(usize, usize) -> std::ops:
     }
     let mut masks = ['X', 'x', 'n', '-'].map(Some);
     for (mask, given) in masks.iter_mut().zip(&args[first_mask..]) {
-        *mask = given.as_str().map(str::parse).transpose().map_err(|_| "A mask is one character.")?;
+        *mask = given
+            .as_str()
+            .map(str::parse)
+            .transpose()
+            .map_err(|_| ValueError::argument("A mask is one character."))?;
     }
     let count = if first_mask == 2 { integer(args, 1) } else { 0 };
-    let count = usize::try_from(count).map_err(|_| "The number of characters cannot be negative.")?;
+    let count = usize::try_from(count)
+        .map_err(|_| ValueError::argument("The number of characters cannot be negative."))?;
     let length = text(args, 0).chars().count();
     let range = select(count.min(length), length);
     let masked = |(index, it): (usize, char)| {
@@ -215,7 +221,7 @@ pub(super) fn bounded_array<T: Into<Value>>(items: impl Iterator<Item = T>) -> O
     let items: Vec<Value> = items.take(MAX_ELEMENTS + 1).map(Into::into).collect();
     match items.len() <= MAX_ELEMENTS {
         true => Ok(items.into()),
-        false => Err(format!("The result would have more than {MAX_ELEMENTS} elements.")),
+        false => Err(ValueError::limit(format!("The result would have more than {MAX_ELEMENTS} elements."))),
     }
 }
 

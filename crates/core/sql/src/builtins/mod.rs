@@ -1,7 +1,6 @@
 //! The built-in functions, one row each. The analyzer, `DESCRIBE FUNCTION` and the reference all read these rows.
 
 pub(crate) mod aggregate;
-mod example;
 mod lambda;
 mod scalar;
 pub(crate) mod signature;
@@ -11,13 +10,9 @@ use std::sync::Arc;
 
 use crate::host::Host;
 use crate::types::Type;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 pub use aggregate::Aggregator;
-pub use example::run_example;
-
-/// The value of an expression, or an error. The error goes to the processing log, and the column becomes NULL.
-pub type Outcome = Result<Value, String>;
 
 /// A function that has been prepared for one place in a query.
 pub type Bound = Box<dyn Fn(&[Value]) -> Outcome + Send + Sync>;

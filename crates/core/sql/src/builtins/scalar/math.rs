@@ -3,11 +3,12 @@
 use bigdecimal::{BigDecimal, RoundingMode, Signed as _};
 
 use super::{double, integer_or, text};
-use crate::functions::Body::{Plain, Prepared};
-use crate::functions::{Bound, Call, Function, Outcome};
+use crate::builtins::Body::{Plain, Prepared};
+use crate::builtins::{Bound, Call, Function};
+use crate::error::ValueError;
 use crate::limits::MAX_PRECISION;
 use crate::types::Type;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 const OF_DOUBLE: &[&str] = &["(x DOUBLE) DOUBLE"];
 const SAME_TYPE: &[&str] = &["(x INT) INT", "(x BIGINT) BIGINT", "(x DECIMAL) DECIMAL", "(x DOUBLE) DOUBLE"];
@@ -110,8 +111,9 @@ fn rounded(args: &[Value], mode: RoundingMode, of_double: fn(f64) -> f64) -> Out
         (Value::Double(number), 1) => (of_double(*number) as i64).into(),
         (Value::Double(number), _) => {
             // The digits as they are printed are rounded, not the binary fraction.
-            let digits: BigDecimal =
-                format!("{number:e}").parse().map_err(|_| format!("{number} cannot be rounded."))?;
+            let digits: BigDecimal = format!("{number:e}")
+                .parse()
+                .map_err(|_| ValueError::argument(format!("{number} cannot be rounded.")))?;
             Value::from(digits.with_scale_round(places, mode)).as_f64().into()
         }
         (integer, _) => integer.clone(),
@@ -144,13 +146,19 @@ fn geo_distance(args: &[Value]) -> Outcome {
     }
     let [lat1, lon1, lat2, lon2] = std::array::from_fn(|index| double(args, index));
     if lat1.abs().max(lat2.abs()) > 90.0 || lon1.abs().max(lon2.abs()) > 180.0 {
-        return Err("A latitude is between -90 and 90, and a longitude between -180 and 180.".to_owned());
+        return Err(ValueError::argument(
+            "A latitude is between -90 and 90, and a longitude between -180 and 180.",
+        ));
     }
     let unit = if args.len() > 4 { text(args, 4).trim().to_lowercase() } else { String::new() };
     let radius = match unit.as_str() {
         "" | "km" | "kilometer" | "kilometers" | "kilometre" | "kilometres" => 6371.0,
         "mi" | "mile" | "miles" => 3959.0,
-        _ => return Err(format!("'{unit}' is not a unit of distance. Use 'KM' or 'MILES'.")),
+        _ => {
+            return Err(ValueError::argument(format!(
+                "'{unit}' is not a unit of distance. Use 'KM' or 'MILES'."
+            )));
+        }
     };
     let haversine = |degrees: f64| (degrees.to_radians() / 2.0).sin().powi(2);
     let sum =

@@ -14,9 +14,10 @@ mod strings;
 mod time;
 mod url;
 
-use super::{Bound, Call, Function, Outcome};
+use super::{Bound, Call, Function};
+use crate::error::ValueError;
 use crate::limits::MAX_VALUE_BYTES;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 pub(super) const FAMILIES: &[(&str, &[Function])] = &[
     ("Numbers", math::ROWS),
@@ -49,10 +50,10 @@ fn integer_or(args: &[Value], index: usize, default: i64) -> i64 {
 }
 
 /// Checks a function result's size against the limit before the result is built.
-fn check_size(bytes: usize) -> Result<(), String> {
+fn check_size(bytes: usize) -> Result<(), ValueError> {
     match bytes <= MAX_VALUE_BYTES {
         true => Ok(()),
-        false => Err(format!("The result would be longer than {MAX_VALUE_BYTES} bytes.")),
+        false => Err(ValueError::limit(format!("The result would be longer than {MAX_VALUE_BYTES} bytes."))),
     }
 }
 
@@ -72,7 +73,7 @@ impl<T: Send + Sync + 'static> Compiled<T> {
     fn with(&self, args: &[Value], body: impl FnOnce(&T) -> Outcome) -> Outcome {
         match &self.constant {
             Some(constant) => body(constant),
-            None => body(&(self.compile)(text(args, self.index))?),
+            None => body(&(self.compile)(text(args, self.index)).map_err(ValueError::argument)?),
         }
     }
 

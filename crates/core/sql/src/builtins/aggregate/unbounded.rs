@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use super::collect::{Collect, Histogram};
 use super::{Aggregator, CountDistinct, items};
-use crate::functions::Call;
+use crate::builtins::Call;
+use crate::error::ValueError;
 use crate::value::Value;
 
 /// The variant of a function that has no limit on its values.
@@ -26,13 +27,13 @@ impl Aggregator for OrderedSet {
         Value::map([])
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), ValueError> {
         let Value::Map(set) = state else { unreachable!("the state is a map") };
         Arc::make_mut(set).entry(args[0].clone()).or_insert(sequence.into());
         Ok(())
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         let mut entries = other.as_map().into_iter().flatten();
         entries.try_for_each(|(value, sequence)| {
             self.add(state, std::slice::from_ref(value), sequence.as_i64().unwrap_or(0))
@@ -72,14 +73,14 @@ impl Aggregator for Percentile {
         false
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         if !args[0].is_null() {
             items(state).push(args[0].clone());
         }
         Ok(())
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         items(state).extend_from_slice(other.as_slice().unwrap_or_default());
         Ok(())
     }

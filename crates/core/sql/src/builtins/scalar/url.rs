@@ -1,10 +1,13 @@
 //! Functions of URLs. As in Java's `URI`, nothing is normalized and a relative reference is valid; URL libraries do neither.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 use super::bytes::hex_byte;
 use super::{check_size, text};
-use crate::functions::Body::Plain;
-use crate::functions::{Function, Outcome};
-use crate::value::Value;
+use crate::builtins::Body::Plain;
+use crate::builtins::Function;
+use crate::error::ValueError;
+use crate::value::{Outcome, Value};
 
 const OF_URL: &[&str] = &["(url STRING) STRING"];
 
@@ -38,9 +41,9 @@ fn cut(text: &str, mark: char) -> (&str, Option<&str>) {
     text.split_once(mark).map_or((text, None), |(before, after)| (before, Some(after)))
 }
 
-fn parse(args: &[Value]) -> Result<Url<'_>, String> {
+fn parse(args: &[Value]) -> Result<Url<'_>, ValueError> {
     let whole = text(args, 0);
-    let invalid = || format!("'{whole}' is not a valid URL.");
+    let invalid = || ValueError::malformed(format!("'{whole}' is not a valid URL."));
     if whole.contains(|it: char| it.is_whitespace() || it.is_control() || "\"<>\\^`{|}".contains(it))
         || whole.matches('#').count() > 1
     {
@@ -81,21 +84,21 @@ fn decoded(text: Option<&str>) -> Outcome {
     let mut pieces = text.as_bytes().split(|byte| *byte == b'%');
     let mut bytes = pieces.next().unwrap_or_default().to_vec();
     for piece in pieces {
-        bytes.push(piece.get(..2).and_then(hex_byte).ok_or("A % needs two hexadecimal digits after it.")?);
+        bytes.push(
+            piece
+                .get(..2)
+                .and_then(hex_byte)
+                .ok_or_else(|| ValueError::malformed("A % needs two hexadecimal digits after it."))?,
+        );
         bytes.extend_from_slice(&piece[2..]);
     }
     Ok(String::from_utf8_lossy(&bytes).as_ref().into())
 }
 
 fn encode(args: &[Value]) -> Outcome {
-    let mut encoded = String::new();
-    for byte in text(args, 0).bytes() {
-        match byte {
-            b' ' => encoded.push('+'),
-            _ if byte.is_ascii_alphanumeric() || b"-_.*".contains(&byte) => encoded.push(byte.into()),
-            _ => encoded += &format!("%{byte:02X}"),
-        }
-    }
+    const ESCAPED: &AsciiSet =
+        &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'*').remove(b' ');
+    let encoded = utf8_percent_encode(text(args, 0), ESCAPED).to_string().replace(' ', "+");
     check_size(encoded.len()).map(|()| encoded.into())
 }
 

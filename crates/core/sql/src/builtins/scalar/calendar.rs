@@ -1,11 +1,12 @@
 //! The calendar functions of standard SQL, in UTC.
 
 use super::{integer, text};
-use crate::functions::Body::{Plain, Prepared};
-use crate::functions::{Bound, Call, Function, Outcome};
+use crate::builtins::Body::{Plain, Prepared};
+use crate::builtins::{Bound, Call, Function};
+use crate::error::ValueError;
 use crate::temporal::{self, DAY_MS};
 use crate::types::Type;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 #[rustfmt::skip]
 pub(super) const ROWS: &[Function] = &[
@@ -35,8 +36,8 @@ fn normalize(args: &[Value]) -> Outcome {
     Ok(format!("{}{below_ms}", Value::Timestamp(ms).display(&Type::Timestamp)).into())
 }
 
-fn out_of_range() -> String {
-    "The timestamp is out of range.".to_owned()
+fn out_of_range() -> ValueError {
+    ValueError::out_of_range("The timestamp is out of range.")
 }
 
 fn with_unit(call: &Call<'_>, body: fn(&str, i64) -> Option<Value>) -> Result<Bound, String> {

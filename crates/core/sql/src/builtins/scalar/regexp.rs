@@ -5,9 +5,10 @@ use regex::{Captures, Regex, RegexBuilder};
 
 use super::strings::bounded_array;
 use super::{Compiled, check_size, integer_or, text};
-use crate::functions::Body::Prepared;
-use crate::functions::{Function, Outcome};
-use crate::value::Value;
+use crate::builtins::Body::Prepared;
+use crate::builtins::Function;
+use crate::error::ValueError;
+use crate::value::{Outcome, Value};
 
 const MAX_PROGRAM_BYTES: usize = 1 << 20;
 
@@ -64,8 +65,12 @@ fn replace(regex: &Regex, args: &[Value]) -> Outcome {
     Ok((result + &whole[copied..]).into())
 }
 
-fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Result<(), String> {
-    let invalid = || format!("The replacement '{replacement}' has a $ without a group, or ends with \\.");
+fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Result<(), ValueError> {
+    let invalid = || {
+        ValueError::argument(format!(
+            "The replacement '{replacement}' has a $ without a group, or ends with \\."
+        ))
+    };
     let mut letters = replacement.chars().peekable();
     while let Some(letter) = letters.next() {
         match letter {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::Aggregator;
+use crate::error::ValueError;
 use crate::format::internal;
 use crate::value::Value;
 
@@ -80,12 +81,12 @@ impl Aggregator for CountDistinct {
         Value::map([])
     }
 
-    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), String> {
+    fn add(&self, state: &mut Value, args: &[Value], _: i64) -> Result<(), ValueError> {
         args.iter().filter(|value| !value.is_null()).for_each(|value| self.insert(state, value));
         Ok(())
     }
 
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String> {
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError> {
         match other.as_bytes() {
             Some(other) => {
                 registers(state).iter_mut().zip(other).for_each(|(ours, theirs)| *ours = *theirs.max(ours))

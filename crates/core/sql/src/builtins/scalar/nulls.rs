@@ -1,9 +1,9 @@
 //! Functions that choose one of their arguments.
 
-use crate::functions::Body::Plain;
-use crate::functions::{Call, Function, Outcome};
+use crate::builtins::Body::Plain;
+use crate::builtins::{Call, Function};
 use crate::types::Type;
-use crate::value::Value;
+use crate::value::{Outcome, Value};
 
 const OF_ONE_TYPE: &[&str] = &["(first T, others T...) T"];
 

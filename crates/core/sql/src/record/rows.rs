@@ -5,14 +5,15 @@ use std::sync::Arc;
 use headwater_schema::{Frame, KEY_ID_HEADER, SchemaId, VALUE_ID_HEADER};
 use headwater_topology::{self as topology, FormatError, Part};
 
-use super::json::{self, Fields, Fit, Seed};
-use super::json_object::ObjectReader;
-use super::registry::Model;
-use super::{
-    Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka, write_json,
-};
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, ValueError};
 use crate::expr::scope::PSEUDO_COLUMNS;
+use crate::format::json::{self, Fields, Fit, Seed};
+use crate::format::json_object::ObjectReader;
+use crate::format::registry::Model;
+use crate::format::{
+    Format, FormatSpec, JsonStyle, WriterSchema, delimited, derive_schema, find_field, kafka, subject,
+    write_json,
+};
 use crate::host::Host;
 use crate::types::{Field, Type};
 use crate::value::{Row, Value};
@@ -101,7 +102,7 @@ impl RowReader {
                 _ => return self.read_framed(field, bytes),
             },
         };
-        row.map_err(FormatError::Invalid)
+        row.map_err(FormatError::from)
     }
 
     /// As [`RowReader::read`], but a flat JSON object reuses `row`. That must have only NULLs, and may keep those after the columns.
@@ -120,7 +121,7 @@ impl RowReader {
                 row.resize_with(self.capacity, Value::default);
             }
             if reader.read_into(&self.fields(), text, row).is_none() {
-                *row = json::read(text, self.fields()).map_err(FormatError::Invalid)?;
+                *row = json::read(text, self.fields()).map_err(FormatError::from)?;
             }
         } else {
             *row = self.read(field, bytes)?;
@@ -140,8 +141,9 @@ impl RowReader {
         }
     }
 
-    fn read_json(&self, bytes: &[u8]) -> Result<Row, String> {
-        let text = std::str::from_utf8(bytes).map_err(|_| "It is not JSON, nor any text in UTF-8.")?;
+    fn read_json(&self, bytes: &[u8]) -> Result<Row, ValueError> {
+        let text = std::str::from_utf8(bytes)
+            .map_err(|_| ValueError::malformed("It is not JSON, nor any text in UTF-8."))?;
         if self.spec.unwrapped {
             return json::read(text, Seed { ty: &self.record_type, fit: self.fit })
                 .map(|value| self.row_of(value));
@@ -159,7 +161,7 @@ impl RowReader {
         let frame = Frame::read(header, bytes).map_err(|error| invalid(&error))?;
         let schema = self
             .host
-            .schema(&super::subject(field.topic, field.part), frame.id)
+            .schema(&subject(field.topic, field.part), frame.id)
             .map_err(FormatError::Unavailable)?;
         let schema =
             schema.ok_or_else(|| invalid(&format_args!("The registry has no schema {}.", frame.id)))?;
@@ -179,7 +181,7 @@ impl RowReader {
             }
             Model::Json(_) => self.read_json(without_prefix(bytes)),
         };
-        row.map_err(FormatError::Invalid)
+        row.map_err(FormatError::from)
     }
 }
 
@@ -234,7 +236,7 @@ impl RowWriter {
     }
 
     /// Serializes a row; `None` (null) if it has no columns, or its only column is unwrapped and NULL.
-    pub fn to_bytes(&self, row: &[Value]) -> Result<Option<Vec<u8>>, String> {
+    pub fn to_bytes(&self, row: &[Value]) -> Result<Option<Vec<u8>>, ValueError> {
         const TYPICAL_BYTES: usize = 32;
         if row.is_empty() || self.spec.unwrapped && row[0].is_null() {
             return Ok(None);
@@ -243,7 +245,7 @@ impl RowWriter {
         self.write(row, &mut out).map(|()| Some(out))
     }
 
-    pub fn write(&self, row: &[Value], out: &mut Vec<u8>) -> Result<(), String> {
+    pub fn write(&self, row: &[Value], out: &mut Vec<u8>) -> Result<(), ValueError> {
         out.extend_from_slice(&self.prefix);
         let model = self.schema.as_ref().map(|(schema, id)| (&schema.0, *id));
         match (self.spec.format, model, &self.record_type) {

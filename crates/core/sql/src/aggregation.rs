@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use headwater_topology::{Cause, Window};
 
-use crate::error::{Error, Result};
+use crate::builtins::aggregate::without_limit;
+use crate::builtins::{self, Aggregator, Body, Call};
+use crate::error::{Error, Result, ValueError};
 use crate::expr::eval::{self, Program, eval_all};
 use crate::expr::{Expr, Op};
 use crate::format::internal::max_size;
-use crate::functions::aggregate::without_limit;
-use crate::functions::{self, Aggregator, Body, Call};
 use crate::host::Host;
 use crate::plan::Aggregate;
-use crate::value::{Row, Value};
+use crate::value::{Row, Value, row_bytes};
 
 /// The size of the aggregate state is not checked for input rows below this size. With such rows, the functions' limits on their values
 /// keep the state within a record.
@@ -24,13 +24,13 @@ pub(crate) struct Aggregation {
 }
 
 /// Why a row was not aggregated.
-pub(crate) struct Refused {
+pub(crate) struct AggregationError {
     pub cause: Cause,
     pub reason: String,
 }
 
-impl From<Refused> for Error {
-    fn from(refused: Refused) -> Error {
+impl From<AggregationError> for Error {
+    fn from(refused: AggregationError) -> Error {
         Error::new(refused.reason)
     }
 }
@@ -45,7 +45,7 @@ struct Compiled {
 
 impl Compiled {
     fn new(call: &Expr, host: &Arc<dyn Host>, in_memory: bool) -> Result<Compiled> {
-        let function = if let Op::Call(name) = &call.op { functions::find(name) } else { None };
+        let function = if let Op::Call(name) = &call.op { builtins::find(name) } else { None };
         let aggregator = match function.map(|function| (function.name, function.body)) {
             Some((name, _)) if in_memory && let Some(aggregator) = without_limit(name) => aggregator,
             Some((_, Body::Aggregate(prepare))) => {
@@ -69,11 +69,11 @@ impl Compiled {
         })
     }
 
-    fn overflow(&self, failure: String) -> Refused {
-        Refused { cause: Cause::Overflow, reason: format!("{} {failure}", self.text) }
+    fn overflow(&self, failure: ValueError) -> AggregationError {
+        AggregationError { cause: Cause::Overflow, reason: format!("{} {failure}", self.text) }
     }
 
-    fn subtract(&self, state: &mut Value, row: &[Value]) -> Result<(), Refused> {
+    fn subtract(&self, state: &mut Value, row: &[Value]) -> Result<(), AggregationError> {
         self.with_args(row, |args| self.aggregator.subtract(state, args)).map_err(|it| self.overflow(it))
     }
 
@@ -120,7 +120,7 @@ impl Aggregation {
     }
 
     /// Adds a row to all states or to none. Returns about how many bytes of memory they have grown by.
-    pub fn add(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<usize, Refused> {
+    pub fn add(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<usize, AggregationError> {
         let is_measured = self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
         let before = is_measured.then(|| states.to_vec());
         self.add_to_sums(states, row, sequence)?;
@@ -130,7 +130,7 @@ impl Aggregation {
                 let before = length(state);
                 call.aggregator.add(state, args, sequence).map_err(|it| call.overflow(it))?;
                 if length(state) > before {
-                    grown += super::row_bytes(args);
+                    grown += row_bytes(args);
                 }
                 Ok(())
             })?;
@@ -141,13 +141,18 @@ impl Aggregation {
             states.clone_from_slice(&before);
             let reason =
                 format!("The aggregates of its group would have more than {} bytes.", self.max_state_bytes);
-            return Err(Refused { cause: Cause::Unwritable, reason });
+            return Err(AggregationError { cause: Cause::Unwritable, reason });
         }
         Ok(grown)
     }
 
     /// Adds a row to the sums. They are updated before other aggregates, because the row can be subtracted again if one overflows.
-    fn add_to_sums(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<(), Refused> {
+    fn add_to_sums(
+        &self,
+        states: &mut [Value],
+        row: &[Value],
+        sequence: i64,
+    ) -> Result<(), AggregationError> {
         let sums = || self.calls.iter().enumerate().filter(|(_, call)| call.can_overflow);
         for (index, call) in sums() {
             if let Err(failure) =
@@ -162,11 +167,11 @@ impl Aggregation {
         Ok(())
     }
 
-    pub fn subtract(&self, states: &mut [Value], row: &[Value]) -> Result<(), Refused> {
+    pub fn subtract(&self, states: &mut [Value], row: &[Value]) -> Result<(), AggregationError> {
         self.calls.iter().zip(states).try_for_each(|(call, state)| call.subtract(state, row))
     }
 
-    pub fn merge(&self, states: &mut [Value], later: &[Value]) -> Result<(), Refused> {
+    pub fn merge(&self, states: &mut [Value], later: &[Value]) -> Result<(), AggregationError> {
         let mut all = self.calls.iter().zip(states).zip(later);
         all.try_for_each(|((call, state), other)| {
             call.aggregator.merge(state, other).map_err(|it| call.overflow(it))

@@ -9,6 +9,7 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use super::{Body, Call, Function};
+use crate::error::ValueError;
 use crate::types::{Field, Type};
 use crate::value::Value;
 use collect::{Attribute, ByOffset, Collect, Histogram, MAX_VALUES, TopK};
@@ -24,7 +25,7 @@ pub trait Aggregator: Send + Sync {
     fn initial(&self) -> Value;
 
     /// Adds a row to the aggregate. `sequence` increases with the rows of a group. After an error the state is unchanged.
-    fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), String>;
+    fn add(&self, state: &mut Value, args: &[Value], sequence: i64) -> Result<(), ValueError>;
 
     /// Whether the aggregate's state has a bounded size, which a continuous query requires.
     fn is_bounded(&self) -> bool {
@@ -36,12 +37,12 @@ pub trait Aggregator: Send + Sync {
         false
     }
 
-    fn subtract(&self, _state: &mut Value, _args: &[Value]) -> Result<(), String> {
+    fn subtract(&self, _state: &mut Value, _args: &[Value]) -> Result<(), ValueError> {
         Ok(())
     }
 
     /// Merges the state of a later session window into `state`.
-    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), String>;
+    fn merge(&self, state: &mut Value, other: &Value) -> Result<(), ValueError>;
 
     fn result(&self, state: &Value) -> Value {
         state.clone()

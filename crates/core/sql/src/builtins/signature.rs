@@ -209,13 +209,13 @@ pub(crate) fn usage(function: &Function, given: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::functions::{self, Body};
+    use crate::builtins::{self, Body};
 
     #[test]
     fn every_signature_parses_and_every_name_is_unique() {
-        for function in functions::all() {
+        for function in builtins::all() {
             assert_eq!(
-                functions::all().filter(|other| other.name == function.name).count(),
+                builtins::all().filter(|other| other.name == function.name).count(),
                 1,
                 "{}",
                 function.name

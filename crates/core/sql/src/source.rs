@@ -1,0 +1,148 @@
+//! The definition of a stream or table: its columns, topic and formats.
+
+use std::fmt;
+
+use headwater_topology::Part;
+use serde::{Deserialize, Serialize};
+
+use crate::error::{Error, Result};
+use crate::format::{Format, FormatSpec};
+use crate::types::{Field, Type};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum SourceKind {
+    Stream,
+    Table,
+}
+
+/// Formats as `stream` or `table`.
+impl fmt::Display for SourceKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if *self == SourceKind::Stream { "stream" } else { "table" })
+    }
+}
+
+/// A stream or a table.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Source {
+    pub name: String,
+    pub kind: SourceKind,
+    pub columns: Vec<Column>,
+    pub topic: String,
+    pub key_format: FormatSpec,
+    pub value_format: FormatSpec,
+    pub window: Option<KeyWindow>,
+    pub timestamp: Option<TimestampColumn>,
+    pub read_only: bool,
+    /// The statement that created the stream or table.
+    pub statement: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Column {
+    pub name: String,
+    pub ty: Type,
+    pub role: ColumnRole,
+}
+
+/// The part of a record that a column is in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ColumnRole {
+    Value,
+    Key,
+    /// The column holds all record headers.
+    Headers,
+    /// The column holds the last record header with this name.
+    Header(String),
+}
+
+/// The window type of a windowed key, whose window bounds follow the key columns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum KeyWindow {
+    Tumbling { size_ms: i64 },
+    Hopping { size_ms: i64 },
+    Session,
+}
+
+impl KeyWindow {
+    pub fn name(self) -> &'static str {
+        match self {
+            KeyWindow::Tumbling { .. } => "TUMBLING",
+            KeyWindow::Hopping { .. } => "HOPPING",
+            KeyWindow::Session => "SESSION",
+        }
+    }
+
+    /// The window size; `None` for session windows.
+    pub fn size_ms(self) -> Option<i64> {
+        if let KeyWindow::Tumbling { size_ms } | KeyWindow::Hopping { size_ms } = self {
+            Some(size_ms)
+        } else {
+            None
+        }
+    }
+}
+
+/// The column that has the time of each record.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TimestampColumn {
+    pub column: String,
+    /// The format of a STRING timestamp column, in the notation of Java's `DateTimeFormatter`.
+    pub pattern: Option<String>,
+}
+
+impl Source {
+    /// A read-only stream that is not in the catalog.
+    pub(crate) fn undeclared(name: &str, topic: &str, columns: Vec<Column>) -> Source {
+        Source {
+            name: name.to_owned(),
+            kind: SourceKind::Stream,
+            columns,
+            topic: topic.to_owned(),
+            key_format: FormatSpec::new(Format::None),
+            value_format: FormatSpec::new(Format::Json),
+            window: None,
+            timestamp: None,
+            read_only: true,
+            statement: String::new(),
+        }
+    }
+
+    /// Whether the source is a JSON topic whose columns were inferred for one query.
+    pub fn is_inferred(&self) -> bool {
+        self.statement.is_empty() && self.value_format.sampled
+    }
+
+    pub fn format(&self, part: Part) -> &FormatSpec {
+        if part == Part::Key { &self.key_format } else { &self.value_format }
+    }
+
+    /// The columns in the key or in the value.
+    pub fn fields(&self, part: Part) -> Vec<Field> {
+        let role = if part == Part::Key { ColumnRole::Key } else { ColumnRole::Value };
+        self.columns
+            .iter()
+            .filter(|column| column.role == role)
+            .map(|it| Field::new(&it.name, it.ty.clone()))
+            .collect()
+    }
+
+    /// The columns in the order of the rows of a query: those of the value, of the key and of the headers. The pseudo columns follow.
+    pub(crate) fn row_columns(&self) -> Vec<&Column> {
+        let mut columns: Vec<&Column> = self.columns.iter().collect();
+        columns.sort_by_key(|column| (column.role != ColumnRole::Value, column.role != ColumnRole::Key));
+        columns
+    }
+
+    /// Refuses a source that takes no INSERT … VALUES.
+    pub fn check_insertable(&self) -> Result<()> {
+        let Source { kind, name, .. } = self;
+        match self.window {
+            _ if self.read_only => {
+                Err(Error::new(format!("The {kind} {name} is read-only: it was created with SOURCE.")))
+            }
+            Some(_) => Err(Error::new(format!("Rows cannot be inserted into the windowed {kind} {name}."))),
+            None => Ok(()),
+        }
+    }
+}
