@@ -1,7 +1,5 @@
 //! Failures, by what the caller can do about them.
 
-use std::fmt;
-
 use headwater_client::ErrorKind;
 use headwater_client::typed::{FormatError, Unfit};
 use headwater_schema::{RecordError, SchemaError};
@@ -10,14 +8,17 @@ use headwater_schema::{RecordError, SchemaError};
 pub type Result<T> = std::result::Result<T, Error>;
 
 /// Why a call failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// A setting is invalid or not supported.
+    #[error("{0}")]
     Config(String),
     /// No URL led to a registry that could serve the request. A later attempt may succeed.
+    #[error("{0}")]
     Unavailable(String),
     /// The registry refused the request.
+    #[error("{message} (error code {code})")]
     Refused {
         /// The HTTP status.
         status: u16,
@@ -27,8 +28,10 @@ pub enum Error {
         message: String,
     },
     /// A schema is invalid, above a limit, or of the wrong format.
+    #[error("{0}")]
     Schema(String),
     /// A record or a value does not fit its schema.
+    #[error("{0}")]
     Record(String),
 }
 
@@ -50,19 +53,6 @@ impl Error {
             || self.is_not_found()
     }
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Refused { code, message, .. } => write!(f, "{message} (error code {code})"),
-            Self::Config(text) | Self::Unavailable(text) | Self::Schema(text) | Self::Record(text) => {
-                f.write_str(text)
-            }
-        }
-    }
-}
-
-impl std::error::Error for Error {}
 
 impl From<SchemaError> for Error {
     fn from(error: SchemaError) -> Self {

@@ -27,7 +27,7 @@ pub(super) struct Usage {
 }
 
 #[derive(Deserialize)]
-pub(super) struct Verdict {
+pub(super) struct CompatibilityBody {
     pub is_compatible: bool,
     pub messages: Option<Vec<String>>,
 }

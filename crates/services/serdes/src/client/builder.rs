@@ -27,7 +27,7 @@ use crate::{Error, Result};
 /// | `bearer.auth.logical.cluster`, `bearer.auth.identity.pool.id` | | sent as headers, for Confluent Cloud |
 /// | `schema.registry.ssl.*` | the system's CAs | trust store, key store and `endpoint.identification.algorithm`, as for a Kafka client |
 /// | `http.connect.timeout.ms`, `http.read.timeout.ms` | 10000, 60000 | for one attempt |
-/// | `max.retries`, `retries.wait.ms` | 3, 250 | further rounds over all URLs, and the first pause, which doubles |
+/// | `max.retries`, `retries.wait.ms` | 3, 250 | further rounds over all URLs, and the first back-off, which doubles and has 20% jitter |
 /// | `cache.capacity` | 1000 | schemas that are kept; at most 64 MiB of text |
 /// | `missing.id.cache.ttl.sec` | 0 | how long an unknown id is not requested again |
 /// | `latest.cache.ttl.sec` | -1 | how long a serializer keeps the latest version of a subject; -1 is forever |

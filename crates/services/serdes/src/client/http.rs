@@ -1,10 +1,12 @@
 //! One request, with failover and retries. Requests are rare, so each has a thread and a connection of its own: callers
 //! need no particular executor, and no request fails on a connection that went stale.
 
+use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_http::{Connection, read_body};
 use hyper::body::Bytes;
 use hyper::{Method, Request, Response, header};
@@ -95,12 +97,12 @@ impl Http {
     }
 
     async fn with_retries(&self, method: &Method, path: &str, body: Bytes) -> Result<Bytes> {
-        let mut wait = self.retry_wait;
+        let mut delays = Delays::new(self.retry_wait, MAX_RETRY_WAIT.max(self.retry_wait))
+            .with_jitter(RandomState::new().hash_one(()));
         let mut problems = Vec::new();
         for round in 0..=self.max_retries {
             if round > 0 {
-                tokio::time::sleep(wait).await;
-                wait = wait.saturating_mul(2).min(MAX_RETRY_WAIT);
+                tokio::time::sleep(delays.next_delay()).await;
                 problems.clear();
             }
             let first = self.preferred.load(Ordering::Relaxed);

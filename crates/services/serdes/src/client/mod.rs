@@ -18,7 +18,7 @@ use tokio::sync::Semaphore;
 
 use crate::cache::Cache;
 use crate::{Error, ResolvedSchema, Result, SchemaText};
-use bodies::{ConfigBody, SchemaBody, Usage, Verdict, path_segment};
+use bodies::{CompatibilityBody, ConfigBody, SchemaBody, Usage, path_segment};
 pub use builder::Builder;
 use builder::CacheSettings;
 use http::Http;
@@ -221,7 +221,7 @@ impl RegistryClient {
             "/compatibility/subjects/{}/versions?verbose=true&normalize={normalize}",
             path_segment(subject)
         );
-        let verdict: Verdict = self.call(Method::POST, path, bodies::request(schema)).await?;
+        let verdict: CompatibilityBody = self.call(Method::POST, path, bodies::request(schema)).await?;
         let reasons = verdict.messages.filter(|messages| !messages.is_empty());
         Ok(if verdict.is_compatible {
             Vec::new()

@@ -110,7 +110,7 @@ fn json_with_each_strategy_and_the_guid_in_a_header() {
 }
 
 const MONEY: &str = r#"syntax = "proto3"; package shop; message Money { int64 cents = 1; }"#;
-const BILL: &str = r#"syntax = "proto3"; package shop; import "money.proto"; message Other {} message Bill { Money sum = 1; }"#;
+const INVOICE: &str = r#"syntax = "proto3"; package shop; import "money.proto"; message Other {} message Invoice { Money sum = 1; }"#;
 
 #[derive(Clone, PartialEq, prost::Message)]
 struct Money {
@@ -119,18 +119,18 @@ struct Money {
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
-struct Bill {
+struct Invoice {
     #[prost(message, optional, tag = "1")]
     sum: Option<Money>,
 }
 
-impl ReflectMessage for Bill {
+impl ReflectMessage for Invoice {
     fn descriptor(&self) -> MessageDescriptor {
         use base64::Engine as _;
         use prost::Message as _;
         let mut pool = DescriptorPool::new();
         let money = [Dependency { name: "money.proto", text: MONEY }];
-        for (name, text, imports) in [("money.proto", MONEY, &[][..]), ("bill.proto", BILL, &money)] {
+        for (name, text, imports) in [("money.proto", MONEY, &[][..]), ("invoice.proto", INVOICE, &money)] {
             let encoded =
                 Schema::parse(SchemaType::Protobuf, text, imports).unwrap().formatted("serialized").unwrap();
             let bytes = base64::engine::general_purpose::STANDARD.decode(encoded).unwrap();
@@ -138,7 +138,7 @@ impl ReflectMessage for Bill {
             file.name = Some(name.to_owned());
             pool.add_file_descriptor_proto(file).unwrap();
         }
-        pool.get_message_by_name("shop.Bill").unwrap()
+        pool.get_message_by_name("shop.Invoice").unwrap()
     }
 }
 
@@ -146,16 +146,16 @@ impl ReflectMessage for Bill {
 fn protobuf_registers_its_imports_and_names_its_message() {
     let cluster = Cluster::start();
     let client = cluster.client();
-    let (bills, bill) =
-        (ProtobufSerde::<Bill>::new(&client).unwrap(), Bill { sum: Some(Money { cents: 5 }) });
-    let value = bills.serialize("bills", &bill).unwrap();
+    let (invoices, invoice) =
+        (ProtobufSerde::<Invoice>::new(&client).unwrap(), Invoice { sum: Some(Money { cents: 5 }) });
+    let value = invoices.serialize("invoices", &invoice).unwrap();
     assert_eq!(value, [0, 0, 0, 0, 2, 2, 2, 10, 2, 8, 5]);
-    assert_eq!(bills.deserialize("bills", &value), Ok(bill));
+    assert_eq!(invoices.deserialize("invoices", &value), Ok(invoice));
     assert_eq!(block_on(client.decode(Part::Value, &value, &[])).unwrap().json, r#"{"sum":{"cents":"5"}}"#);
-    let registered = block_on(client.version("bills-value", Version::Latest)).unwrap();
+    let registered = block_on(client.version("invoices-value", Version::Latest)).unwrap();
     assert_eq!(registered.schema.references[0].subject, "money.proto");
     let money = ProtobufSerde::<Money>::with_schema(&client, MONEY, "Money").unwrap();
-    assert!(money.deserialize("bills", &value).unwrap_err().0.contains("shop.Bill, not shop.Money"));
+    assert!(money.deserialize("invoices", &value).unwrap_err().0.contains("shop.Invoice, not shop.Money"));
 }
 
 #[test]

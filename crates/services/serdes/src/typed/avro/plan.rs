@@ -96,31 +96,24 @@ impl Plan {
 }
 
 /// The value or the record does not follow the plan. It has no details, because `apache-avro` tries next.
-#[derive(Debug)]
-pub(super) struct Declined;
+#[derive(Debug, thiserror::Error)]
+#[error("the value does not follow the plan")]
+pub(super) struct PlanMismatch;
 
-pub(super) type Planned<T = ()> = Result<T, Declined>;
+pub(super) type Planned<T = ()> = Result<T, PlanMismatch>;
 
 #[inline]
 pub(super) fn require(condition: bool) -> Planned {
-    if condition { Ok(()) } else { Err(Declined) }
+    if condition { Ok(()) } else { Err(PlanMismatch) }
 }
 
-impl fmt::Display for Declined {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the value does not follow the plan")
-    }
-}
-
-impl std::error::Error for Declined {}
-
-impl serde::ser::Error for Declined {
+impl serde::ser::Error for PlanMismatch {
     fn custom<T: fmt::Display>(_: T) -> Self {
         Self
     }
 }
 
-impl serde::de::Error for Declined {
+impl serde::de::Error for PlanMismatch {
     fn custom<T: fmt::Display>(_: T) -> Self {
         Self
     }

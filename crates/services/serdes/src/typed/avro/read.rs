@@ -3,7 +3,7 @@
 use serde::de::value::BorrowedStrDeserializer;
 use serde::de::{DeserializeOwned, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 
-use super::plan::{Declined, Plan, Planned, require};
+use super::plan::{Plan, PlanMismatch, Planned, require};
 
 #[inline]
 pub(super) fn read<T: DeserializeOwned>(plan: &Plan, record: &[u8]) -> Planned<T> {
@@ -25,18 +25,18 @@ impl<'de> Input<'de> {
                 return require(shift < 63 || byte < 2).map(|()| (bits >> 1) as i64 ^ -((bits & 1) as i64));
             }
         }
-        Err(Declined)
+        Err(PlanMismatch)
     }
 
     /// A length, an index or a count. The negative count of a block that states its size is declined.
     #[inline]
     fn size(&mut self) -> Planned<usize> {
-        usize::try_from(self.long()?).map_err(|_| Declined)
+        usize::try_from(self.long()?).map_err(|_| PlanMismatch)
     }
 
     #[inline]
     fn array<const N: usize>(&mut self) -> Planned<[u8; N]> {
-        let (bytes, rest) = self.0.split_first_chunk().ok_or(Declined)?;
+        let (bytes, rest) = self.0.split_first_chunk().ok_or(PlanMismatch)?;
         self.0 = rest;
         Ok(*bytes)
     }
@@ -44,12 +44,12 @@ impl<'de> Input<'de> {
     #[inline]
     fn bytes(&mut self) -> Planned<&'de [u8]> {
         let length = self.size()?;
-        self.0.split_off(..length).ok_or(Declined)
+        self.0.split_off(..length).ok_or(PlanMismatch)
     }
 
     #[inline]
     fn text(&mut self) -> Planned<&'de str> {
-        str::from_utf8(self.bytes()?).map_err(|_| Declined)
+        str::from_utf8(self.bytes()?).map_err(|_| PlanMismatch)
     }
 }
 
@@ -75,22 +75,22 @@ macro_rules! typed {
         #[inline]
         fn $method<V: Visitor<'de>>(self, $visitor: V) -> Planned<V::Value> {
             let $reader = self;
-            let $plan = $reader.plan else { return Err(Declined) };
+            let $plan = $reader.plan else { return Err(PlanMismatch) };
             $read
         }
     )+};
 }
 
 impl<'de> Deserializer<'de> for Reader<'_, 'de> {
-    type Error = Declined;
+    type Error = PlanMismatch;
 
     typed! {
         deserialize_bool, Plan::Boolean, |it, visitor| match it.input.array()? {
             [byte @ (0 | 1)] => visitor.visit_bool(byte == 1),
-            _ => Err(Declined),
+            _ => Err(PlanMismatch),
         };
         deserialize_i8 | deserialize_i16 | deserialize_i32 | deserialize_u8 | deserialize_u16, Plan::Int, |it, visitor|
-            visitor.visit_i32(it.input.long()?.try_into().map_err(|_| Declined)?);
+            visitor.visit_i32(it.input.long()?.try_into().map_err(|_| PlanMismatch)?);
         deserialize_i64 | deserialize_u32, Plan::Long, |it, visitor| visitor.visit_i64(it.input.long()?);
         deserialize_f32, Plan::Float, |it, visitor| visitor.visit_f32(f32::from_le_bytes(it.input.array()?));
         deserialize_f64, Plan::Double, |it, visitor| visitor.visit_f64(f64::from_le_bytes(it.input.array()?));
@@ -102,7 +102,7 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
         deserialize_option, Plan::Optional(null_index, plan), |it, visitor| match it.input.array()? {
             [byte] if byte == null_index * 2 => visitor.visit_none(),
             [0 | 2] => visitor.visit_some(Reader { plan, input: it.input }),
-            _ => Err(Declined),
+            _ => Err(PlanMismatch),
         };
     }
 
@@ -113,7 +113,7 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
         names: &'static [&'static str],
         visitor: V,
     ) -> Planned<V::Value> {
-        let Plan::Record(record) = self.plan else { return Err(Declined) };
+        let Plan::Record(record) = self.plan else { return Err(PlanMismatch) };
         require(record.has_names(names))?;
         let mut remaining = &record.fields[..];
         let value = visitor.visit_seq(Fields { remaining: &mut remaining, input: self.input })?;
@@ -126,14 +126,14 @@ impl<'de> Deserializer<'de> for Reader<'_, 'de> {
         names: &'static [&'static str],
         visitor: V,
     ) -> Planned<V::Value> {
-        let Plan::Enum(symbols) = self.plan else { return Err(Declined) };
+        let Plan::Enum(symbols) = self.plan else { return Err(PlanMismatch) };
         let index = self.input.size()?;
         let name = names.get(index).filter(|name| symbols.get(index).is_some_and(|symbol| symbol == *name));
-        visitor.visit_enum(BorrowedStrDeserializer::new(name.ok_or(Declined)?))
+        visitor.visit_enum(BorrowedStrDeserializer::new(name.ok_or(PlanMismatch)?))
     }
 
     fn deserialize_any<V: Visitor<'de>>(self, _: V) -> Planned<V::Value> {
-        Err(Declined)
+        Err(PlanMismatch)
     }
 
     serde::forward_to_deserialize_any! {
@@ -154,7 +154,7 @@ struct Blocks<'a, 'de> {
 }
 
 impl<'de> SeqAccess<'de> for Blocks<'_, 'de> {
-    type Error = Declined;
+    type Error = PlanMismatch;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Planned<Option<S::Value>> {
         if self.remaining == 0 { Ok(None) } else { self.next_value_seed(seed).map(Some) }
@@ -167,7 +167,7 @@ impl<'de> SeqAccess<'de> for Blocks<'_, 'de> {
 }
 
 impl<'de> MapAccess<'de> for Blocks<'_, 'de> {
-    type Error = Declined;
+    type Error = PlanMismatch;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Planned<Option<S::Value>> {
         (self.remaining > 0)
@@ -178,7 +178,7 @@ impl<'de> MapAccess<'de> for Blocks<'_, 'de> {
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Planned<S::Value> {
         let value = seed.deserialize(Reader { plan: self.plan, input: self.input })?;
         self.remaining = match self.remaining {
-            0 => return Err(Declined),
+            0 => return Err(PlanMismatch),
             1 => self.input.size()?,
             more => more - 1,
         };
@@ -192,7 +192,7 @@ struct Fields<'a, 'p, 'de> {
 }
 
 impl<'de> SeqAccess<'de> for Fields<'_, '_, 'de> {
-    type Error = Declined;
+    type Error = PlanMismatch;
 
     #[inline(always)]
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Planned<Option<S::Value>> {

@@ -1,8 +1,9 @@
 //! Writes a value by a [`Plan`].
 
+use headwater_schema::binary::avro::write_long;
 use serde::ser::{Impossible, Serialize, SerializeMap, SerializeSeq, SerializeStruct, Serializer};
 
-use super::plan::{Declined, Plan, Planned, require};
+use super::plan::{Plan, PlanMismatch, Planned, require};
 
 #[inline]
 pub(super) fn write<T: Serialize + ?Sized>(plan: &Plan, value: &T, out: &mut Vec<u8>) -> Planned {
@@ -10,18 +11,8 @@ pub(super) fn write<T: Serialize + ?Sized>(plan: &Plan, value: &T, out: &mut Vec
 }
 
 #[inline]
-fn long(out: &mut Vec<u8>, number: i64) {
-    let mut bits = (number << 1 ^ number >> 63) as u64;
-    while bits >= 0x80 {
-        out.push(bits as u8 | 0x80);
-        bits >>= 7;
-    }
-    out.push(bits as u8);
-}
-
-#[inline]
 pub(super) fn bytes(out: &mut Vec<u8>, bytes: &[u8]) {
-    long(out, bytes.len() as i64);
+    write_long(out, bytes.len() as i64);
     out.extend_from_slice(bytes);
 }
 
@@ -44,16 +35,16 @@ macro_rules! scalars {
 macro_rules! declined {
     ($($method:ident($($argument:ty),*) -> $result:ty;)*) => {$(
         fn $method(self, $(_: $argument),*) -> Planned<$result> {
-            Err(Declined)
+            Err(PlanMismatch)
         }
     )*};
 }
 
-type Never = Impossible<(), Declined>;
+type Never = Impossible<(), PlanMismatch>;
 
 impl<'a> Serializer for Writer<'a> {
     type Ok = ();
-    type Error = Declined;
+    type Error = PlanMismatch;
     type SerializeSeq = Block<'a>;
     type SerializeMap = Block<'a>;
     type SerializeStruct = Fields<'a>;
@@ -64,13 +55,13 @@ impl<'a> Serializer for Writer<'a> {
 
     scalars! {
         serialize_bool(value: bool), Boolean, out => out.push(value.into());
-        serialize_i8(value: i8), Int, out => long(out, value.into());
-        serialize_i16(value: i16), Int, out => long(out, value.into());
-        serialize_i32(value: i32), Int, out => long(out, value.into());
-        serialize_u8(value: u8), Int, out => long(out, value.into());
-        serialize_u16(value: u16), Int, out => long(out, value.into());
-        serialize_i64(value: i64), Long, out => long(out, value);
-        serialize_u32(value: u32), Long, out => long(out, value.into());
+        serialize_i8(value: i8), Int, out => write_long(out, value.into());
+        serialize_i16(value: i16), Int, out => write_long(out, value.into());
+        serialize_i32(value: i32), Int, out => write_long(out, value.into());
+        serialize_u8(value: u8), Int, out => write_long(out, value.into());
+        serialize_u16(value: u16), Int, out => write_long(out, value.into());
+        serialize_i64(value: i64), Long, out => write_long(out, value);
+        serialize_u32(value: u32), Long, out => write_long(out, value.into());
         serialize_f32(value: f32), Float, out => out.extend_from_slice(&value.to_le_bytes());
         serialize_f64(value: f64), Double, out => out.extend_from_slice(&value.to_le_bytes());
         serialize_str(value: &str), String, out => bytes(out, value.as_bytes());
@@ -89,7 +80,7 @@ impl<'a> Serializer for Writer<'a> {
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, _: &'static str, _: &T) -> Planned {
-        Err(Declined)
+        Err(PlanMismatch)
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
@@ -99,44 +90,44 @@ impl<'a> Serializer for Writer<'a> {
         _: &'static str,
         _: &T,
     ) -> Planned {
-        Err(Declined)
+        Err(PlanMismatch)
     }
 
     #[inline]
     fn serialize_none(self) -> Planned {
-        let Plan::Optional(null_index, _) = self.plan else { return Err(Declined) };
+        let Plan::Optional(null_index, _) = self.plan else { return Err(PlanMismatch) };
         self.out.push(null_index * 2);
         Ok(())
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Planned {
-        let Plan::Optional(null_index, plan) = self.plan else { return Err(Declined) };
+        let Plan::Optional(null_index, plan) = self.plan else { return Err(PlanMismatch) };
         self.out.push(2 - null_index * 2);
         write(plan, value, self.out)
     }
 
     #[inline]
     fn serialize_unit_variant(self, _: &'static str, index: u32, name: &'static str) -> Planned {
-        let Plan::Enum(symbols) = self.plan else { return Err(Declined) };
+        let Plan::Enum(symbols) = self.plan else { return Err(PlanMismatch) };
         require(symbols.get(index as usize).is_some_and(|symbol| symbol == name))
-            .map(|()| long(self.out, index.into()))
+            .map(|()| write_long(self.out, index.into()))
     }
 
     #[inline]
     fn serialize_seq(self, count: Option<usize>) -> Planned<Block<'a>> {
-        let Plan::Array(plan) = self.plan else { return Err(Declined) };
+        let Plan::Array(plan) = self.plan else { return Err(PlanMismatch) };
         Block::begin(plan, self.out, count)
     }
 
     #[inline]
     fn serialize_map(self, count: Option<usize>) -> Planned<Block<'a>> {
-        let Plan::Map(plan) = self.plan else { return Err(Declined) };
+        let Plan::Map(plan) = self.plan else { return Err(PlanMismatch) };
         Block::begin(plan, self.out, count)
     }
 
     #[inline]
     fn serialize_struct(self, _: &'static str, _: usize) -> Planned<Fields<'a>> {
-        let Plan::Record(record) = self.plan else { return Err(Declined) };
+        let Plan::Record(record) = self.plan else { return Err(PlanMismatch) };
         Ok(Fields { remaining: &record.fields, out: self.out })
     }
 
@@ -155,9 +146,9 @@ struct Block<'a> {
 impl<'a> Block<'a> {
     #[inline]
     fn begin(plan: &'a Plan, out: &'a mut Vec<u8>, count: Option<usize>) -> Planned<Self> {
-        let remaining = count.ok_or(Declined)?;
+        let remaining = count.ok_or(PlanMismatch)?;
         if remaining > 0 {
-            long(out, remaining as i64);
+            write_long(out, remaining as i64);
         }
         Ok(Self { plan, out, remaining })
     }
@@ -165,10 +156,10 @@ impl<'a> Block<'a> {
 
 impl SerializeSeq for Block<'_> {
     type Ok = ();
-    type Error = Declined;
+    type Error = PlanMismatch;
 
     fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Planned {
-        self.remaining = self.remaining.checked_sub(1).ok_or(Declined)?;
+        self.remaining = self.remaining.checked_sub(1).ok_or(PlanMismatch)?;
         write(self.plan, value, self.out)
     }
 
@@ -180,7 +171,7 @@ impl SerializeSeq for Block<'_> {
 
 impl SerializeMap for Block<'_> {
     type Ok = ();
-    type Error = Declined;
+    type Error = PlanMismatch;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Planned {
         write(&Plan::String, key, self.out)
@@ -202,12 +193,13 @@ struct Fields<'a> {
 
 impl SerializeStruct for Fields<'_> {
     type Ok = ();
-    type Error = Declined;
+    type Error = PlanMismatch;
 
     // Inlined, the name is a constant, and its comparison takes a few instructions.
     #[inline(always)]
     fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Planned {
-        let (_, plan) = self.remaining.split_off_first().filter(|(next, _)| name == next).ok_or(Declined)?;
+        let (_, plan) =
+            self.remaining.split_off_first().filter(|(next, _)| name == next).ok_or(PlanMismatch)?;
         write(plan, value, self.out)
     }
 
