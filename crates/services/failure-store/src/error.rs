@@ -1,41 +1,29 @@
 //! Why a record was neither sent nor stored.
 
-use std::fmt;
-
 use headwater_client::Record;
 
 /// A failure of the producer or its store.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Error {
     /// The store has reached its size limit. There is room again when stored records have been sent.
+    #[error("the failure store is full: its limit is {max_bytes} bytes")]
     Full {
         /// The store's size limit.
         max_bytes: u64,
     },
     /// A setting is invalid, or the cluster rejects this record, such as for its size.
+    #[error("{0:#}")]
     Client(headwater_client::Error),
     /// The file cannot be opened, read or written.
+    #[error("failure store: {0}")]
     Store(String),
     /// The producer is closed.
+    #[error("the producer is closed")]
     Closed,
 }
 
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Full { max_bytes } => {
-                write!(f, "the failure store is full: its limit is {max_bytes} bytes")
-            }
-            Self::Client(error) => write!(f, "{error:#}"),
-            Self::Store(message) => write!(f, "failure store: {message}"),
-            Self::Closed => f.write_str("the producer is closed"),
-        }
-    }
-}
-
-impl std::error::Error for Error {}
-
+// `#[from]` would make the cause a `source`, and printers of cause chains would repeat its text.
 impl From<headwater_client::Error> for Error {
     fn from(error: headwater_client::Error) -> Self {
         Self::Client(error)
@@ -52,7 +40,8 @@ impl From<rusqlite::Error> for Error {
 }
 
 /// A record that the producer has not accepted. The caller is still responsible for it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("a record for topic {} was neither sent nor stored: {error}", record.topic)]
 #[non_exhaustive]
 pub struct SendError {
     /// The record that was neither sent nor stored.
@@ -60,11 +49,3 @@ pub struct SendError {
     /// Why the record was neither sent nor stored.
     pub error: Error,
 }
-
-impl fmt::Display for SendError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "a record for topic {} was neither sent nor stored: {}", self.record.topic, self.error)
-    }
-}
-
-impl std::error::Error for SendError {}

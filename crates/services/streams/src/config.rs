@@ -127,9 +127,9 @@ fn invalid(key: &str, value: &str, expected: &str) -> Error {
 }
 
 /// The properties that have not been read yet.
-struct Unread(Properties);
+struct RemainingProperties(Properties);
 
-impl Unread {
+impl RemainingProperties {
     fn text(&mut self, key: &str) -> Option<String> {
         self.0.remove(key).map(|value| value.trim().to_owned())
     }
@@ -169,7 +169,7 @@ impl Unread {
 
 impl Config {
     pub(crate) fn parse(application_id: &str, given: Properties, connection: Connection) -> Result<Config> {
-        let mut unread = Unread(given);
+        let mut unread = RemainingProperties(given);
         unread.fixed("application.id", application_id)?;
         unread.fixed("group.protocol", "streams")?;
         let guarantee = |value: &str| ["at_least_once", "exactly_once_v2"].iter().position(|it| *it == value);
@@ -227,7 +227,7 @@ impl Config {
     }
 }
 
-fn bad_records(unread: &mut Unread) -> Result<BadRecords> {
+fn bad_records(unread: &mut RemainingProperties) -> Result<BadRecords> {
     let handler = |value: &str| match value.rsplit('.').next()? {
         "fail" | "LogAndFailExceptionHandler" => Some(BadRecords::Fail),
         "skip" | "LogAndContinueExceptionHandler" => Some(BadRecords::Skip),
@@ -247,7 +247,7 @@ fn bad_records(unread: &mut Unread) -> Result<BadRecords> {
 impl Clients {
     /// `transaction_interval` is the commit interval of an application with exactly-once processing.
     fn parse(
-        mut unread: Unread,
+        mut unread: RemainingProperties,
         connection: Connection,
         transaction_interval: Option<Duration>,
     ) -> Result<Clients> {

@@ -30,7 +30,8 @@ pub enum ErrorKind {
 }
 
 /// An error of the library. `Debug` prints the same sentence as `Display`, so that `main` can return it.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct Error {
     kind: ErrorKind,
     message: String,
@@ -71,19 +72,11 @@ impl Error {
     }
 }
 
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
 impl fmt::Debug for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)
     }
 }
-
-impl std::error::Error for Error {}
 
 /// Errors that the client does not retry, but that end with a new producer or a new membership.
 const RECOVERABLE: &[ErrorCode] = &[

@@ -11,7 +11,6 @@ use headwater_client::{Admin, Runtime};
 use headwater_runtime::sync::{lock, oneshot};
 use headwater_runtime::{RealConfig, RealGround};
 
-use crate::config::with_client_id;
 use crate::error::{Error, ErrorKind, Result};
 use crate::state::SharedDatabase;
 
@@ -85,7 +84,7 @@ impl Shared {
         if let Some(admin) = ADMIN.with_borrow(Weak::upgrade) {
             return Ok(admin);
         }
-        let overrides = with_client_id(&Properties::new(), "streams-pool-admin".to_owned());
+        let overrides = Properties::from([("client.id".to_owned(), "streams-pool-admin".to_owned())]);
         let admin = Rc::new(self.base.local_admin(&self.runtime, &overrides)?);
         ADMIN.set(Rc::downgrade(&admin));
         Ok(admin)

@@ -63,7 +63,7 @@ struct Numbers {
 }
 
 /// A store that was found on disk.
-pub(super) struct Found {
+pub(super) struct ExistingStore {
     pub(super) id: StoreId,
     pub(super) number: u32,
     pub(super) checkpoint: Checkpoint,
@@ -112,12 +112,16 @@ fn store_value(number: u32, checkpoint: &Checkpoint) -> Vec<u8> {
     value
 }
 
-fn decode_store(key: &[u8], value: &[u8]) -> Option<Found> {
+fn decode_store(key: &[u8], value: &[u8]) -> Option<ExistingStore> {
     let (partition, name) = key.strip_prefix(STORES)?.split_first_chunk()?;
     let (number, checkpoint) = value.strip_prefix(&[FORMAT_VERSION])?.split_first_chunk()?;
     let id =
         StoreId { name: String::from_utf8(name.to_vec()).ok()?, partition: i32::from_be_bytes(*partition) };
-    Some(Found { id, number: u32::from_be_bytes(*number), checkpoint: Checkpoint::decode(checkpoint)? })
+    Some(ExistingStore {
+        id,
+        number: u32::from_be_bytes(*number),
+        checkpoint: Checkpoint::decode(checkpoint)?,
+    })
 }
 
 /// A bound that is longer than any key is cut, since fjall refuses it. The cut key is the largest one before the bound.
@@ -173,7 +177,7 @@ impl Disk {
     pub(super) fn open(
         database: &Arc<Database>,
         keyspace: &str,
-    ) -> Result<(Arc<Disk>, Vec<Found>), OpenError> {
+    ) -> Result<(Arc<Disk>, Vec<ExistingStore>), OpenError> {
         // Partitioned filters and indexes are read in blocks, so that large state works with a small cache.
         let partitioned = || PartitioningPolicy::new([false, true]);
         let compaction =

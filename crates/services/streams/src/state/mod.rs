@@ -138,7 +138,7 @@ impl State {
             _ => open_or_replace(&path, || Disk::open(&Database::open(&path, cache_bytes)?, "state"))?,
         };
         tracing::info!(path = %directory.path.display(), stores = found.len(), "opened the state directory");
-        let slot = |it: disk::Found| {
+        let slot = |it: disk::ExistingStore| {
             (it.id.clone(), Slot::new(CommittedStore::on_disk(it.id, &disk, it.number, it.checkpoint)))
         };
         let (slots, process_id) = (found.into_iter().map(slot).collect(), directory.process_id);

@@ -10,7 +10,7 @@ use headwater_client::Uuid;
 use headwater_runtime::sync::lock;
 
 use super::directory::Directory;
-use super::disk::{Database, Disk, Found, OpenError, open_or_replace};
+use super::disk::{Database, Disk, ExistingStore, OpenError, open_or_replace};
 use crate::error::{Error, ErrorKind, Result};
 
 /// An application id is part of topic names, so it cannot contain `@`.
@@ -19,23 +19,23 @@ const BLOCK_CACHE_BYTES: u64 = 64 << 20;
 
 pub(crate) struct SharedDatabase {
     state_dir: PathBuf,
-    opened: Mutex<Option<Opened>>,
+    opened: Mutex<Option<OpenDatabase>>,
 }
 
 /// The database closes before its directory is unlocked.
-struct Opened {
+struct OpenDatabase {
     database: Arc<Database>,
     keyspaces: BTreeMap<String, Weak<Disk>>,
     directory: Directory,
 }
 
-impl Opened {
-    fn new(state_dir: &Path) -> Result<Opened> {
+impl OpenDatabase {
+    fn new(state_dir: &Path) -> Result<OpenDatabase> {
         // Each application has its own process id, so this one is not used.
         let directory = Directory::lock(state_dir, DIRECTORY, Uuid::ZERO)?;
         let path = directory.path.join("stores");
         let database = open_or_replace(&path, || Database::open(&path, BLOCK_CACHE_BYTES))?;
-        Ok(Opened { database, keyspaces: BTreeMap::new(), directory })
+        Ok(OpenDatabase { database, keyspaces: BTreeMap::new(), directory })
     }
 
     fn delete(&self, name: &str) -> Result<()> {
@@ -71,7 +71,7 @@ impl SharedDatabase {
     }
 
     /// Opens an application's keyspace. An unreadable one is deleted.
-    pub(super) fn open(&self, application_id: &str) -> Result<(Arc<Disk>, Vec<Found>)> {
+    pub(super) fn open(&self, application_id: &str) -> Result<(Arc<Disk>, Vec<ExistingStore>)> {
         self.with_unused(application_id, |opened| {
             let mut outcome = Disk::open(&opened.database, application_id);
             if let Err(OpenError::Unreadable(reason)) = &outcome {
@@ -93,13 +93,17 @@ impl SharedDatabase {
     }
 
     /// Runs `work` on a database that accepts writes, and in which no instance uses the application's keyspace.
-    fn with_unused<T>(&self, application_id: &str, work: impl FnOnce(&mut Opened) -> Result<T>) -> Result<T> {
-        let has_failed = |it: &Opened| it.database.has_failed.load(Ordering::Relaxed);
+    fn with_unused<T>(
+        &self,
+        application_id: &str,
+        work: impl FnOnce(&mut OpenDatabase) -> Result<T>,
+    ) -> Result<T> {
+        let has_failed = |it: &OpenDatabase| it.database.has_failed.load(Ordering::Relaxed);
         let mut slot = lock(&self.opened);
         slot.take_if(|it| has_failed(it) && Arc::strong_count(&it.database) == 1);
         let opened = match &mut *slot {
             Some(opened) => opened,
-            closed => closed.insert(Opened::new(&self.state_dir)?),
+            closed => closed.insert(OpenDatabase::new(&self.state_dir)?),
         };
         opened.keyspaces.retain(|_, disk| disk.strong_count() > 0);
         if has_failed(opened) {

@@ -1,24 +1,17 @@
-use std::path::PathBuf;
-
+use headwater_testkit::TempDir;
 use headwater_topology::{MemoryStore, Order, ReadStore, Store};
 
 use super::*;
 
-struct TempDir(PathBuf);
+struct StateDir(TempDir);
 
-impl TempDir {
-    fn new(name: &str) -> TempDir {
-        TempDir(std::env::temp_dir().join(format!("headwater-streams-{name}-{}", std::process::id())))
+impl StateDir {
+    fn new(name: &str) -> StateDir {
+        StateDir(TempDir::new(name))
     }
 
     fn open(&self, new_process_id: u128) -> State {
         State::on_disk(&self.0, "app", Storage::Own, 1 << 20, Uuid(new_process_id)).unwrap()
-    }
-}
-
-impl Drop for TempDir {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
     }
 }
 
@@ -60,7 +53,7 @@ fn dump(state: &State) -> String {
 
 #[test]
 fn stores_behave_like_a_map_with_commit_and_rollback() {
-    let directory = TempDir::new("model");
+    let directory = StateDir::new("model");
     for state in [State::in_memory(Uuid(1)), directory.open(1)] {
         for seed in headwater_testkit::seeds(6) {
             compare_with_model(&state, seed);
@@ -106,7 +99,7 @@ fn compare_with_model(state: &State, seed: u64) {
 
 #[test]
 fn a_restart_finds_the_committed_entries_their_checkpoint_and_the_process_id() {
-    let directory = TempDir::new("restart");
+    let directory = StateDir::new("restart");
     let state = directory.open(1);
     let mut store = acquire(&state, "counts");
     store.put(b"a", b"1").unwrap();
@@ -126,7 +119,7 @@ fn a_restart_finds_the_committed_entries_their_checkpoint_and_the_process_id() {
 
 #[test]
 fn the_layout_on_disk_is_that_of_the_fixture() {
-    let directory = TempDir::new("layout");
+    let directory = StateDir::new("layout");
     let state = directory.open(1);
     for name in ["removed", "counts"] {
         let mut store = acquire(&state, name);
@@ -140,7 +133,7 @@ fn the_layout_on_disk_is_that_of_the_fixture() {
 
 #[test]
 fn a_store_has_one_holder_and_is_deleted_after_it_was_unused_for_the_delay() {
-    let directory = TempDir::new("cleanup");
+    let directory = StateDir::new("cleanup");
     let state = directory.open(1);
     let mut store = acquire(&state, "counts");
     assert!(state.acquire(&id("counts"), false).unwrap().is_none());
@@ -163,7 +156,7 @@ fn a_store_has_one_holder_and_is_deleted_after_it_was_unused_for_the_delay() {
 
 #[test]
 fn an_unreadable_database_is_replaced() {
-    let directory = TempDir::new("damaged");
+    let directory = StateDir::new("damaged");
     let state = directory.open(1);
     let mut store = acquire(&state, "counts");
     store.checkpoint = checkpoint(7);
@@ -176,7 +169,7 @@ fn an_unreadable_database_is_replaced() {
 
 #[test]
 fn a_key_that_is_too_long_for_the_disk_is_refused() {
-    let directory = TempDir::new("long-key");
+    let directory = StateDir::new("long-key");
     let state = directory.open(1);
     let (mut store, key) = (acquire(&state, "counts"), vec![7; 70_000]);
     assert!(store.put(&key, b"").unwrap_err().0.contains("has 70000 bytes"));
@@ -189,7 +182,7 @@ fn a_key_that_is_too_long_for_the_disk_is_refused() {
 
 #[test]
 fn applications_in_a_shared_database_have_their_own_stores() {
-    let directory = TempDir::new("shared");
+    let directory = StateDir::new("shared");
     let open = |database: &SharedDatabase, application| {
         State::on_disk(&directory.0, application, Storage::Shared(database), 1 << 20, Uuid(1))
     };
@@ -219,7 +212,7 @@ fn applications_in_a_shared_database_have_their_own_stores() {
 
 #[test]
 fn a_failed_shared_database_stops_its_applications_and_is_opened_again() {
-    let directory = TempDir::new("failed");
+    let directory = StateDir::new("failed");
     let database = SharedDatabase::new(&directory.0);
     let (idle, _) = database.open("idle").unwrap();
     idle.database.check_write(Err(fjall::Error::Poisoned)).unwrap_err();
@@ -230,7 +223,7 @@ fn a_failed_shared_database_stops_its_applications_and_is_opened_again() {
 
 #[test]
 fn deleting_an_application_releases_its_tables() {
-    let directory = TempDir::new("released");
+    let directory = StateDir::new("released");
     let database = SharedDatabase::new(&directory.0);
     let (disk, _) = database.open("app").unwrap();
     // A sealed journal keeps such a handle too, and with it the keyspace's directory.
@@ -247,7 +240,7 @@ fn deleting_an_application_releases_its_tables() {
 /// The fixture has the files of a SQL server with a COUNT and a SUM, in hexadecimal.
 #[test]
 fn a_stored_shared_database_opens() {
-    let directory = TempDir::new("stored-pool");
+    let directory = StateDir::new("stored-pool");
     for line in include_str!("../../testdata/pool-df80aa7.txt").lines() {
         if let Some((path, hex)) = line.split_once('=') {
             let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());

@@ -27,10 +27,10 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(1);
 const POLLS_PER_IDLE_TIMEOUT: u32 = 5;
 
 /// A time, and the ranges of the repartition topics that have all records up to it.
-type Found = (i64, LogRanges);
+type TimeAndRanges = (i64, LogRanges);
 
 struct Round {
-    result: oneshot::Receiver<Result<Found>>,
+    result: oneshot::Receiver<Result<TimeAndRanges>>,
     _running: AbortOnDrop,
 }
 
@@ -110,7 +110,7 @@ impl Probe {
         Round { result, _running: AbortOnDrop(running) }
     }
 
-    async fn find(&self, spec: &WatermarkSpec, time: i64) -> Result<Found> {
+    async fn find(&self, spec: &WatermarkSpec, time: i64) -> Result<TimeAndRanges> {
         let mut time = match spec.kind {
             WatermarkKind::Windows => self.window_time(&spec.source_topics, time).await?,
             WatermarkKind::Alignment => self.alignment_time(&spec.source_topics, time).await?,

@@ -1,7 +1,5 @@
 //! A broker, a state directory, and ways to write, read and wait.
 
-use std::path::PathBuf;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use headwater_client::admin::IsolationLevel;
@@ -11,6 +9,7 @@ use headwater_client::{ErrorCode, OwnedRecord, PartitionIndex, Record, TopicPart
 use headwater_streams::Application;
 use headwater_streams::prelude::*;
 use headwater_test_broker::TestBroker;
+use headwater_testkit::TempDir;
 
 const TIME_LIMIT: Duration = Duration::from_secs(120);
 
@@ -25,13 +24,7 @@ const BROKER_SETTINGS: &[(&str, &str)] = &[
 
 pub struct Cluster {
     pub broker: TestBroker,
-    pub state_dir: PathBuf,
-}
-
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.state_dir);
-    }
+    pub state_dir: TempDir,
 }
 
 pub fn partition(topic: &str, index: i32) -> TopicPartition {
@@ -79,13 +72,10 @@ impl Cluster {
     }
 
     pub fn with_settings(topics: &[(&str, i32)], settings: &[(&str, &str)]) -> Cluster {
-        static NEXT: AtomicU32 = AtomicU32::new(0);
         let builder = topics.iter().fold(TestBroker::builder(), |it, (name, count)| it.topic(name, *count));
         let builder =
             BROKER_SETTINGS.iter().chain(settings).fold(builder, |it, (key, value)| it.set(key, value));
-        let name =
-            format!("headwater-streams-it-{}-{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
-        Cluster { broker: builder.start().unwrap(), state_dir: std::env::temp_dir().join(name) }
+        Cluster { broker: builder.start().unwrap(), state_dir: TempDir::new("streams") }
     }
 
     pub fn application(&self, topology: Topology) -> Application {
