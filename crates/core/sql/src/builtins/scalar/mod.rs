@@ -9,6 +9,7 @@ mod collections;
 mod json;
 mod math;
 mod nulls;
+mod regex_engine;
 mod regexp;
 mod strings;
 mod time;
