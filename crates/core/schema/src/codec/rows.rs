@@ -1,0 +1,216 @@
+//! From a row of text cells, such as a line of CSV, to a record. The cells become a JSON value, each according to the
+//! type of its field, and that value is encoded like any other.
+
+use super::cell::{DecimalSeparator, convert};
+use super::{Model, RecordCodec};
+use crate::error::Quoted;
+use crate::record::fields::{FieldInfo, Fields, Types};
+use crate::record::{RecordError, Walked, above_limit, check_length, stop};
+use crate::value::Value;
+
+/// The most columns, and the most parts of a column's name.
+const MAX_COLUMNS: usize = 4096;
+const MAX_NAME_PARTS: usize = 32;
+
+/// Encodes rows that have the same columns. See [`RecordCodec::rows`].
+#[derive(Clone, Debug)]
+pub struct RowEncoder {
+    codec: RecordCodec,
+    columns: usize,
+    targets: Vec<Target>,
+    separator: DecimalSeparator,
+}
+
+#[derive(Clone, Debug)]
+struct Target {
+    name: String,
+    field: FieldInfo,
+    /// The column that supplies the field; `None` if its value is built from the `nested` fields.
+    column: Option<usize>,
+    nested: Vec<Target>,
+}
+
+impl RecordCodec {
+    fn root_fields(&self) -> (&dyn Fields, usize) {
+        match &self.model {
+            Model::Avro(schema) => (&**schema, schema.root()),
+            Model::Json(validator) => (&**validator, validator.root()),
+            Model::Protobuf(messages, id) => (&**messages, *id),
+        }
+    }
+
+    /// The names of the top-level fields or properties.
+    pub fn field_names(&self) -> Vec<&str> {
+        let (fields, root) = self.root_fields();
+        fields.names(root)
+    }
+
+    /// Appends the record that one cell is as a whole, such as a key; after an error `out` is unchanged. The cell is read like one of
+    /// a row.
+    pub fn encode_cell(
+        &self,
+        cell: &str,
+        separator: DecimalSeparator,
+        out: &mut Vec<u8>,
+    ) -> Result<(), RecordError> {
+        let of_types = |types: Types| FieldInfo { types, is_required: true, owner: None, time: None };
+        let field = match &self.model {
+            Model::Avro(schema) => schema.field_info(schema.root()),
+            Model::Json(validator) => {
+                let any = Types::BOOLEAN | Types::NUMBER | Types::STRING | Types::ARRAY | Types::OBJECT;
+                of_types(validator.declared_types(vec![validator.root()]).unwrap_or(any))
+            }
+            Model::Protobuf(..) => of_types(Types::OBJECT),
+        };
+        convert(cell, field, separator)
+            .and_then(|value| self.encode(&value, cell.len(), out))
+            .map_err(|stop| stop.finish(self.kind()))
+    }
+
+    /// Matches the names of columns with fields. `address.city` names a nested field. If no field has exactly the
+    /// name, case, spaces, `_` and `-` are ignored. Columns without a name must stay empty.
+    ///
+    /// An empty cell is null where that is allowed, and otherwise an absent field, or the empty text of a required
+    /// string. A cell for an array, a map or a record is JSON.
+    pub fn rows(&self, columns: &[impl AsRef<str>]) -> Result<RowEncoder, RecordError> {
+        let (fields, root) = self.root_fields();
+        if columns.len() > MAX_COLUMNS {
+            return Err(
+                above_limit(format_args!("it has more than {MAX_COLUMNS} columns")).finish(self.kind())
+            );
+        }
+        let mut targets = Vec::new();
+        for (column, name) in columns.iter().enumerate() {
+            let name = name.as_ref().trim_start_matches('\u{feff}').trim();
+            if name.split('.').count() > MAX_NAME_PARTS {
+                let problem = format!("the name of a column has more than {MAX_NAME_PARTS} parts");
+                return Err(above_limit(problem).finish(self.kind()));
+            } else if !name.is_empty() {
+                add_column(fields, root, name, column, &mut targets)
+                    .map_err(|stop| stop.finish(self.kind()))?;
+            }
+        }
+        // A JSON Schema that allows other properties would take any row of data for the header.
+        let declared = fields.names(root);
+        if !declared.is_empty() && !targets.iter().any(|target| declared.contains(&target.name.as_str())) {
+            let problem = format!(
+                "no column matches a field, so the header row may be missing; the schema has {}",
+                list(&declared)
+            );
+            return Err(stop(problem).finish(self.kind()));
+        }
+        Ok(RowEncoder {
+            codec: self.clone(),
+            columns: columns.len(),
+            targets,
+            separator: DecimalSeparator::default(),
+        })
+    }
+}
+
+fn list(names: &[&str]) -> String {
+    let mut shown: Vec<_> = names.iter().take(20).map(|name| Quoted(name).to_string()).collect();
+    shown.extend((names.len() > 20).then(|| "...".to_owned()));
+    if shown.is_empty() { "no fields".to_owned() } else { shown.join(", ") }
+}
+
+fn find_name<'a>(names: &[&'a str], written: &str) -> Option<&'a str> {
+    let letters = |name: &'_ str| name.to_lowercase().replace([' ', '_', '-'], "");
+    let wanted = letters(written);
+    let mut similar = names.iter().filter(|name| letters(name) == wanted);
+    let exact = names.iter().find(|name| **name == written);
+    exact.or_else(|| similar.next().filter(|_| similar.next().is_none())).copied()
+}
+
+fn add_column(
+    fields: &dyn Fields,
+    owner: usize,
+    path: &str,
+    column: usize,
+    targets: &mut Vec<Target>,
+) -> Walked {
+    let names = fields.names(owner);
+    let nested = path.split_once('.').and_then(|(first, rest)| Some((find_name(&names, first)?, Some(rest))));
+    let (name, rest) = find_name(&names, path).map(|name| (name, None)).or(nested).unwrap_or((path, None));
+    let field = fields.field(owner, name).ok_or_else(|| {
+        stop(format_args!("the column matches no field; the schema has {}", list(&names))).in_field(path)
+    })?;
+    let position = targets.iter().position(|target| target.name == name).unwrap_or_else(|| {
+        targets.push(Target { name: name.to_owned(), field, column: None, nested: Vec::new() });
+        targets.len() - 1
+    });
+    let target = &mut targets[position];
+    let result = match (rest, field.owner) {
+        _ if target.column.is_some() || rest.is_none() && !target.nested.is_empty() => {
+            Err(stop("two columns are for this field"))
+        }
+        (Some(rest), Some(owner)) => add_column(fields, owner, rest, column, &mut target.nested),
+        (Some(rest), None) => Err(stop(format_args!("it has no nested field {}", Quoted(rest)))),
+        (None, _) => {
+            target.column = Some(column);
+            Ok(())
+        }
+    };
+    result.map_err(|stop| stop.in_field(name))
+}
+
+impl RowEncoder {
+    /// Sets how points and commas in numbers are read.
+    pub fn set_decimal_separator(&mut self, separator: DecimalSeparator) {
+        self.separator = separator;
+    }
+
+    /// Appends the record of one row; after an error `out` is unchanged. Cells that are missing at the end are empty.
+    pub fn encode(&self, cells: &[impl AsRef<str>], out: &mut Vec<u8>) -> Result<(), RecordError> {
+        let mut cells: Vec<&str> = cells.iter().map(AsRef::as_ref).collect();
+        cells.resize(cells.len().max(self.columns), "");
+        self.encode_cells(&mut cells, out).map_err(|stop| stop.finish(self.codec.kind()))
+    }
+
+    fn encode_cells(&self, cells: &mut [&str], out: &mut Vec<u8>) -> Walked {
+        let text_bytes = cells.iter().map(|cell| cell.len() + 8).sum();
+        check_length(text_bytes)?;
+        let value = take_object(&self.targets, cells, self.separator)?;
+        if let Some(column) = cells.iter().position(|cell| !cell.trim().is_empty()) {
+            let (number, cell) = (column + 1, Quoted(cells[column]));
+            return Err(stop(format_args!("column {number} has no name, but has the text {cell}")));
+        }
+        self.codec.encode(&value, text_bytes, out)
+    }
+}
+
+/// Builds a JSON object from a row, and clears the cells that it uses.
+fn take_object(targets: &[Target], cells: &mut [&str], separator: DecimalSeparator) -> Walked<Value> {
+    let mut members = Vec::new();
+    for target in targets {
+        let value = target.take_value(cells, separator).map_err(|stop| stop.in_field(&target.name))?;
+        members.extend(value.map(|value| (target.name.as_str(), value)));
+    }
+    Ok(Value::Object(members.into_iter().collect()))
+}
+
+impl Target {
+    fn is_empty(&self, cells: &[&str]) -> bool {
+        match self.column {
+            Some(column) if self.field.types.intersects(Types::STRING) => cells[column].is_empty(),
+            Some(column) => cells[column].trim().is_empty(),
+            None => self.nested.iter().all(|target| target.is_empty(cells)),
+        }
+    }
+
+    /// Builds a field's value from a row; `None` omits the field.
+    fn take_value(&self, cells: &mut [&str], separator: DecimalSeparator) -> Walked<Option<Value>> {
+        let FieldInfo { types, is_required, .. } = self.field;
+        if self.is_empty(cells) {
+            if types.intersects(Types::NULL) {
+                return Ok(Some(Value::Null));
+            } else if !is_required || self.column.is_some() && !types.intersects(Types::STRING) {
+                return Ok(None);
+            }
+        }
+        match self.column {
+            Some(column) => convert(std::mem::take(&mut cells[column]), self.field, separator).map(Some),
+            None => take_object(&self.nested, cells, separator).map(Some),
+        }
+    }
+}

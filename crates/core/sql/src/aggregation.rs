@@ -1,0 +1,187 @@
+//! The aggregate functions of one query. Their states are the columns of a row.
+
+use std::sync::Arc;
+
+use headwater_topology::{Cause, Window};
+
+use crate::builtins::aggregate::without_limit;
+use crate::builtins::{self, Aggregator, Body, Call};
+use crate::error::{Error, Result, ValueError};
+use crate::expr::eval::{self, Program, eval_all};
+use crate::expr::{Expr, Op};
+use crate::format::internal::max_size;
+use crate::host::Host;
+use crate::plan::Aggregate;
+use crate::value::{Row, Value, row_bytes};
+
+/// The size of the aggregate state is not checked for input rows below this size. With such rows, the functions' limits on their values
+/// keep the state within a record.
+const MAX_UNMEASURED_ROW_BYTES: usize = 256;
+
+pub(crate) struct Aggregation {
+    calls: Vec<Compiled>,
+    max_state_bytes: usize,
+}
+
+/// Why a row was not aggregated.
+pub(crate) struct AggregationError {
+    pub cause: Cause,
+    pub reason: String,
+}
+
+impl From<AggregationError> for Error {
+    fn from(refused: AggregationError) -> Error {
+        Error::new(refused.reason)
+    }
+}
+
+struct Compiled {
+    aggregator: Box<dyn Aggregator>,
+    args: Vec<Program>,
+    text: String,
+    /// Whether the aggregate can overflow, which only a sum of integers or decimals can.
+    can_overflow: bool,
+}
+
+impl Compiled {
+    fn new(call: &Expr, host: &Arc<dyn Host>, in_memory: bool) -> Result<Compiled> {
+        let function = if let Op::Call(name) = &call.op { builtins::find(name) } else { None };
+        let aggregator = match function.map(|function| (function.name, function.body)) {
+            Some((name, _)) if in_memory && let Some(aggregator) = without_limit(name) => aggregator,
+            Some((_, Body::Aggregate(prepare))) => {
+                let types: Vec<_> = call.args.iter().map(|arg| arg.ty.clone()).collect();
+                let constants: Vec<_> = call.args.iter().map(|arg| eval::constant(arg, host)).collect();
+                prepare(&Call { types: &types, constants: &constants, result: &call.ty, host })
+                    .map_err(Error::new)?
+            }
+            _ => return Err(Error::new(format!("{call} is not an aggregate function."))),
+        };
+        if !in_memory && !aggregator.is_bounded() {
+            return Err(Error::new(format!("{call} keeps all values, so only a history query can have it.")));
+        }
+        let can_overflow = function.is_some_and(|it| ["SUM", "SUM_LIST"].contains(&it.name))
+            && call.ty != crate::types::Type::Double;
+        Ok(Compiled {
+            aggregator,
+            can_overflow,
+            args: Program::all(&call.args, host)?,
+            text: call.to_string(),
+        })
+    }
+
+    fn overflow(&self, failure: ValueError) -> AggregationError {
+        AggregationError { cause: Cause::Overflow, reason: format!("{} {failure}", self.text) }
+    }
+
+    fn subtract(&self, state: &mut Value, row: &[Value]) -> Result<(), AggregationError> {
+        self.with_args(row, |args| self.aggregator.subtract(state, args)).map_err(|it| self.overflow(it))
+    }
+
+    fn with_args<T>(&self, row: &[Value], work: impl FnOnce(&[Value]) -> T) -> T {
+        match &self.args[..] {
+            [] => work(&[]),
+            [only] => match only.column(row) {
+                Some(value) => work(std::slice::from_ref(value)),
+                None => work(&[only.eval(row)]),
+            },
+            all => work(&eval_all(all, row)),
+        }
+    }
+}
+
+/// The number of values in an aggregate's state.
+fn length(state: &Value) -> usize {
+    state.as_map().map_or(0, |entries| entries.len()) + state.as_slice().map_or(0, <[Value]>::len)
+}
+
+impl Aggregation {
+    /// Compiles an aggregation whose state stays in memory, and so need not fit into a changelog record.
+    pub fn in_memory(aggregate: &Aggregate, host: &Arc<dyn Host>) -> Result<Aggregation> {
+        let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, true));
+        Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes: usize::MAX })
+    }
+
+    pub fn continuous(
+        aggregate: &Aggregate,
+        host: &Arc<dyn Host>,
+        max_state_bytes: usize,
+    ) -> Result<Aggregation> {
+        let calls = aggregate.calls.iter().map(|call| Compiled::new(call, host, false));
+        Ok(Aggregation { calls: calls.collect::<Result<_>>()?, max_state_bytes })
+    }
+
+    /// The position of the first function that cannot aggregate a table.
+    pub fn first_irreversible(&self) -> Option<usize> {
+        self.calls.iter().position(|call| !call.aggregator.can_subtract())
+    }
+
+    pub fn initial(&self) -> Row {
+        self.calls.iter().map(|call| call.aggregator.initial()).collect()
+    }
+
+    /// Adds a row to all states or to none. Returns about how many bytes of memory they have grown by.
+    pub fn add(&self, states: &mut [Value], row: &[Value], sequence: i64) -> Result<usize, AggregationError> {
+        let is_measured = self.max_state_bytes < usize::MAX && max_size(row) > MAX_UNMEASURED_ROW_BYTES;
+        let before = is_measured.then(|| states.to_vec());
+        self.add_to_sums(states, row, sequence)?;
+        let mut grown = 0;
+        for (call, state) in self.calls.iter().zip(&mut *states).filter(|(call, _)| !call.can_overflow) {
+            call.with_args(row, |args| {
+                let before = length(state);
+                call.aggregator.add(state, args, sequence).map_err(|it| call.overflow(it))?;
+                if length(state) > before {
+                    grown += row_bytes(args);
+                }
+                Ok(())
+            })?;
+        }
+        if let Some(before) = before
+            && max_size(states) > self.max_state_bytes
+        {
+            states.clone_from_slice(&before);
+            let reason =
+                format!("The aggregates of its group would have more than {} bytes.", self.max_state_bytes);
+            return Err(AggregationError { cause: Cause::Unwritable, reason });
+        }
+        Ok(grown)
+    }
+
+    /// Adds a row to the sums. They are updated before other aggregates, because the row can be subtracted again if one overflows.
+    fn add_to_sums(
+        &self,
+        states: &mut [Value],
+        row: &[Value],
+        sequence: i64,
+    ) -> Result<(), AggregationError> {
+        let sums = || self.calls.iter().enumerate().filter(|(_, call)| call.can_overflow);
+        for (index, call) in sums() {
+            if let Err(failure) =
+                call.with_args(row, |args| call.aggregator.add(&mut states[index], args, sequence))
+            {
+                sums()
+                    .take_while(|(earlier, _)| *earlier < index)
+                    .try_for_each(|(earlier, call)| call.subtract(&mut states[earlier], row))?;
+                return Err(call.overflow(failure));
+            }
+        }
+        Ok(())
+    }
+
+    pub fn subtract(&self, states: &mut [Value], row: &[Value]) -> Result<(), AggregationError> {
+        self.calls.iter().zip(states).try_for_each(|(call, state)| call.subtract(state, row))
+    }
+
+    pub fn merge(&self, states: &mut [Value], later: &[Value]) -> Result<(), AggregationError> {
+        let mut all = self.calls.iter().zip(states).zip(later);
+        all.try_for_each(|((call, state), other)| {
+            call.aggregator.merge(state, other).map_err(|it| call.overflow(it))
+        })
+    }
+
+    /// Builds a result row from the group keys, the aggregate results and the window bounds.
+    pub fn row(&self, key: &[Value], window: Option<Window>, states: &[Value]) -> Row {
+        let results = self.calls.iter().zip(states).map(|(call, state)| call.aggregator.result(state));
+        let bounds = [window.map(|window| window.start).into(), window.map(|window| window.end).into()];
+        key.iter().cloned().chain(results).chain(bounds).collect()
+    }
+}

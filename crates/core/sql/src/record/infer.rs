@@ -1,0 +1,137 @@
+//! Columns from a schema, or from a sample of records.
+
+use std::sync::Arc;
+
+use headwater_schema::Frame;
+use headwater_topology::{self as topology, Part, RawRecord};
+
+use super::rows::id_header;
+use crate::error::{Error, Result};
+use crate::expr::scope::is_pseudo_column;
+use crate::format::{Format, FormatSpec, TypeSurvey, WriterSchema, subject};
+use crate::host::Host;
+use crate::types::{Field, Type};
+
+/// The column for a key or value that is not a record.
+pub(crate) fn sole_name(part: Part) -> &'static str {
+    if part == Part::Key { "ROWKEY" } else { "ROWVAL" }
+}
+
+/// The columns of a key or value of a type.
+pub(crate) fn columns(ty: Type, unwrapped: bool, sole_name: &str) -> Result<Vec<Field>, String> {
+    match ty {
+        _ if unwrapped => Ok(vec![Field::new(sole_name, ty)]),
+        Type::Struct(fields) => Ok(fields),
+        _ => Err(format!("The schema is {ty}, not a record. Set WRAP_SINGLE_VALUE = FALSE.")),
+    }
+}
+
+/// Converts a type's field names to upper case, so that they need no quotes. A name that would then collide keeps its case.
+pub(crate) fn upper_case(ty: &Type) -> Type {
+    match ty {
+        Type::Array(item) => Type::array(upper_case(item)),
+        Type::Map(key, value) => Type::map(upper_case(key), upper_case(value)),
+        Type::Struct(fields) => {
+            let upper: Vec<String> = fields.iter().map(|field| field.name.to_uppercase()).collect();
+            let collides = |name: &String| {
+                is_pseudo_column(name) || upper.iter().filter(|other| *other == name).count() > 1
+            };
+            let names = fields
+                .iter()
+                .zip(&upper)
+                .map(|(field, name)| if collides(name) { &field.name } else { name });
+            Type::Struct(
+                names.zip(fields).map(|(name, field)| Field::new(name, upper_case(&field.ty))).collect(),
+            )
+        }
+        _ => ty.clone(),
+    }
+}
+
+/// Bytes that are text in UTF-8 without control characters other than white space.
+pub(super) fn as_text(bytes: &[u8]) -> Option<&str> {
+    std::str::from_utf8(bytes)
+        .ok()
+        .filter(|text| !text.contains(|it: char| it.is_control() && !it.is_whitespace()))
+}
+
+/// The format and the columns that most records of a sample have in one part; `None` if they are all null.
+pub(crate) fn from_sample(
+    topic: &str,
+    records: &[RawRecord],
+    part: Part,
+    host: &Arc<dyn Host>,
+) -> Result<Option<(FormatSpec, Vec<Field>)>> {
+    let present = records.iter().filter_map(|record| {
+        let bytes = if part == Part::Key { &record.key } else { &record.value };
+        Some((topology::Field { topic, part, headers: &record.headers }, bytes.as_deref()?))
+    });
+    let present: Vec<_> = present.collect();
+    if present.is_empty() {
+        return Ok(None);
+    }
+    let is_most = |count: usize| 2 * count > present.len();
+    let sole = |ty| vec![Field::new(sole_name(part), ty)];
+    let frames = present
+        .iter()
+        .filter_map(|&(field, bytes)| Some((Frame::read(id_header(field), bytes).ok()?.id, field, bytes)));
+    let frames: Vec<_> = frames.collect();
+    // A BIGINT also begins with a zero, so the schema must exist and read the record.
+    if let Some((id, field, bytes)) =
+        frames.iter().max_by_key(|(id, ..)| *id).filter(|_| is_most(frames.len()))
+        && *id != headwater_schema::SchemaId::Id(0)
+        && let Some(schema) = host.schema(&subject(topic, part), *id).map_err(Error::unavailable)?
+    {
+        let (spec, columns) = from_schema(&schema, part).map_err(Error::new)?;
+        if bytes.len() != 8
+            || super::RowReader::new(&spec, columns.clone(), host)?.read(*field, bytes).is_ok()
+        {
+            return Ok(Some((spec, columns)));
+        }
+    }
+    let texts: Vec<&str> = present.iter().filter_map(|(_, bytes)| as_text(bytes)).collect();
+    let mut survey = TypeSurvey::default();
+    let objects = texts
+        .iter()
+        .filter(|_| part == Part::Value)
+        .filter_map(|text| survey.add(text.trim_start_matches('\u{feff}').as_bytes()))
+        .count();
+    if let Type::Struct(fields) = upper_case(&survey.into_type())
+        && is_most(objects)
+    {
+        return Ok(Some((FormatSpec { sampled: true, ..FormatSpec::new(Format::Json) }, fields)));
+    }
+    let ty = match [4, 8].map(|size| present.iter().all(|(_, bytes)| bytes.len() == size)) {
+        _ if is_most(texts.len()) => Type::String,
+        [true, _] => Type::Integer,
+        [_, true] => Type::BigInt,
+        _ => Type::Bytes,
+    };
+    Ok(Some((FormatSpec::new(Format::Kafka), sole(ty))))
+}
+
+/// As [`from_sample`] for values. The last schema of the topic's subject also serves a topic without records.
+pub(crate) fn from_value_subject(
+    topic: &str,
+    records: &[RawRecord],
+    host: &Arc<dyn Host>,
+) -> Result<Option<(FormatSpec, Vec<Field>)>> {
+    if let Some(sampled) = from_sample(topic, records, Part::Value, host)? {
+        return Ok(Some(sampled));
+    }
+    let latest = host.latest_schema(&subject(topic, Part::Value)).map_err(Error::unavailable)?;
+    latest
+        .map(|(_, schema)| from_schema(&WriterSchema::new(&schema)?, Part::Value))
+        .transpose()
+        .map_err(Error::new)
+}
+
+fn from_schema(schema: &WriterSchema, part: Part) -> Result<(FormatSpec, Vec<Field>), String> {
+    let ty = upper_case(&schema.to_type(None)?);
+    let is_record =
+        matches!(ty, Type::Struct(_)) && (part == Part::Value || schema.format() == Format::Protobuf);
+    Ok((
+        FormatSpec { unwrapped: !is_record, ..FormatSpec::new(schema.format()) },
+        columns(ty, !is_record, sole_name(part))?,
+    ))
+}

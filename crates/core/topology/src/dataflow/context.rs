@@ -1,0 +1,343 @@
+//! The context in which an operator handles a record: it can forward records, read and update tables, and write to topics.
+
+use std::collections::BTreeMap;
+
+use super::punctuation::Schedules;
+use super::{AnyProcessor, Clock, Event, Node, Plan, Provenance, SuppressBuffer};
+use crate::error::{BadRecord, Error, Result};
+use crate::id::{NodeId, StoreId};
+use crate::output::{Destination, Output, Pending, Route};
+use crate::record::{AnyRecord, Row, TopicId, Value};
+use crate::store::{Eviction, Put, ReadStore, State, StoreKey};
+use crate::unusable::{Cause, Refusal, UnusableRecord};
+use crate::window::Window;
+
+/// The clock and the global stores that the runtime supplies to a task.
+#[derive(Clone, Copy)]
+pub struct Environment<'a> {
+    /// The wall clock, in milliseconds since 1970.
+    pub now_ms: i64,
+    /// The global stores, in the order of [`Topology::global_stores`](crate::Topology::global_stores).
+    pub global_stores: &'a [&'a dyn ReadStore],
+}
+
+/// The time range and positions of the records that a task buffers to align a join's inputs.
+#[derive(Clone, Copy)]
+pub(crate) struct AlignmentBuffer {
+    pub earliest: i64,
+    pub latest: i64,
+    /// The join side and sequence number of the first buffered record. A scan that starts there skips the tombstones of a store on
+    /// disk.
+    pub first: (u8, i64),
+    pub last_sequence: i64,
+}
+
+/// The in-memory state of one operator in one task. None of it survives a restart.
+pub(crate) struct NodeState {
+    /// The largest timestamp that the node has seen, or its watermark.
+    pub stream_time: i64,
+    /// The wall-clock time before which closed windows are not looked for.
+    pub next_emit_ms: i64,
+    /// Whether the operator must look for closed windows before the next commit.
+    pub has_deferred_output: bool,
+    /// The buffered records, if the operator aligns the inputs of a join by time.
+    pub held: Option<AlignmentBuffer>,
+    /// For a join whose records wait in a store: the timestamp that decides when or where the next scan starts.
+    pub scan_time: Option<i64>,
+    pub buffer: SuppressBuffer,
+    pub processor: Option<Box<dyn AnyProcessor>>,
+}
+
+impl Default for NodeState {
+    fn default() -> Self {
+        let buffer = SuppressBuffer::default();
+        NodeState {
+            stream_time: -1,
+            next_emit_ms: 0,
+            has_deferred_output: false,
+            held: None,
+            scan_time: None,
+            buffer,
+            processor: None,
+        }
+    }
+}
+
+/// All mutable state of a task but its inputs.
+#[derive(Default)]
+pub(crate) struct TaskState {
+    pub partition: i32,
+    pub emit_interval_ms: i64,
+    pub stream_time: i64,
+    /// The state of each operator, indexed by [`NodeId`].
+    pub nodes: Vec<NodeState>,
+    pub stores: Vec<State>,
+    /// The index in `stores` by [`StoreId`].
+    pub store_indexes: Vec<usize>,
+    pub output: Output,
+    pub schedules: Schedules,
+    /// Named operator state that is committed in the offset metadata.
+    pub metadata: BTreeMap<String, i64>,
+    pub metadata_changed: bool,
+    pub commit_requested: bool,
+    pub dropped_records: u64,
+    /// The records that operators could not use; `None` unless the runtime reports them.
+    pub unusable: Option<Vec<UnusableRecord>>,
+    /// The source position of the input record that is being processed.
+    pub current: Option<Provenance>,
+    /// Set if watermarks close the windows, and not the timestamps of records.
+    pub watermark: Option<i64>,
+    /// Whether the runtime releases the records that wait for alignment. Otherwise none wait.
+    pub aligns: bool,
+    pub spare_keys: Vec<StoreKey>,
+}
+
+pub(crate) struct Context<'a> {
+    pub plan: &'a Plan,
+    pub task: &'a mut TaskState,
+    pub env: Environment<'a>,
+}
+
+impl Context<'_> {
+    /// Passes a record to a node's children.
+    pub fn forward(&mut self, node: &Node, record: AnyRecord) -> Result<()> {
+        let Some((last, others)) = node.children.split_last() else { return Ok(()) };
+        for child in others {
+            self.process(*child, record.clone())?;
+        }
+        self.process(*last, record)
+    }
+
+    pub fn process(&mut self, node: NodeId, record: AnyRecord) -> Result<()> {
+        let node = self.plan.node(node);
+        node.operator.process(self, node, record)
+    }
+
+    /// As [`Context::forward`], for a record that enters the task.
+    pub fn forward_from(&mut self, provenance: Provenance, node: &Node, record: AnyRecord) -> Result<()> {
+        self.task.current = Some(provenance);
+        let result = self.forward(node, record);
+        self.task.current = None;
+        result
+    }
+
+    pub fn provenance(&self, record: &AnyRecord) -> Provenance {
+        self.task.current.clone().unwrap_or_else(|| Provenance::of(record))
+    }
+
+    fn describe(&self, record: &AnyRecord, cause: Cause, reason: String) -> UnusableRecord {
+        let Provenance { origin, original, .. } = self.provenance(record);
+        let topic = origin.topic.and_then(|topic| self.plan.topics.get(topic.0 as usize));
+        let record = BadRecord {
+            topic: topic.map(|topic| topic.name.clone()).unwrap_or_default(),
+            partition: origin.partition,
+            offset: origin.offset,
+            timestamp: original.as_ref().map_or(record.timestamp, |it| it.timestamp),
+            key: original.as_ref().and_then(|it| it.key.clone()),
+            value: original.as_ref().and_then(|it| it.value.clone()),
+            headers: record.headers.as_slice().to_vec(),
+            reason,
+        };
+        UnusableRecord { cause, record }
+    }
+
+    /// Reports the source record of `record`, once even if it is in several windows.
+    pub fn report(&mut self, record: &AnyRecord, cause: Cause, reason: impl FnOnce() -> String) {
+        let Some(reported) = &self.task.unusable else { return };
+        let new = self.describe(record, cause, reason());
+        if self.task.current.is_none() || reported.last() != Some(&new) {
+            self.task.unusable.get_or_insert_default().push(new);
+        }
+    }
+
+    /// Reports a late record. `time` is the stream time that made it late.
+    pub fn report_late(&mut self, record: &AnyRecord, time: i64) {
+        let delay_ms = time - record.timestamp;
+        self.report(record, Cause::Late, || format!("It is {delay_ms} ms late, and its window has closed."));
+    }
+
+    /// The result of an accumulator. A [`Refusal`] is reported, and leaves the aggregate unchanged.
+    pub fn skip_refusal(&mut self, record: &AnyRecord, result: Option<Value>) -> Option<Value> {
+        let Some(refusal) = Refusal::of(&result) else { return result };
+        self.report(record, refusal.cause, || refusal.reason.clone());
+        refusal.aggregate.clone()
+    }
+
+    /// The result of an accumulator whose [`Refusal`] fails the task.
+    pub fn fail_on_refusal(&self, record: &AnyRecord, result: Option<Value>) -> Result<Option<Value>> {
+        match Refusal::of(&result) {
+            Some(it) => Err(Error::Processor(self.describe(record, it.cause, it.reason.clone()).to_string())),
+            None => Ok(result),
+        }
+    }
+
+    /// Counts a record that is late or lacks a key or value.
+    pub fn drop_record(&mut self) -> Result<()> {
+        self.task.dropped_records += 1;
+        Ok(())
+    }
+
+    pub fn node(&mut self, node: NodeId) -> &mut NodeState {
+        &mut self.task.nodes[node.0]
+    }
+
+    /// Advances a node's stream time, unless watermarks do, and returns it.
+    pub fn observe(&mut self, node: NodeId, timestamp: i64) -> i64 {
+        let state = &mut self.task.nodes[node.0];
+        if self.task.watermark.is_none() {
+            state.stream_time = state.stream_time.max(timestamp);
+        }
+        state.stream_time
+    }
+
+    /// As [`Context::observe`], but returns the time that decides whether the record is late for a window.
+    pub fn observe_windowed(&mut self, node: NodeId, record: &AnyRecord) -> i64 {
+        let source = self.task.current.as_ref().filter(|_| self.plan.uses_watermarks);
+        let time = source.map_or(record.timestamp, |it| it.time.max(record.timestamp));
+        self.observe(node, time).max(time)
+    }
+
+    /// Whether an operator may scan for closed windows now, which is allowed once per emit interval. A denied scan runs at the next
+    /// commit.
+    pub fn may_emit(&mut self, node: NodeId) -> bool {
+        let (now_ms, interval_ms) = (self.env.now_ms, self.task.emit_interval_ms);
+        let state = self.node(node);
+        let due = now_ms >= state.next_emit_ms;
+        state.has_deferred_output = !due;
+        if due {
+            state.next_emit_ms = now_ms.saturating_add(interval_ms);
+        }
+        due
+    }
+
+    pub fn store(&mut self, store: StoreId) -> &mut State {
+        self.store_and_output(store).0
+    }
+
+    pub fn store_and_output(&mut self, store: StoreId) -> (&mut State, &mut Output) {
+        (&mut self.task.stores[self.task.store_indexes[store.0]], &mut self.task.output)
+    }
+
+    /// Lends a buffer for a key. Operators nest, so a task has several.
+    pub fn with_buffer<T>(&mut self, work: impl FnOnce(&mut Self, &mut StoreKey) -> Result<T>) -> Result<T> {
+        let mut buffer = self.task.spare_keys.pop().unwrap_or_default();
+        let result = work(self, &mut buffer);
+        self.task.spare_keys.push(buffer);
+        result
+    }
+
+    /// The row of a table. Only a versioned table takes the time into account.
+    pub fn lookup(&mut self, table: NodeId, key: &Value, as_of: i64) -> Result<Option<Row>> {
+        let table = self.plan.node(table);
+        let Some(store) = table.store else { return table.operator.lookup(self, table, key, as_of) };
+        self.with_buffer(|cx, buffer| {
+            let state = cx.store(store);
+            state.spec.fill_table_key(key, buffer)?;
+            let mut row = state.get_as_of(buffer, as_of)?;
+            if let Some(row) = row.as_mut().filter(|_| state.spec.has_sessions()) {
+                row.timestamp = state.spec.segmented().time(buffer.stored());
+            }
+            Ok(row)
+        })
+    }
+
+    /// Emits an update of a table, through its store if it has one.
+    pub fn publish(&mut self, table: &Node, record: AnyRecord) -> Result<()> {
+        let (Some(store), Some(key)) = (table.store, record.key.clone()) else {
+            return self.forward(table, record);
+        };
+        self.with_buffer(|cx, buffer| {
+            cx.store(store).spec.fill_table_key(&key, buffer)?;
+            drop(key);
+            cx.update(table, buffer, None, record)
+        })
+    }
+
+    /// Whether an update of a table that has a store must carry the old row. A cache keeps that itself.
+    pub fn needs_old(&mut self, table: &Node) -> bool {
+        table.send_old && !self.store(table.table_store()).is_cached()
+    }
+
+    /// Stores an update of a table, and forwards it unless the cache or the closing of its window will.
+    ///
+    /// If `window` is given, the record's key does not include the window.
+    pub fn update(
+        &mut self,
+        table: &Node,
+        key: &StoreKey,
+        window: Option<Window>,
+        mut record: AnyRecord,
+    ) -> Result<()> {
+        let (state, output) = self.store_and_output(table.table_store());
+        record.latest = match state.put(output, key, &mut record)? {
+            Put::Stored { latest } if state.spec.emitter.is_some() => latest,
+            Put::Stored { .. } | Put::Cached => return Ok(()),
+            Put::Expired => return self.drop_record(),
+        };
+        if !table.send_old {
+            record.old = None;
+        }
+        if let Some(window) = window {
+            record.key = record.key.map(|key| state.spec.windowed(key, window));
+            if state.spec.has_sessions() {
+                (record.timestamp, record.headers) = (window.end, Default::default());
+            }
+        }
+        self.forward(table, record)
+    }
+
+    /// Writes serialized parts to a topic, with the timestamp and headers of `like`.
+    pub fn send(&mut self, topic: TopicId, route: Route, key: Option<&[u8]>, value: &[u8], like: &AnyRecord) {
+        let output = &mut self.task.output;
+        let (key, value) = (key.map(|key| output.copy(key)), Some(output.copy(value)));
+        let (timestamp, headers) = (like.timestamp, like.headers.clone());
+        let destination = self.destination(topic);
+        self.task.output.push(Pending { destination, route, key, value, timestamp, headers });
+    }
+
+    pub fn destination(&self, topic: TopicId) -> Destination {
+        Destination::Written(self.plan.topics[topic.0 as usize].written.expect("a topic that a node writes"))
+    }
+
+    pub fn call_processor(&mut self, node: &Node, event: Event) -> Result<()> {
+        let mut processor = self.node(node.id).processor.take().expect("the graph has no cycle");
+        let result = processor.handle(self, node, event);
+        self.node(node.id).processor = Some(processor);
+        result
+    }
+
+    /// Runs the punctuations that are due. Returns whether there were any.
+    pub fn punctuate(&mut self, clock: Clock, time: i64) -> Result<bool> {
+        let mut punctuated = false;
+        while let Some((node, schedule)) = self.task.schedules.take_due(clock, time) {
+            self.call_processor(self.plan.node(node), Event::Punctuation(schedule, time))?;
+            punctuated = true;
+        }
+        Ok(punctuated)
+    }
+
+    /// Stores, logs and emits the dirty entries of one cache.
+    pub fn flush_cache(&mut self, index: usize) -> Result<()> {
+        let table = self.task.stores[index].spec.emitter.map(|table| self.plan.node(table));
+        let table = table.filter(|table| !table.children.is_empty());
+        for slot in self.task.stores[index].take_dirty() {
+            let update = self.task.stores[index].write_back(&mut self.task.output, slot, table.is_some())?;
+            if let Some((table, update)) = table.zip(update) {
+                self.forward(table, update)?;
+            }
+        }
+        self.task.stores[index].write_through()
+    }
+
+    /// Shrinks the largest caches until all fit. As in Kafka Streams, meeting one dirty entry flushes its whole cache.
+    pub fn evict(&mut self, limit: usize) -> Result<()> {
+        while self.task.stores.iter().map(State::cache_bytes).sum::<usize>() > limit {
+            let stores = self.task.stores.iter_mut().enumerate();
+            let (index, largest) = stores.max_by_key(|(_, state)| state.cache_bytes()).expect("a cache");
+            if largest.evict() == Eviction::NeedsFlush {
+                self.flush_cache(index)?;
+            }
+        }
+        Ok(())
+    }
+}
