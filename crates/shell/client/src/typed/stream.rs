@@ -1,6 +1,7 @@
 //! A stream of a typed topic's records.
 
 use std::borrow::Borrow;
+use std::fmt;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -15,11 +16,18 @@ use crate::error::Error;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
     /// The consumer's error.
-    #[error(transparent)]
     Client(Error),
     /// A record does not match its topic's formats. The next read continues after it.
-    #[error(transparent)]
     Unreadable(Unreadable),
+}
+
+impl fmt::Display for ReadError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ReadError::Client(error) => error.fmt(f),
+            ReadError::Unreadable(unreadable) => unreadable.fmt(f),
+        }
+    }
 }
 
 impl From<ReadError> for Error {
