@@ -1,7 +1,6 @@
 //! The compiler allows import cycles within a crate, but modules in a cycle cannot be understood or extracted separately. So the
 //! top-level modules of large crates must not form cycles.
 
-use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -10,24 +9,6 @@ const MAX_UNCHECKED_LINES: usize = 3_000;
 
 /// These crates are checked at any size.
 const ALWAYS_CHECKED: &[&str] = &["crates/shell/link", "crates/shell/tls"];
-
-/// Large crates that still have cycles, each with the number of imports that are part of one. The numbers may only fall.
-const WITH_CYCLES: &[(&str, usize)] = &[
-    ("crates/apps/tools", 3),
-    ("crates/core/controller", 68),
-    ("crates/core/group", 39),
-    ("crates/core/schema", 11),
-    ("crates/core/sql", 45),
-    ("crates/core/topology", 35),
-    ("crates/services/connect", 54),
-    ("crates/services/console", 19),
-    ("crates/services/host", 42),
-    ("crates/services/query", 40),
-    ("crates/services/streams", 2),
-    ("crates/shell/runtime", 27),
-    ("crates/testing/lean", 2),
-    ("crates/types/records", 17),
-];
 
 /// The binary's command modules must not form cycles either.
 const COMMANDS: &str = "crates/apps/headwater/src/commands";
@@ -44,10 +25,7 @@ pub(super) fn check(root: &Path) -> Result<Vec<String>, String> {
         collect(&source, &source, &mut files)?;
         let lines: usize = files.iter().map(|(_, text)| text.lines().count()).sum();
         if lines > MAX_UNCHECKED_LINES || ALWAYS_CHECKED.contains(&folder) {
-            let allowed = WITH_CYCLES.iter().find(|(name, _)| *name == folder).map_or(0, |(_, count)| *count);
-            findings.extend(
-                compare(&imports(&files), allowed).into_iter().map(|what| format!("{folder}: {what}")),
-            );
+            findings.extend(find_cycles(&imports(&files)).into_iter().map(|what| format!("{folder}: {what}")));
         }
     }
     let mut files = Vec::new();
@@ -120,22 +98,6 @@ fn named(text: &str) -> impl Iterator<Item = String> {
     names.into_iter()
 }
 
-/// Reports a crate in which more or fewer imports than `allowed` are part of a cycle.
-fn compare(imports: &Imports, allowed: usize) -> Vec<String> {
-    let pairs = imports.iter().flat_map(|(from, of)| of.keys().map(move |to| (from, to)));
-    let count = pairs.filter(|(from, to)| way(imports, to, from).is_some()).count();
-    match count.cmp(&allowed) {
-        Ordering::Equal => Vec::new(),
-        Ordering::Less => {
-            vec![format!("only {count} imports are part of a cycle; lower its number in WITH_CYCLES")]
-        }
-        Ordering::Greater => {
-            let summary = format!("{count} imports are part of a cycle, but only {allowed} are allowed");
-            [summary].into_iter().chain(find_cycles(imports)).collect()
-        }
-    }
-}
-
 /// A finding for each cycle, with one of the files that cause it.
 fn find_cycles(imports: &Imports) -> Vec<String> {
     let mut findings = Vec::new();
@@ -195,18 +157,6 @@ mod tests {
         assert_eq!(cycles("use crate::commands::run;"), 1);
         // `crate::storage` is the shared module, not the command.
         assert_eq!(cycles("use crate::storage;"), 0);
-    }
-
-    #[test]
-    fn a_crate_with_known_cycles_cannot_gain_another() {
-        let known = [("a.rs", "use crate::b;"), ("b.rs", "use crate::{a, c};")];
-        let with = |c: &'static str| of(&[known[0], known[1], ("c.rs", c)]);
-        assert_eq!(compare(&with(""), 2), Vec::<String>::new());
-        assert_eq!(
-            compare(&with("use crate::b;"), 2)[0],
-            "4 imports are part of a cycle, but only 2 are allowed"
-        );
-        assert!(compare(&with(""), 4)[0].starts_with("only 2 imports"));
     }
 
     #[test]
