@@ -7,7 +7,7 @@ use regex_syntax::ast::ErrorKind::{UnsupportedBackreference, UnsupportedLookArou
 use regex_syntax::ast::parse::Parser;
 
 use crate::error::ValueError;
-use crate::limits::{MAX_BACKTRACKING_STEPS, MAX_BACKTRACKING_TEXT_BYTES};
+use crate::limits::{MAX_BACKTRACKING_MATCHES, MAX_BACKTRACKING_STEPS, MAX_BACKTRACKING_TEXT_BYTES};
 
 const MAX_PROGRAM_BYTES: usize = 1 << 20;
 /// Each instruction of a backtracking program can hold an automaton of its own, so both are limited.
@@ -87,10 +87,14 @@ impl Regex {
             }
             Regex::Backtracking(regex) => (None, Some(regex.captures_iter(text))),
         };
-        let backtracking = backtracking
-            .into_iter()
-            .flatten()
-            .map(|it| it.map(Captures::Backtracking).map_err(too_many_steps));
+        let backtracking = backtracking.into_iter().flatten().enumerate().map(|(index, found)| {
+            if index >= MAX_BACKTRACKING_MATCHES {
+                return Err(ValueError::limit(format!(
+                    "Look-around and backreferences allow at most {MAX_BACKTRACKING_MATCHES} matches."
+                )));
+            }
+            found.map(Captures::Backtracking).map_err(too_many_steps)
+        });
         Ok(linear.into_iter().flatten().map(|it| Ok(Captures::Linear(it))).chain(backtracking))
     }
 }
@@ -122,6 +126,21 @@ impl<'a> Captures<'a> {
         match self {
             Captures::Linear(captures) => Some(captures.name(group)?.as_str()),
             Captures::Backtracking(captures) => Some(captures.name(group)?.as_str()),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_backtracking_pattern_has_a_limit_on_matches() {
+        let text = "a".repeat(MAX_BACKTRACKING_MATCHES + 1);
+        for (pattern, first_error) in [("a", None), ("a(?!b)", Some(MAX_BACKTRACKING_MATCHES))] {
+            let regex = compile(pattern).expect("the pattern is valid");
+            let mut matches = regex.captures_iter(&text).expect("the text is short");
+            assert_eq!(matches.position(|found| found.is_err()), first_error);
         }
     }
 }
