@@ -286,7 +286,7 @@ pub(super) const ROWS: &[Row] = &[
             "serdes",
             "http",
         ],
-        others: &["axum", "base64", "serde", "serde_json", "tempfile", "tokio", "tracing"],
+        others: &["axum", "base64", "jiff", "serde", "serde_json", "tempfile", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-table",
@@ -322,6 +322,7 @@ pub(super) const ROWS: &[Row] = &[
             "base64",
             "futures-core",
             "http-body-util",
+            "jiff",
             "rustyline",
             "serde",
             "serde_json",

@@ -9,9 +9,6 @@ use headwater_connect_data::{ConnectError, Properties, Result};
 use crate::config::ConnectorConfig;
 use crate::settings::WorkerConfig;
 
-/// The kinds of clients, as in `producer.override.acks`.
-pub(crate) const ROLES: [&str; 3] = ["producer", "consumer", "admin"];
-
 /// The configuration from which a client of a connector is built, and the settings to lay over it.
 pub(crate) struct ClientSettings {
     pub base: BaseConfig,

@@ -10,6 +10,7 @@ use headwater_host::{CancellationToken, Settings};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::config::ConnectorConfig;
+use crate::lifecycle;
 use crate::settings::{Mode, ROWS, WorkerConfig};
 use crate::store::configs::connector_entry;
 use crate::worker::Worker;
@@ -93,7 +94,7 @@ pub fn run_connectors(
         };
         let run = async {
             let _stop_watching = stop.drop_guard_ref();
-            Arc::clone(&worker).run(stop.clone()).await
+            lifecycle::run(Arc::clone(&worker), stop.clone()).await
         };
         let (outcome, failure) = tokio::join!(run, watch);
         failure.map_or(outcome.map_err(|error| format!("{error:#}")), Err)

@@ -14,9 +14,10 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use crate::clients::connect_error;
-use crate::config::local_registry::LocalRegistry;
 use crate::connector_file::NewConnector;
 use crate::java::{self, JavaWorker};
+use crate::lifecycle;
+use crate::local_registry::LocalRegistry;
 use crate::settings::{Mode, WorkerConfig};
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
@@ -156,7 +157,7 @@ impl Instance {
         let java_stop = stop.child_token();
         let run = async {
             let _stop_java = java_stop.drop_guard_ref();
-            Arc::clone(&worker).run(stop).await
+            lifecycle::run(Arc::clone(&worker), stop).await
         };
         let run_java = async {
             if let Some(java) = &self.java {

@@ -6,11 +6,13 @@
 //! | `config/` | a connector's settings: variables, validation, secrets |
 //! | `store/` | the config, status and offsets topics, and the offsets file |
 //! | `group/` | membership and the incremental assignment of tasks |
+//! | `worker.rs`, `lifecycle.rs` | the worker's shared state, and the order in which it starts and stops |
 //! | `herder.rs` | starts and stops tasks until they match the configurations and the assignment |
 //! | `leader.rs` | task configurations, and fencing earlier tasks |
-//! | `task/` | a running source or sink: converters, transforms, offsets, transactions, errors |
+//! | `task/` | a running source or sink: offsets, transactions, errors |
+//! | `pipeline.rs`, `converters.rs` | a task's transforms and converters |
 //! | `java/` | Kafka's own worker as a child process, for Java plugins |
-//! | `status.rs` | keeps the status topic equal to what runs here |
+//! | `status/`, `status_publisher.rs` | the statuses of local connectors and tasks, and their records in the status topic |
 //!
 //! **Invariants**
 //! - An offset is stored only after the records before it are durable: in Kafka for a source, in the external system or the
@@ -25,6 +27,7 @@
 mod clients;
 mod config;
 mod connector_file;
+mod converters;
 mod embedded;
 mod features;
 mod group;
@@ -32,11 +35,15 @@ mod herder;
 mod instance;
 mod java;
 mod leader;
+mod lifecycle;
+mod local_registry;
 mod loggers;
+mod pipeline;
 mod rest;
 mod retry;
 mod settings;
 mod status;
+mod status_publisher;
 mod store;
 mod task;
 mod worker;

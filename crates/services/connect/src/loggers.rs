@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
+use jiff::Timestamp;
 use serde::Serialize;
-
-use crate::worker::now_ms;
 
 const ROOT: &str = "root";
 /// Our loggers, each with the Java package whose level it takes.
@@ -29,7 +28,7 @@ pub struct LogControl {
 #[derive(Clone, Serialize)]
 pub(crate) struct Level {
     level: String,
-    last_modified: Option<u64>,
+    last_modified: Option<i64>,
 }
 
 static CONTROL: OnceLock<LogControl> = OnceLock::new();
@@ -69,7 +68,10 @@ pub(crate) fn set_level(logger: &str, level: &str) -> Vec<String> {
     };
     for name in &affected {
         CONTROL.get().inspect(|control| (control.set_level)(name, effective));
-        changed().insert(name.clone(), Level { level: level.to_owned(), last_modified: Some(now_ms()) });
+        changed().insert(
+            name.clone(),
+            Level { level: level.to_owned(), last_modified: Some(Timestamp::now().as_millisecond()) },
+        );
     }
     affected
 }

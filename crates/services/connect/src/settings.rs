@@ -7,9 +7,11 @@ use headwater_connector_api::{FileAccess, Plugin};
 use headwater_host::Settings;
 use headwater_host::definition::{Check, Definition, NULL, boolean, int, is, list, long, short, text};
 
-use crate::config::local_registry::LocalRegistry;
 use crate::features;
+use crate::local_registry::LocalRegistry;
 
+/// The version that plugins report.
+pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 const JSON: &str = "org.apache.kafka.connect.json.JsonConverter";
 /// Offsets are committed at least this often, so that little is repeated after a crash.
 const MAX_COMMIT_INTERVAL: Duration = Duration::from_secs(1);

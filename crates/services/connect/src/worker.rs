@@ -1,35 +1,44 @@
-//! A running worker: its stores and clients, and the three loops that share them.
+//! The state of a running worker: its stores, clients and assignment.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use headwater_client::shared::{BaseConfig, ClientThread, SharedAdmin};
 use headwater_connect_data::{ConnectError, Result};
-use headwater_host::CancellationToken;
 use tokio::sync::watch;
-use tokio::time::timeout;
 
 use crate::clients::{ClientSettings, connect_error};
 use crate::config::ConnectorConfig;
-use crate::group::{Assignment, Membership};
-use crate::herder::Herder;
 use crate::settings::{Mode, WorkerConfig};
-use crate::status::{LocalStatuses, Publisher};
+use crate::status::{LiveStatus, LocalStatuses};
 use crate::store::configs::{ConfigStore, Request};
 use crate::store::offsets::{ConnectorOffsets, OffsetStore};
 use crate::store::statuses::{RunState, Status, Statuses, Subject};
-use crate::store::{self, Table, startup};
+use crate::store::{self, Table, TaskId, startup};
 
-/// The version that plugins report.
-pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// How long writing the final statuses may take at shutdown.
-const LAST_ROUND_TIMEOUT: Duration = Duration::from_secs(2);
+/// This worker's share of the work.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Assignment {
+    /// Incremented whenever the assignment changes.
+    pub epoch: u64,
+    pub generation: i32,
+    /// False before the first rebalance and after the membership was lost.
+    pub is_member: bool,
+    pub is_leader: bool,
+    /// The URL of the leader's REST API.
+    pub leader_url: String,
+    pub tasks: BTreeSet<TaskId>,
+    /// The tasks of lost workers that are not assigned again yet.
+    pub waiting: BTreeSet<TaskId>,
+    /// Why the worker cannot join.
+    pub refusal: Option<String>,
+}
 
 pub(crate) struct Worker {
     pub config: Arc<WorkerConfig>,
     /// The worker id: `HOST:PORT` of its REST API.
     pub id: String,
-    /// Of its REST API; empty if it has none.
+    /// The URL of its REST API; empty if it has none.
     pub url: String,
     pub base: BaseConfig,
     pub admin: SharedAdmin,
@@ -86,29 +95,6 @@ impl Worker {
         Ok(worker)
     }
 
-    /// Runs until `stop`. Then the tasks stop, their statuses are written, and only then does the worker leave its group.
-    pub(crate) async fn run(self: Arc<Self>, stop: CancellationToken) -> headwater_client::Result<()> {
-        let mut membership =
-            (self.config.mode != Mode::Standalone).then(|| Membership::new(&self)).transpose()?;
-        let mut publisher = Publisher::new(&self);
-        let take_part = async {
-            match &mut membership {
-                Some(membership) => membership.run().await,
-                None => std::future::pending::<()>().await,
-            }
-        };
-        tokio::select! {
-            () = Herder::run(Arc::clone(&self), stop) => {}
-            () = take_part => {}
-            _ = publisher.run() => {}
-        }
-        let _ = timeout(LAST_ROUND_TIMEOUT, publisher.round()).await;
-        if let Some(membership) = membership {
-            membership.leave().await;
-        }
-        Ok(())
-    }
-
     /// Whether this worker makes task configurations. Each worker that keeps configurations in memory makes its own.
     pub(crate) fn is_leader(&self) -> bool {
         !self.config.is_distributed() || self.assignment.borrow().is_leader
@@ -133,13 +119,19 @@ impl Worker {
     /// The latest status of a connector or task that this worker knows; UNASSIGNED if it knows none.
     pub(crate) fn status(&self, subject: &Subject) -> Status {
         if let Some(live) = self.local.get(subject) {
-            return live.snapshot(self);
+            return self.snapshot(&live);
         }
         let stored = self.statuses.read(|stored| stored.statuses.get(subject).cloned()).unwrap_or_default();
         // A killed worker could not report its tasks as UNASSIGNED.
         let is_waiting =
             matches!(subject, Subject::Task(id) if self.assignment.borrow().waiting.contains(id));
         if is_waiting { Status { state: RunState::Unassigned, ..stored } } else { stored }
+    }
+
+    /// The current status of a connector or task that runs on this worker.
+    pub(crate) fn snapshot(&self, live: &LiveStatus) -> Status {
+        let generation = self.assignment.borrow().generation;
+        live.snapshot(&self.id, generation)
     }
 
     /// Whether a task of the connector runs or is stopping, here or, by its status, on another worker.
@@ -184,8 +176,4 @@ impl Worker {
         }
         Ok(ConnectorOffsets { connector: connector.name().to_owned(), of_worker, own })
     }
-}
-
-pub(crate) fn now_ms() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |elapsed| elapsed.as_millis() as u64)
 }

@@ -13,10 +13,10 @@ use headwater_host::{Config, Listeners, Options, Service, Settings};
 
 use crate::config::ConnectorConfig;
 use crate::connector_file::NewConnector;
+use crate::converters::{self, Class, Part};
 use crate::instance::Instance;
 use crate::settings::{Mode, ROWS, WorkerConfig};
 use crate::store::offsets::OffsetStore;
-use crate::task::converters::{self, Class, Part};
 use crate::{CONNECT, group, java, rest};
 
 /// How long the start looks for Java workers in the group. Without a response the worker starts, and finds them when it joins.

@@ -5,7 +5,7 @@
 //! | `report.rs` | the [`Report`] of `GET /platform`: instances, jobs, and the owners of topics and groups |
 //! | `problem.rs` | the kinds of problems, with their severities |
 //! | `visibility.rs` | the part of a report that a caller may see |
-//! | `connect.rs`, `sql.rs` | the bodies of Kafka Connect's REST API and of the SQL service |
+//! | `connect.rs`, `verification.rs`, `sql.rs` | the bodies of Kafka Connect's REST API and of the SQL service |
 //! | `connectors.rs` | the jobs and problems that follow from connectors' statuses |
 //! | `typescript.rs` | a test that generates the console's TypeScript types |
 //!
@@ -20,6 +20,7 @@ pub mod sql;
 mod tests;
 #[cfg(test)]
 mod typescript;
+pub mod verification;
 mod visibility;
 
 pub use problem::{Problem, ProblemKind, RecordLocation, Severity, Subject, SubjectKind};

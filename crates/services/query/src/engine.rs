@@ -5,28 +5,21 @@ use std::io;
 use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use axum::http::HeaderValue;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use headwater_client::ErrorCode;
 use headwater_schema::{Schema, SchemaId};
 use headwater_serdes::{RegistryClient, SchemaText, Version, block_on};
-use headwater_sql::{
-    Host, KeyPlacement, ProcessingError, ProcessingErrorKind, SpillFile, TopicInfo, Topics, WriterSchema,
-};
-use headwater_streams::topology::{RawRecord, UnusableRecord};
+use headwater_sql::{Host, ProcessingError, ProcessingErrorKind, SpillFile, WriterSchema};
+use headwater_streams::topology::UnusableRecord;
+use jiff::Timestamp;
 use tokio::runtime::Handle;
 
+use crate::mutex::lock;
 use crate::schemas::Schemas;
-use crate::server::{Call, Server, lock};
+use crate::server::Server;
 use crate::spill::TemporaryFile;
-use crate::transient;
 use crate::unusable::Diagnostics;
-
-pub(crate) fn now_ms() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64
-}
 
 pub(crate) fn random() -> u64 {
     RandomState::new().hash_one(())
@@ -177,7 +170,7 @@ impl Host for QueryHost {
     }
 
     fn now_ms(&self) -> i64 {
-        now_ms()
+        Timestamp::now().as_millisecond()
     }
 
     fn random(&self) -> u64 {
@@ -224,54 +217,5 @@ impl Host for QueryHost {
 
     fn warns_of_nonstandard_results(&self) -> bool {
         lock(&self.diagnostics).warns_of_nonstandard_results
-    }
-}
-
-/// Topic lookups with the caller's credentials. The planner runs in `block_in_place`, so it may block on the runtime.
-impl Topics for Call {
-    fn describe(&self, topic: &str) -> Result<Option<TopicInfo>, String> {
-        match Handle::current().block_on(async { self.caller.clients().admin()?.describe_topic(topic).await })
-        {
-            Ok(described) => Ok(Some(TopicInfo {
-                partitions: described.partitions.len() as i32,
-                replicas: described.partitions.first().map_or(1, |first| first.replicas.len() as i16),
-            })),
-            Err(error)
-                if error.is(ErrorCode::UnknownTopicOrPartition)
-                    || error.is(ErrorCode::InvalidTopicException) =>
-            {
-                Ok(None)
-            }
-            Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => Err(self.deny(format!(
-                "User:{} is not authorized for DESCRIBE on topic {topic}.",
-                self.caller.name()
-            ))),
-            Err(error) => Err(format!("Cannot describe the topic {topic}: {error:#}")),
-        }
-    }
-
-    fn names(&self) -> Result<Vec<String>, String> {
-        let topics = Handle::current().block_on(async { self.caller.clients().admin()?.list_topics().await });
-        Ok(topics.map_err(|error| format!("{error:#}"))?.into_iter().map(|topic| topic.name).collect())
-    }
-
-    fn sample(&self, topic: &str, count: usize) -> Result<Vec<RawRecord>, String> {
-        self.wait_for(transient::sample(self, topic, count))
-    }
-
-    fn key_placement(&self, topic: &str) -> Result<KeyPlacement, String> {
-        self.wait_for(transient::key_placement(self, topic))
-    }
-
-    fn processing_log(&self) -> &str {
-        &self.server.processing_log.topic
-    }
-}
-
-impl Call {
-    fn wait_for<T>(&self, work: impl Future<Output = crate::failure::Result<T>>) -> Result<T, String> {
-        Handle::current().block_on(work).map_err(|it| {
-            if it.status() == axum::http::StatusCode::FORBIDDEN { self.deny(it.message) } else { it.message }
-        })
     }
 }

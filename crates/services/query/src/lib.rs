@@ -4,11 +4,12 @@
 //! | --- | --- |
 //! | `rest.rs` | ksqlDB's resources, and those for the shell and the console |
 //! | `statements/` | one statement: authorization, its effects, and its result as JSON |
+//! | `server/` | the state that all requests share, including the running queries |
 //! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
 //! | `ownership.rs` | the user who created each stream, table and type |
 //! | `persistent.rs`, `cleanup.rs` | one instance of the Streams library for each persistent query, and what a terminated one leaves |
 //! | `transient/` | push, pull and history queries, and PRINT; they end with their response |
-//! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: topics, the registry, temporary files, the log of bad records |
+//! | `engine.rs`, `schemas.rs`, `spill.rs`, `processing_log.rs` | what `headwater-sql` calls back: the registry, temporary files, the log of bad records |
 //! | `unusable.rs` | the policy for records that a query cannot use |
 //!
 //! **Invariants.** A command takes effect only on the exact catalog on which it was planned and authorized. A transient query reads
@@ -21,6 +22,9 @@ mod catalog;
 mod cleanup;
 mod engine;
 mod failure;
+mod media_types;
+mod mutex;
+mod offsets;
 mod ownership;
 mod persistent;
 mod processing_log;
@@ -37,15 +41,21 @@ mod statements;
 mod transient;
 mod unusable;
 
+use std::sync::Arc;
+
 use headwater_host::Service;
 use headwater_host::platform::sql as api;
+
+use catalog::CatalogLog;
+use media_types::{DELIMITED, V1_JSON};
+use server::Server;
 
 /// The definition of the SQL service.
 pub static SQL: Service = Service {
     usual_port: Some(8088),
     url_variable: Some("KSQL_URL"),
     settings: settings::ROWS,
-    media_types: &["application/json", rest::V1_JSON, "application/vnd.ksql+json", rest::DELIMITED],
+    media_types: &["application/json", V1_JSON, "application/vnd.ksql+json", DELIMITED],
     error_response: failure::host_error_response,
     // ksqlDB's clients, and the Streams group, name a server by host and port.
     root_paths: &[
@@ -61,6 +71,14 @@ pub static SQL: Service = Service {
     ..Service::new("sql", "/sql", |context| {
         // Each statement is audited separately, so the HTTP requests are not.
         context.exempt_from_audit(|_, _| true);
-        rest::router(server::Server::start(context))
+        rest::router(Server::start(context, spawn_catalog_tasks))
     })
 };
+
+fn spawn_catalog_tasks(server: &Arc<Server>, log: &CatalogLog) {
+    server.context.spawn("queries", |stop| persistent::reconcile(Arc::clone(server), log.subscribe(), stop));
+    server
+        .context
+        .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(server), log.subscribe(), stop));
+    server.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(server), log.subscribe(), stop));
+}

@@ -1,26 +1,22 @@
 //! Runs the catalog's queries. Every server runs an instance of each, and the query's streams group spreads the partitions.
 
-pub(crate) mod bad_records;
 mod creation;
 mod launch;
 pub(crate) mod offsets;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::backoff::Delays;
-use headwater_host::metrics_text::{Kind, Text};
 use headwater_host::{CancellationToken, TaskResult};
-use headwater_sql::{PersistentQuery, TableStore};
-use headwater_streams::Running;
-use headwater_streams::topology::Cause;
+use headwater_sql::PersistentQuery;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::catalog::State;
-use crate::server::{Server, lock};
+use crate::server::Server;
 use crate::session_timeout;
 pub(crate) use creation::{complete, guarantee, longer_topic_retention_ms};
 use launch::{QueryError, start};
@@ -28,67 +24,6 @@ pub(crate) use offsets::commit_start_offsets;
 
 /// The pause before a failed query is started again doubles within this range.
 const BACKOFF: std::ops::RangeInclusive<Duration> = Duration::from_secs(1)..=Duration::from_secs(60);
-
-/// A query on this server.
-#[derive(Clone, Default)]
-pub(crate) struct Instance {
-    pub running: Option<Arc<Running>>,
-    pub table: Option<TableStore>,
-    /// The query's last error, kept until it runs again.
-    pub error: Option<String>,
-    unusable_records: BTreeMap<Cause, u64>,
-    pub bad_records: bad_records::BadRecordHistory,
-}
-
-/// The instances by their application, from before their start until they have stopped.
-#[derive(Default)]
-pub(crate) struct Instances(Mutex<BTreeMap<String, Instance>>);
-
-impl Instances {
-    pub(crate) fn get(&self, application: &str) -> Option<Instance> {
-        lock(&self.0).get(application).cloned()
-    }
-
-    fn update(&self, application: &str, change: impl FnOnce(&mut Instance)) {
-        change(lock(&self.0).entry(application.to_owned()).or_default());
-    }
-
-    fn count_unusable(&self, application: &str, cause: Cause) {
-        if let Some(instance) = lock(&self.0).get_mut(application) {
-            *instance.unusable_records.entry(cause).or_default() += 1;
-        }
-    }
-
-    pub(crate) fn write_metrics(&self, text: &mut Text) {
-        const SKIPPED: &str = "headwater_sql_query_skipped_records_total";
-        const PROCESSED: &str = "headwater_sql_query_processed_records_total";
-        const FAILED: &str = "headwater_sql_query_failed";
-        let instances = lock(&self.0).clone();
-        text.family(
-            PROCESSED,
-            Kind::Counter,
-            "Records that a persistent query has read on this server since its start.",
-        );
-        for (query, running) in instances.iter().filter_map(|(query, it)| Some((query, it.running.as_ref()?)))
-        {
-            text.sample(PROCESSED, &[("query", query)], running.metrics().processed_records);
-        }
-        text.family(SKIPPED, Kind::Counter, "Records that a persistent query could not use on this server.");
-        for (query, instance) in &instances {
-            for (cause, count) in &instance.unusable_records {
-                text.sample(SKIPPED, &[("query", query), ("cause", cause.name())], *count);
-            }
-        }
-        text.family(
-            FAILED,
-            Kind::Gauge,
-            "1 for a persistent query that has failed and does not run again yet.",
-        );
-        for (query, instance) in &instances {
-            text.sample(FAILED, &[("query", query)], instance.error.is_some());
-        }
-    }
-}
 
 struct Supervised {
     query: PersistentQuery,
@@ -123,7 +58,7 @@ pub(crate) async fn reconcile(
         for (application, it) in outdated {
             // A panic has been logged, and the instance was dropped with its task.
             let _ = it.task.await;
-            lock(&server.persistent.0).remove(&application);
+            server.persistent.remove(&application);
         }
         if stop.is_cancelled() && supervised.is_empty() {
             return Ok(());

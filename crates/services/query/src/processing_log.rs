@@ -15,8 +15,7 @@ use headwater_sql::{Catalog, ProcessingError, ProcessingErrorKind};
 use serde_json::json;
 use tokio::sync::mpsc;
 
-use crate::engine::now_ms;
-use crate::server::lock;
+use crate::mutex::lock;
 use crate::unusable::dead_letter_topic;
 
 const MAX_QUEUED: usize = 4_096;
@@ -110,8 +109,10 @@ fn entry(query_id: &str, error: &ProcessingError) -> String {
         ProcessingErrorKind::Serialization => (3, "serializationError"),
     };
     let message: String = error.message.chars().take(MAX_MESSAGE_CHARS).collect();
+    let time_ms = jiff::Timestamp::now().as_millisecond();
     let details = json!({"type": code, field: {"errorMessage": message, "topic": error.topic}});
-    json!({"logger": format!("processing.{query_id}"), "level": "ERROR", "time": now_ms(), "message": details}).to_string()
+    json!({"logger": format!("processing.{query_id}"), "level": "ERROR", "time": time_ms, "message": details})
+        .to_string()
 }
 
 pub(crate) async fn create_topic(admin: &SharedAdmin, topic: &str) -> headwater_client::Result<()> {

@@ -17,12 +17,11 @@ use serde_json::{Map, Value, json};
 
 use crate::api::ScriptEvent;
 use crate::failure::{Failure, Result};
+use crate::media_types::{DELIMITED, V1_JSON};
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, present};
 use crate::transient::{Layout, Output, pull};
 
-pub(crate) const V1_JSON: &str = "application/vnd.ksql.v1+json";
-pub(crate) const DELIMITED: &str = "application/vnd.ksqlapi.delimited.v1";
 /// Clients choose their features by the version of ksqlDB.
 const VERSION: &str = concat!("8.0.0+headwater.", env!("CARGO_PKG_VERSION"));
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);

@@ -11,7 +11,7 @@ use headwater_sql::WriterSchema;
 use tokio::runtime::Handle;
 
 use crate::failure::{Failure, Result};
-use crate::server::lock;
+use crate::mutex::lock;
 
 const MAX_SCHEMAS: usize = 1_000;
 /// How long the call that starts a lookup in the background waits for it.

@@ -1,14 +1,10 @@
-//! The policy for records that a query cannot use, and what a statement has to tell its caller.
+//! The policy for records that a query cannot use, and a statement's warnings.
 
 use std::ops::ControlFlow;
 
-use headwater_sql::PersistentQuery;
 use headwater_streams::topology::Cause;
 
-use crate::failure::{Failure, Result};
 use crate::properties::{ERROR_POLICY, Properties};
-use crate::server::Call;
-use crate::transient::offsets;
 
 const DEAD_LETTER_TOPIC: &str = "ksql.errors.dead.letter.topic";
 
@@ -40,17 +36,6 @@ impl Policy {
 
 pub(crate) fn dead_letter_topic(properties: &Properties) -> Option<&str> {
     properties.get(DEAD_LETTER_TOPIC).map(String::as_str).filter(|topic| !topic.is_empty())
-}
-
-/// The topic has to exist, so that the services' principal creates none for a user.
-pub(crate) async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result<()> {
-    let Some(topic) = dead_letter_topic(&query.properties) else { return Ok(()) };
-    if query.plan.sources().into_iter().chain(&query.plan.sink).any(|source| source.topic == topic) {
-        return Err(Failure::statement(format!(
-            "The dead-letter topic {topic} cannot be a source or the sink of the query."
-        )));
-    }
-    offsets::partitions(&call.caller.clients().admin()?, topic).await.map(drop)
 }
 
 /// The rules and the warnings of one statement.

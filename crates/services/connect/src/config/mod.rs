@@ -1,8 +1,8 @@
 //! A connector's settings, from what a user wrote to what a task runs with.
 
 pub(crate) mod common;
-pub(crate) mod local_registry;
 pub(crate) mod secrets;
+pub(crate) mod selection;
 mod unknown;
 pub(crate) mod validation;
 pub(crate) mod variables;
@@ -12,6 +12,9 @@ use headwater_connector_api::{Context, Plugin};
 
 use crate::settings::WorkerConfig;
 use secrets::Secrets;
+
+/// The kinds of clients, as in `producer.override.acks`.
+pub(crate) const ROLES: [&str; 3] = ["producer", "consumer", "admin"];
 
 /// The resolved settings of a connector that has passed the validation without IO.
 pub(crate) struct ConnectorConfig {

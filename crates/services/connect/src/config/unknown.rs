@@ -3,9 +3,9 @@
 use headwater_connect_data::{ConfigDef, Properties};
 use headwater_connector_api::{Plugin, Problem};
 
-use super::local_registry;
-use crate::clients::ROLES;
-use crate::task::converters::Part;
+use super::ROLES;
+use crate::converters::Part;
+use crate::local_registry;
 
 /// Words in the names of settings that encrypt or hide data.
 const DATA_PROTECTION: [&str; 9] =

@@ -10,10 +10,9 @@ use tokio::time::timeout;
 
 use super::common::{self, DEAD_LETTER_TOPIC};
 use super::secrets::Secrets;
-use super::{ConnectorConfig, unknown, variables};
-use crate::clients::ROLES;
+use super::{ConnectorConfig, ROLES, selection, unknown, variables};
+use crate::converters::{self, Part};
 use crate::settings::WorkerConfig;
-use crate::task::converters::{self, Part};
 
 /// How long the check against the external system may take.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
@@ -63,8 +62,8 @@ impl Validation {
             Plugin::Sink(_) => check_topics(&resolved, &mut found),
         }
         check_overrides(worker, &resolved, &mut found);
-        found.extend(crate::java::check_selection(&resolved));
-        found.extend(crate::task::signals::cluster_warning(&resolved));
+        found.extend(selection::check(&resolved));
+        found.extend(signal_cluster_warning(&resolved));
         found.extend(unknown::problems(plugin, &definition, &resolved));
         // A value whose variable is not resolved has only that problem.
         found.retain(|it| problems.iter().all(|known| known.setting != it.setting));
@@ -166,6 +165,15 @@ fn check_exactly_once(
                        Please reconfigure it to use a different transaction boundary definition.";
         found.push(Problem::error("transaction.boundary", message));
     }
+}
+
+/// The warning for a configuration that names a cluster for its signals.
+fn signal_cluster_warning(properties: &Properties) -> Option<Problem> {
+    const SERVERS: &str = "signal.kafka.bootstrap.servers";
+    let message = format!(
+        "{SERVERS} and signal.consumer.* are ignored: signals are read from the worker's cluster, with consumer.override.*."
+    );
+    properties.contains_key(SERVERS).then(|| Problem::warning(SERVERS, message))
 }
 
 fn check_topics(properties: &Properties, found: &mut Vec<Problem>) {

@@ -10,35 +10,17 @@ use headwater_client::messages::describe_groups_response::DescribedGroup;
 use headwater_client::messages::leave_group_request::{LeaveGroupRequest, MemberIdentity};
 use headwater_client::shared::{Generation, GroupEvent, GroupMember, MemberMetadata, SharedAdmin};
 use headwater_client::{Error, ErrorCode, Result, Target};
+use jiff::Timestamp;
 use tokio::time::sleep;
 
-use crate::store::TaskId;
 use crate::store::configs::Configs;
-use crate::worker::{Worker, now_ms};
+use crate::worker::{Assignment, Worker};
 use assignor::{Member, Plan};
 
 const PROTOCOL_TYPE: &str = "headwater-connect";
 const PROTOCOL: &str = "incremental";
 const JAVA_PROTOCOL_TYPE: &str = "connect";
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
-
-/// This worker's share of the work.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Assignment {
-    /// Incremented whenever the assignment changes.
-    pub epoch: u64,
-    pub generation: i32,
-    /// False before the first rebalance and after the membership was lost.
-    pub is_member: bool,
-    pub is_leader: bool,
-    /// The URL of the leader's REST API.
-    pub leader_url: String,
-    pub tasks: BTreeSet<TaskId>,
-    /// The tasks of lost workers that are not assigned again yet.
-    pub waiting: BTreeSet<TaskId>,
-    /// Why the worker cannot join.
-    pub refusal: Option<String>,
-}
 
 pub(crate) struct Membership<'a> {
     worker: &'a Worker,
@@ -118,7 +100,7 @@ impl<'a> Membership<'a> {
             &self.plan,
             members.into_iter().map(decode).collect(),
             tasks,
-            now_ms(),
+            Timestamp::now().as_millisecond().cast_unsigned(),
             delay_ms,
         );
         let bytes = encode(&plan);
@@ -210,7 +192,12 @@ impl<'a> Membership<'a> {
 async fn outdated(worker: &Worker, plan: &Plan) {
     let (planned, mut configs) = (plan.all_tasks(), worker.configs.table.state.subscribe());
     let first_deadline_ms = plan.absent.iter().map(|(_, until_ms)| *until_ms).min();
-    let delay = Duration::from_millis(first_deadline_ms.unwrap_or_default().saturating_sub(now_ms()) + 1);
+    let delay = Duration::from_millis(
+        first_deadline_ms
+            .unwrap_or_default()
+            .saturating_sub(Timestamp::now().as_millisecond().cast_unsigned())
+            + 1,
+    );
     tokio::select! {
         _ = async { configs.wait_for(|configs| configs.task_ids() != planned).await.is_ok() } => {}
         () = sleep(delay), if first_deadline_ms.is_some() => {}

@@ -3,11 +3,12 @@
 
 use headwater_connect_data::{Properties, Setting, Support};
 
-use super::{foreign_settings, selects};
+use super::foreign_settings;
+use crate::config::selection::selects;
 use crate::config::validation::Validation;
 use crate::config::variables;
+use crate::converters::Part;
 use crate::settings::WorkerConfig;
-use crate::task::converters::Part;
 
 const STRING_CONVERTER: &str = "org.apache.kafka.connect.storage.StringConverter";
 

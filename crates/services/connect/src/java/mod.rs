@@ -22,17 +22,17 @@ use axum::http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, 
 use headwater_base::backoff::Delays;
 use headwater_connect_data::converters::CLOUD_EVENTS;
 use headwater_connect_data::{Properties, SettingType, predicates, transforms};
-use headwater_connector_api::{Plugin, Problem};
+use headwater_connector_api::Plugin;
 use headwater_host::{CancellationToken, Context, HttpError, Peers};
 use tokio::sync::{OnceCell, watch};
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::config::selection::{WORKER, selects};
 use crate::connector_file::NewConnector;
-use crate::group::Assignment;
+use crate::converters::{self, Class, Part};
 use crate::settings::WorkerConfig;
 use crate::store::{self, State, Table};
-use crate::task::converters::{self, Class, Part};
-use crate::worker::Worker;
+use crate::worker::{Assignment, Worker};
 use process::{Endpoint, Process};
 pub(crate) use settings::{class_path, is_enabled};
 
@@ -48,21 +48,6 @@ const MIN_RESTART_DELAY: Duration = Duration::from_secs(1);
 const MAX_RESTART_DELAY: Duration = Duration::from_secs(60);
 /// Marks a request that another worker has forwarded, so that it is not forwarded again.
 const FORWARDED: &str = "x-headwater-forwarded";
-
-/// The connector setting that selects a worker.
-const WORKER: &str = "headwater.worker";
-
-fn selects(config: &Properties, worker: &str) -> bool {
-    config.get(WORKER).is_some_and(|it| it.trim().eq_ignore_ascii_case(worker))
-}
-
-/// The error for a connector that selects the Java worker and has reached this one.
-pub(crate) fn check_selection(config: &Properties) -> Option<Problem> {
-    let message = format!(
-        "{WORKER}=java needs a new connector, and a worker with plugin.path and headwater.connect.kafka.libs."
-    );
-    selects(config, "java").then(|| Problem::error(WORKER, message))
-}
 
 /// The connector's own settings that name a class that it lacks, such as a partitioner.
 fn foreign_settings(plugin: Plugin, config: &Properties) -> impl Iterator<Item = (&String, &String)> {
@@ -121,9 +106,9 @@ pub(crate) fn foreign_class<'a>(worker: &'a WorkerConfig, config: &'a Properties
 
 /// The connectors in the Java worker's config topic.
 #[derive(Default)]
-struct Names(BTreeMap<String, Properties>);
+struct JavaConfigs(BTreeMap<String, Properties>);
 
-impl State for Names {
+impl State for JavaConfigs {
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()> {
         if let Some(name) = key.strip_prefix("connector-") {
             match value {
@@ -166,7 +151,7 @@ pub(crate) struct JavaWorker {
     context: Context,
     /// A separate HTTP client for the Java worker, because the host's client refuses plain HTTP if the host uses TLS.
     loopback: Peers,
-    names: OnceCell<Table<Names>>,
+    names: OnceCell<Table<JavaConfigs>>,
     /// Where the child process responds, or why it does not.
     endpoint: watch::Sender<Result<Endpoint, String>>,
 }

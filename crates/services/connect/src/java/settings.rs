@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use headwater_client::config::properties;
 use headwater_connect_data::Properties;
 
-use crate::clients::ROLES;
+use crate::config::ROLES;
 use crate::config::variables::provider_settings;
 use crate::settings::{Mode, WorkerConfig};
 

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 
 use super::{Parameters, Result, State, bad_request, json_body, not_found};
 use crate::loggers::{self, LEVELS};
+use crate::settings::VERSION;
 use crate::store::configs::logger_entry;
-use crate::worker::VERSION;
 
 /// The Kafka version that the REST API reports. Clients choose features by it.
 const KAFKA_VERSION: &str = "4.3.1";

@@ -13,9 +13,9 @@ use super::{Parameters, Result, State, bad_request, json_body, not_found};
 use crate::config::secrets;
 use crate::config::validation::Validation;
 use crate::connector_file::texts;
+use crate::converters::{Class, Part};
 use crate::instance::Instance;
-use crate::task::converters::{Class, Part};
-use crate::worker::VERSION;
+use crate::settings::VERSION;
 
 pub(super) async fn list(instance: State, parameters: Parameters) -> Json<Vec<PluginInfo>> {
     let mut classes: Vec<_> =

@@ -4,14 +4,11 @@
 //! | --- | --- |
 //! | `source.rs` | polls a source and stores its offsets; `writer.rs` produces on a client thread, in transactions or not |
 //! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
-//! | `pipeline.rs` | transforms and converters, which `converters.rs` finds |
 //! | `signals.rs` | reads a source's signal topic |
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
 
-pub(crate) mod converters;
-mod pipeline;
-pub(crate) mod signals;
+mod signals;
 mod sink;
 mod source;
 mod topic_creation;
@@ -28,12 +25,12 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::Instrument as _;
 
 use crate::config::ConnectorConfig;
+use crate::pipeline::StageError;
 use crate::retry::Backoff;
 use crate::status::LiveStatus;
 use crate::store::TaskId;
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
-use pipeline::StageError;
 
 /// How long a connector's `stop` may take.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);

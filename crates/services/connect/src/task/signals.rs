@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use headwater_client::shared::{SharedAdmin, SharedConsumer};
 use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
-use headwater_connect_data::{Properties, Result};
-use headwater_connector_api::{Context, Problem, Signal, SignalTopic};
+use headwater_connect_data::Result;
+use headwater_connector_api::{Context, Signal, SignalTopic};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
@@ -18,15 +18,6 @@ const POLL_TIMEOUT: Duration = Duration::from_secs(1);
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// How often the topic is checked for more partitions.
 const METADATA_INTERVAL: Duration = Duration::from_secs(30);
-
-/// The warning for a configuration that names a cluster for its signals.
-pub(crate) fn cluster_warning(properties: &Properties) -> Option<Problem> {
-    const SERVERS: &str = "signal.kafka.bootstrap.servers";
-    let message = format!(
-        "{SERVERS} and signal.consumer.* are ignored: signals are read from the worker's cluster, with consumer.override.*."
-    );
-    properties.contains_key(SERVERS).then(|| Problem::warning(SERVERS, message))
-}
 
 /// [`Signal::position`], which is stored in source offsets.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -10,13 +10,13 @@ use headwater_connector_api::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
-use super::pipeline::{EncodedRecords, Pipeline, StageError};
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
-use super::verification::BarrierRequest;
 use super::writer::{Batch, Event, Writer};
 use super::{Attempt, Command, stop_in_time, stop_requested};
 use crate::clients::connect_error;
+use crate::pipeline::{EncodedRecords, Pipeline, StageError};
+use crate::status::barrier::BarrierRequest;
 use crate::store::offsets::ConnectorOffsets;
 
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);

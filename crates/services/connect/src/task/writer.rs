@@ -18,8 +18,8 @@ use headwater_connector_api::{RecordFailure, SourceOffsets, WriteObserver, Writt
 use tokio::sync::{mpsc, oneshot};
 
 use super::Attempt;
-use super::pipeline::{EncodedRecord, EncodedRecords};
 use crate::clients::{ClientSettings, connect_error, is_fault_of_record};
+use crate::pipeline::{EncodedRecord, EncodedRecords};
 use crate::store::offsets::ConnectorOffsets;
 
 /// The batches that wait for the producer. A full queue stops the polling.

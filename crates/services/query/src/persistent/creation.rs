@@ -7,9 +7,9 @@ use headwater_sql::limits::MAX_DURATION_MS;
 use headwater_sql::{Host, PersistentQuery, SourceKind, TopicState};
 
 use crate::failure::Result;
+use crate::offsets::ranges;
 use crate::properties;
 use crate::server::Server;
-use crate::transient::offsets::ranges;
 
 const GUARANTEE: &str = "ksql.streams.processing.guarantee";
 const EXACTLY_ONCE: &str = "exactly_once_v2";

@@ -12,9 +12,9 @@ use tokio::sync::watch;
 
 use crate::catalog::State;
 use crate::failure::Result;
+use crate::offsets::{partitions, ranges};
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
-use crate::transient::offsets::{partitions, ranges};
 
 /// Within the shortest `offsets.retention.minutes`, together with the interval at which idle tasks commit.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(15);

@@ -18,9 +18,9 @@ use super::{Execution, warning};
 use crate::catalog::{Entry, State};
 use crate::engine::{random, registry_access};
 use crate::failure::{Failure, Result};
-use crate::server::path_segment;
-use crate::unusable::{check_dead_letter_topic, dead_letter_topic};
-use crate::{cleanup, persistent, processing_log};
+use crate::server::{Call, path_segment};
+use crate::unusable::dead_letter_topic;
+use crate::{cleanup, offsets, persistent, processing_log};
 
 /// How often a statement is planned while commands of other servers come first.
 const MAX_ATTEMPTS: usize = 20;
@@ -56,6 +56,17 @@ async fn await_topic(admin: &SharedAdmin, topic: &str) {
     while admin.describe_topic(topic).await.is_err() && Instant::now() < deadline {
         tokio::time::sleep(SETTLE_INTERVAL).await;
     }
+}
+
+/// The topic has to exist, so that the services' principal creates none for a user.
+async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result<()> {
+    let Some(topic) = dead_letter_topic(&query.properties) else { return Ok(()) };
+    if query.plan.sources().into_iter().chain(&query.plan.sink).any(|source| source.topic == topic) {
+        return Err(Failure::statement(format!(
+            "The dead-letter topic {topic} cannot be a source or the sink of the query."
+        )));
+    }
+    offsets::partitions(&call.caller.clients().admin()?, topic).await.map(drop)
 }
 
 impl Execution<'_> {

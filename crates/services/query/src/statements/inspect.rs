@@ -150,8 +150,7 @@ fn plan_description(query: &PersistentQuery) -> Value {
 
 fn query_description(call: &Call, query: &PersistentQuery, running: &RunningQuery) -> Value {
     let mut description = plan_description(query);
-    let error =
-        |message| json!({"timestamp": crate::engine::now_ms(), "errorMessage": message, "type": "UNKNOWN"});
+    let error = |message| json!({"timestamp": jiff::Timestamp::now().as_millisecond(), "errorMessage": message, "type": "UNKNOWN"});
     description["queryErrors"] = running.error.iter().map(error).collect();
     description["ksqlHostQueryStatus"] =
         json!({call.server.context.advertised_address().to_string(): running.state});

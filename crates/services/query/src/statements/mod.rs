@@ -228,7 +228,7 @@ impl Execution<'_> {
 
     async fn print(&self, topic: &str, from_beginning: bool, interval: u64, limit: u64) -> Result<Executed> {
         let properties = properties::effective(self.call.server.context.settings(), &self.properties);
-        crate::server::lock(&self.host.diagnostics).policy = crate::unusable::Policy::of(&properties);
+        crate::mutex::lock(&self.host.diagnostics).policy = crate::unusable::Policy::of(&properties);
         let host = Arc::clone(&self.host);
         let query = Query::print(self.call, host, self.text, topic, from_beginning, interval, limit).await?;
         Ok(Executed::Query(Box::new(query)))

@@ -13,15 +13,16 @@ use tokio::task::block_in_place;
 use tokio::time::Instant;
 
 use super::decode::ParallelDecoder;
-use super::offsets::{self, Range};
 use super::pull::{StoreScan, Table};
 use super::scan::Scan;
 use super::{MAX_ROW_BYTES, Output, Survey, length, row_bytes};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
+use crate::mutex::lock;
+use crate::offsets::{self, Range};
 use crate::persistent::longer_topic_retention_ms;
-use crate::server::{Call, lock};
+use crate::server::Call;
 
 /// A query with fixed types sends its header after this time, so that its client gets the query's id.
 const MAX_HOLD_TIME: Duration = Duration::from_secs(1);

@@ -2,15 +2,14 @@
 //!
 //! [`Query::select`] and [`Query::print`] do all that can refuse a query, so that a refusal has an HTTP status, and fix the offsets.
 
-mod active;
 mod decode;
 mod history;
-pub(crate) mod offsets;
 mod output;
 pub(crate) mod pull;
 mod push;
 mod scan;
 mod survey;
+mod topics;
 
 use std::sync::Arc;
 
@@ -23,17 +22,16 @@ use tokio::task::block_in_place;
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
+use crate::mutex::lock;
+use crate::offsets::{self, Range};
 use crate::properties::Properties;
-use crate::server::{Call, lock};
+use crate::server::Call;
+use crate::server::transient_queries::{Cost, Registration};
 use crate::unusable::Policy;
-pub(crate) use active::Active;
-use active::{Cost, Ticket};
 use history::{History, Read};
-use offsets::Range;
 pub(crate) use output::{Layout, Output};
 use push::Push;
 use scan::Scan;
-pub(crate) use scan::{key_placement, sample};
 pub(crate) use survey::Survey;
 
 /// A query pauses to send its rows when they take this much memory.
@@ -41,7 +39,7 @@ const MAX_ROW_BYTES: usize = 1 << 20;
 
 /// A query that has been admitted.
 pub(crate) struct Query {
-    ticket: Ticket,
+    registration: Registration,
     host: Arc<QueryHost>,
     work: Work,
 }
@@ -89,8 +87,9 @@ impl Query {
             };
             (Work::History(Box::new(History { select, reads, survey })), cost)
         };
-        let ticket = call.server.transient.admit(call, &host, text, cost).await?;
-        Ok(Query { ticket, host, work })
+        let registration =
+            call.server.transient.admit(call, &host.query_id, &host.skipped_records, text, cost).await?;
+        Ok(Query { registration, host, work })
     }
 
     pub(crate) fn warn(&self, message: String) {
@@ -111,8 +110,12 @@ impl Query {
         if !from_beginning {
             skip_to_end(&mut ranges);
         }
-        let ticket = call.server.transient.admit(call, &host, text, Cost::Push).await?;
-        Ok(Query { ticket, host, work: Work::Print { ranges, interval: interval.max(1), limit } })
+        let registration = call
+            .server
+            .transient
+            .admit(call, &host.query_id, &host.skipped_records, text, Cost::Push)
+            .await?;
+        Ok(Query { registration, host, work: Work::Print { ranges, interval: interval.max(1), limit } })
     }
 
     pub(crate) fn is_print(&self) -> bool {
@@ -121,12 +124,12 @@ impl Query {
 
     /// Writes the header and the rows, and returns how the query ended, in ksqlDB's words.
     pub(crate) async fn run(self, call: &Call, output: &mut Output) -> Result<&'static str> {
-        let Query { ticket, mut host, work } = self;
+        let Query { registration, mut host, work } = self;
         let closed = output.until_closed();
         let rows = async {
             match work {
                 Work::Print { ranges, interval, limit } => {
-                    print(call, &ticket.id, &host, ranges, (interval, limit), output).await
+                    print(call, &registration.id, &host, ranges, (interval, limit), output).await
                 }
                 Work::Push(push) => push.run(call, &host, output).await.map(|()| "Limit Reached"),
                 Work::History(history) => {
@@ -138,7 +141,7 @@ impl Query {
             ending = rows => ending?,
             () = closed => return Err(Failure::unavailable("The client has left.")),
             () = call.server.context.until_stopping() => return Err(Failure::unavailable("The server is stopping.")),
-            () = ticket.cancel.cancelled() => match output.is_live() {
+            () = registration.cancel.cancelled() => match output.is_live() {
                 true => "Query Terminated",
                 // A terminated query fails, so that a partial result is not mistaken for a complete one.
                 false => return Err(Failure::statement("The query was terminated.")),

@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use crate::api::{ColumnInfo, ScriptEvent};
 use crate::failure::Failure;
-use crate::rest::{DELIMITED, V1_JSON};
+use crate::media_types::{DELIMITED, V1_JSON};
 
 /// A reader that does not keep up stops the query after this many pieces.
 const MAX_QUEUED: usize = 16;

@@ -8,12 +8,12 @@ use headwater_sql::{ResultRow, Run, Select, SourceKind};
 use tokio::task::block_in_place;
 use tokio::time::Instant;
 
-use super::offsets::{self, Range};
 use super::scan::Scan;
 use super::{MAX_ROW_BYTES, Output, input_record, row_bytes, skip_to_end};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::Result;
+use crate::offsets::{self, Range};
 use crate::properties::{OFFSET_RESET, Properties};
 use crate::server::Call;
 

@@ -13,10 +13,11 @@ use headwater_sql::KeyPlacement;
 use headwater_streams::topology::{Cause, RawRecord};
 use tokio::time::Instant;
 
-use super::offsets::{self, Range};
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
-use crate::server::{Call, lock};
+use crate::mutex::lock;
+use crate::offsets::{self, Range};
+use crate::server::Call;
 
 const POLL_RECORDS: usize = 4_000;
 /// A range that ends in a transaction marker is seen to be complete after this time.

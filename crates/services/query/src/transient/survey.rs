@@ -11,14 +11,15 @@ use headwater_sql::{
 use headwater_streams::topology::RawRecord;
 use tokio::task::block_in_place;
 
-use super::active::Cost;
-use super::offsets::{self, Range};
 use super::scan::Scan;
 use super::{Output, length};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
-use crate::server::{Call, lock};
+use crate::mutex::lock;
+use crate::offsets::{self, Range};
+use crate::server::Call;
+use crate::server::transient_queries::Cost;
 
 /// A mistake in a statement is reported after this time, even if its topics have not been read to their end.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -109,7 +110,12 @@ impl Survey {
             else {
                 return planned;
             };
-            let Ok(_ticket) = call.server.transient.admit(call, host, text, Cost::Scan).await else {
+            let Ok(_registration) = call
+                .server
+                .transient
+                .admit(call, &host.query_id, &host.skipped_records, text, Cost::Scan)
+                .await
+            else {
                 return planned;
             };
             let ranges = offsets::ranges(&call.caller.clients().admin()?, topic).await?;

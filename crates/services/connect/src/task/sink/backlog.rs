@@ -6,7 +6,7 @@ use headwater_client::{Batch, ConsumedRecord};
 use headwater_connect_data::Result;
 use headwater_connector_api::{Partition, SinkRecord};
 
-use crate::task::pipeline::{Pipeline, StageError};
+use crate::pipeline::{Pipeline, StageError};
 
 pub(super) struct Backlog {
     batch: Batch,

@@ -25,9 +25,9 @@ use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::{Durable, Flush, SinkConnector, SinkTask, TopicInfo};
 use tokio::time::{Instant, sleep_until};
 
-use super::pipeline::Pipeline;
 use super::{Attempt, Command, stop_in_time};
 use crate::clients::{ClientSettings, connect_error};
+use crate::pipeline::Pipeline;
 use backlog::Backlog;
 use outputs::Outputs;
 use progress::Progress;

@@ -10,8 +10,8 @@ use headwater_connector_api::reporter::ReporterRecord;
 
 use crate::clients::{ClientSettings, connect_error, ensure_topic};
 use crate::config::common::DEAD_LETTER_TOPIC;
+use crate::pipeline::StageError;
 use crate::task::Attempt;
-use crate::task::pipeline::StageError;
 
 const DEFAULT_REPLICAS: i16 = 3;
 /// A larger value is left out of an error report, which would otherwise exceed the default size of a record.

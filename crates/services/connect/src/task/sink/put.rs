@@ -17,8 +17,8 @@ use tokio::time::Instant;
 use super::Running;
 use super::backlog::{Backlog, Taken};
 use crate::clients::connect_error;
+use crate::pipeline::StageError;
 use crate::task::Command;
-use crate::task::pipeline::StageError;
 
 /// After this time a sink starts no further request.
 const BUDGET: Duration = Duration::from_millis(500);

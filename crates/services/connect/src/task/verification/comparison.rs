@@ -7,10 +7,10 @@ use std::{io, mem};
 
 use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::tables::{Effect, TableRow};
+use headwater_host::platform::verification::{Counts, Difference, Kind, Report};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::report::{Counts, Difference, Kind, Report};
 use super::sorter::Runs;
 
 /// The size of the entries that are buffered in memory before they are sorted to disk.
@@ -139,7 +139,7 @@ impl Comparison {
         destination: Destination,
         report: &watch::Sender<Report>,
     ) -> Result<Keys> {
-        report.send_modify(|report| report.step = "comparing");
+        report.send_modify(|report| report.step = "comparing".to_owned());
         let report = report.clone();
         on_disk(move || {
             self.runs.add(self.entries)?;

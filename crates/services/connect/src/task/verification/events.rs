@@ -11,7 +11,7 @@ use headwater_connect_data::{ConnectError, ErrorKind, Record, Result, SchemaAndV
 use headwater_connector_api::tables::{CapturedTable, Effect, TableRow};
 
 use super::Job;
-use crate::task::pipeline::Pipeline;
+use crate::pipeline::Pipeline;
 
 /// The row's path in a CloudEvent, in an envelope, and after `ExtractNewRecordState`.
 const ROW_PATHS: [&[&str]; 3] = [&["data", "after"], &["after"], &[]];

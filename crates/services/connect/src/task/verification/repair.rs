@@ -13,11 +13,10 @@ use headwater_connector_api::{Context, Fields};
 use tokio::sync::mpsc;
 
 use super::Job;
-use super::barrier::Barrier;
 use super::comparison::{Keys, truncated};
 use super::events::{Events, KEY_FORMAT, unless_invalid};
 use super::topics::TopicReader;
-use crate::task::pipeline::EncodedRecords;
+use crate::pipeline::EncodedRecords;
 
 /// The size limit for the records of one repair.
 const MAX_BYTES: usize = 32 << 20;
@@ -138,7 +137,7 @@ impl<'a> Repair<'a> {
         let planned = self.planned.len();
         // Most new records are read before the barrier, so that the task stops only briefly.
         self.discard_changed().await?;
-        let barrier = Barrier::reach(self.job).await?;
+        let barrier = self.job.reach_barrier().await?;
         self.job.begin("writing the repairs");
         self.discard_changed().await?;
         let kept: BTreeSet<_> = self.planned.values().collect();

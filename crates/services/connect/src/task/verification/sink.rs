@@ -16,7 +16,7 @@ use super::comparison::{Comparison, Destination};
 use super::events::unless_invalid;
 use super::topics::{Offsets, TopicReader};
 use crate::clients::{ClientSettings, connect_error};
-use crate::task::pipeline::Pipeline;
+use crate::pipeline::Pipeline;
 
 const COMMIT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The verification fails if the lag has not shrunk in so many checks.

@@ -6,18 +6,17 @@
 use headwater_connect_data::{ConnectError, Properties, Result};
 use headwater_connector_api::Context;
 use headwater_connector_api::tables::{Effect, SourceTables};
+use headwater_host::platform::verification::Counts;
 use tokio::sync::mpsc;
 
 use super::Job;
-use super::barrier::Barrier;
 use super::comparison::{Comparison, Destination};
 use super::events::Events;
 use super::repair::{Repair, unreadable};
-use super::report::Counts;
 use super::topics::TopicReader;
 use super::writers::{exclude_shared_topics, exclude_suspect_topics};
-use crate::clients::ROLES;
-use crate::task::pipeline::EncodedRecords;
+use crate::config::ROLES;
+use crate::pipeline::EncodedRecords;
 
 pub(super) async fn verify(
     job: &Job,
@@ -37,7 +36,7 @@ pub(super) async fn verify(
         report.destinations = topics.iter().map(|name| (name.clone(), Counts::default())).collect()
     });
     let mut reader = TopicReader::open(job, topics)?;
-    let barrier = Barrier::reach(job).await?;
+    let barrier = job.reach_barrier().await?;
     reader.extend().await?;
     reader.recent = reader.ends.clone();
     let task_position = barrier.position.clone();
@@ -61,7 +60,7 @@ pub(super) async fn verify(
         }
         Ok(())
     })?;
-    drop(Barrier::reach(job).await?);
+    drop(job.reach_barrier().await?);
 
     job.begin("reading the topics");
     // The second round finds the records for which compaction has removed others during the first.

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use headwater_connect_data::{Properties, Result};
 use headwater_connector_api::Plugin;
+use headwater_host::platform::verification::Counts;
 
 use super::Job;
 use super::comparison::Keys;
 use super::events::Events;
-use super::report::Counts;
 use crate::clients::connect_error;
 
 /// Whether both connectors have a `topic.prefix`, and it is the same.

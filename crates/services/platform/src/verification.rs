@@ -1,25 +1,26 @@
-//! The progress and result of a verification, as the REST API returns them. They have keys and column names, and no other values.
+//! The progress and result of a connector's verification, as the REST API returns them.
+//! They have keys and column names, and no other values.
 
 use std::collections::BTreeMap;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 const MAX_NOTES: usize = 1000;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
-pub(crate) enum State {
+pub enum State {
     #[default]
     Running,
     Completed,
     Failed,
 }
 
-#[derive(Clone, Debug, Default, Serialize)]
-pub(crate) struct Report {
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Report {
     pub state: State,
     pub repair: bool,
-    pub step: &'static str,
+    pub step: String,
     pub rows_read: u64,
     pub records_read: u64,
     /// The key counts for each topic of a source or table of a sink.
@@ -33,8 +34,8 @@ pub(crate) struct Report {
 }
 
 /// The number of keys with each outcome of the comparison.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub(crate) struct Counts {
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Counts {
     pub equal: u64,
     pub missing: u64,
     pub extra: u64,
@@ -43,8 +44,8 @@ pub(crate) struct Counts {
     pub repaired: u64,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Difference {
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Difference {
     pub destination: String,
     pub kind: Kind,
     pub key: String,
@@ -52,21 +53,27 @@ pub(crate) struct Difference {
 }
 
 /// What is wrong with a key in the destination.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Kind {
+pub enum Kind {
     Missing,
     Extra,
     Different,
 }
 
+impl std::fmt::Display for Kind {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.serialize(f)
+    }
+}
+
 impl Report {
-    pub(super) fn fail(&mut self, error: String) {
+    pub fn fail(&mut self, error: String) {
         self.state = State::Failed;
         self.error = Some(error);
     }
 
-    pub(super) fn note(&mut self, text: String) {
+    pub fn note(&mut self, text: String) {
         if self.notes.len() < MAX_NOTES {
             self.notes.push(text);
         } else if self.notes.len() == MAX_NOTES {

@@ -8,9 +8,9 @@ use std::time::Duration;
 use headwater_host::{AclOperation, CancellationToken, Resource, Settings};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::engine::QueryHost;
+use super::Call;
 use crate::failure::{Failure, Result, TOO_MANY_PUSH_QUERIES, TOO_MANY_REQUESTS};
-use crate::server::{Call, lock};
+use crate::mutex::lock;
 
 /// How long a history query waits for another to end.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -26,37 +26,37 @@ pub(crate) struct Description {
 
 type Queries = Arc<Mutex<BTreeMap<String, Description>>>;
 
-pub(crate) struct Active {
+pub(crate) struct TransientQueries {
     queries: Queries,
     push_slots: Arc<Semaphore>,
     scan_slots: Arc<Semaphore>,
 }
 
-/// A query's place among the active ones, until it is dropped.
-pub(super) struct Ticket {
+/// Keeps a query listed, and counted against its limit, until it is dropped.
+pub(crate) struct Registration {
     pub id: String,
     pub cancel: CancellationToken,
     queries: Queries,
     _slot: Option<OwnedSemaphorePermit>,
 }
 
-impl Drop for Ticket {
+impl Drop for Registration {
     fn drop(&mut self) {
         lock(&self.queries).remove(&self.id);
     }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Cost {
+pub(crate) enum Cost {
     Push,
     Scan,
     Lookup,
 }
 
-impl Active {
-    pub(crate) fn new(settings: &Settings) -> Active {
+impl TransientQueries {
+    pub(crate) fn new(settings: &Settings) -> TransientQueries {
         let slots = |name| Arc::new(Semaphore::new(settings.size(name)));
-        Active {
+        TransientQueries {
             queries: Queries::default(),
             push_slots: slots("max.push.queries"),
             scan_slots: slots("max.history.queries"),
@@ -67,14 +67,14 @@ impl Active {
         lock(&self.queries).len()
     }
 
-    pub(super) async fn admit(
+    pub(crate) async fn admit(
         &self,
         call: &Call,
-        host: &QueryHost,
+        id: &str,
+        skipped_records: &Arc<AtomicU64>,
         statement: &str,
         cost: Cost,
-    ) -> Result<Ticket> {
-        let id = &host.query_id;
+    ) -> Result<Registration> {
         let refusal = |code, what: &str, setting: &str| {
             let limit = call.server.context.settings().size(setting);
             Failure::new(
@@ -104,12 +104,12 @@ impl Active {
         let description = Description {
             statement: statement.to_owned(),
             is_push: cost == Cost::Push,
-            skipped_records: Arc::clone(&host.skipped_records),
+            skipped_records: Arc::clone(skipped_records),
             user,
             cancel: cancel.clone(),
         };
         lock(&self.queries).insert(id.to_owned(), description);
-        Ok(Ticket { id: id.to_owned(), cancel, queries: Arc::clone(&self.queries), _slot: slot })
+        Ok(Registration { id: id.to_owned(), cancel, queries: Arc::clone(&self.queries), _slot: slot })
     }
 
     /// The caller's own queries; for a caller with ALTER on the cluster, those of all users.

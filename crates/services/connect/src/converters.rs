@@ -8,7 +8,7 @@ use headwater_connect_data::{
 use headwater_connector_api::Problem;
 use headwater_registry_converters::{self as registry, RegistryConverter, RegistryPlugin};
 
-use crate::config::local_registry;
+use crate::local_registry;
 use crate::settings::WorkerConfig;
 
 /// The part of a record that a converter handles.
@@ -32,7 +32,7 @@ impl Part {
     }
 
     /// The stage in a dead letter's headers.
-    pub(super) fn stage(self) -> &'static str {
+    pub(crate) fn stage(self) -> &'static str {
         match self {
             Self::Key => "KEY_CONVERTER",
             Self::Value => "VALUE_CONVERTER",
@@ -99,13 +99,13 @@ enum Instance {
 
 /// The converter of one part of a task's records.
 pub(crate) struct TaskConverter {
-    pub(super) part: Part,
-    pub(super) class: &'static str,
+    pub(crate) part: Part,
+    pub(crate) class: &'static str,
     instance: Instance,
 }
 
 impl TaskConverter {
-    pub(super) async fn serialize(
+    pub(crate) async fn serialize(
         &mut self,
         topic: &str,
         data: &SchemaAndValue,
@@ -118,7 +118,7 @@ impl TaskConverter {
     }
 
     /// Serializes and deserializes a key or value, which gives the data that a consumer would see.
-    pub(super) async fn read_back(&mut self, topic: &str, data: &SchemaAndValue) -> Result<SchemaAndValue> {
+    pub(crate) async fn read_back(&mut self, topic: &str, data: &SchemaAndValue) -> Result<SchemaAndValue> {
         let mut bytes = Vec::new();
         let written = self.serialize(topic, data, &mut bytes).await?;
         let bytes = (written == Written::Bytes).then_some(&bytes[..]);
@@ -128,7 +128,7 @@ impl TaskConverter {
         }
     }
 
-    pub(super) async fn deserialize(
+    pub(crate) async fn deserialize(
         &mut self,
         consumed: &ConsumedRecord<'_>,
         bytes: Option<&[u8]>,

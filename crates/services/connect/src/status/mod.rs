@@ -1,36 +1,28 @@
-//! The statuses of this worker's connectors and tasks, and their way into the status topic.
-//!
-//! The publisher compares what runs here with what the topic says, and writes the difference. So a write that was lost, or that
-//! an earlier owner of a task overwrote, is repaired in the next round.
+//! The statuses of this worker's connectors and tasks.
+
+pub(crate) mod barrier;
+mod verification;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
-use headwater_client::shared::LogEntry;
 use headwater_connect_data::Result;
 use headwater_connector_api::Context;
 use headwater_host::platform::RecordLocation;
 use headwater_host::platform::connect::{RunDetails, RunProgress, SKIPPED_RECORDS};
 use tokio::sync::Notify;
 use tokio::task::JoinError;
-use tokio::time::{Instant, timeout};
 
 use crate::config::secrets::Secrets;
-use crate::store::TaskId;
-use crate::store::statuses::{RunState, Status, Subject, status_entry, topic_entry};
-use crate::task::verification;
-use crate::worker::{VERSION, Worker, now_ms};
-
-const ROUND_INTERVAL: Duration = Duration::from_secs(1);
-/// How often a status is written if only its progress or gauges have changed.
-const DETAILS_INTERVAL: Duration = Duration::from_secs(3);
+use crate::settings::VERSION;
+use crate::store::statuses::{RunState, Status, Subject};
+use verification::VerificationSlot;
 
 const AWAITS_CONFIG: &str = "The task is paused until the connector has produced task configurations from its changed settings. \
     If this lasts, the connector's status has the cause.";
 
 #[derive(Default)]
-struct Live {
+struct LiveState {
     state: RunState,
     trace: Option<String>,
     retrying: Option<String>,
@@ -46,9 +38,9 @@ struct Live {
 /// The status of a connector or task that runs here.
 pub(crate) struct LiveStatus {
     pub context: Context,
-    pub verification: verification::Slot,
+    pub verification: VerificationSlot,
     subject: Subject,
-    live: Mutex<Live>,
+    live: Mutex<LiveState>,
     changed: Arc<Notify>,
 }
 
@@ -100,6 +92,11 @@ impl LiveStatus {
         self.lock().topics.insert(Arc::clone(topic));
     }
 
+    /// The topics that were used since the last call.
+    pub(crate) fn take_topics(&self) -> BTreeSet<Arc<str>> {
+        std::mem::take(&mut self.lock().topics)
+    }
+
     /// Records an error or a panic as the state FAILED.
     pub(crate) fn finish(&self, outcome: std::result::Result<Result<()>, JoinError>) {
         let cause = match outcome {
@@ -114,7 +111,7 @@ impl LiveStatus {
         self.changed.notify_one();
     }
 
-    pub(crate) fn snapshot(&self, worker: &Worker) -> Status {
+    pub(crate) fn snapshot(&self, worker_id: &str, generation: i32) -> Status {
         let mut report = self.context.report();
         let live = self.lock();
         let mut warnings: Vec<_> =
@@ -144,14 +141,14 @@ impl LiveStatus {
         Status {
             state: live.state,
             trace: live.trace.clone(),
-            worker_id: worker.id.clone(),
-            generation: worker.assignment.borrow().generation,
+            worker_id: worker_id.to_owned(),
+            generation,
             version: Some(VERSION.to_owned()),
             details,
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Live> {
+    fn lock(&self) -> MutexGuard<'_, LiveState> {
         self.live.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -166,10 +163,10 @@ pub(crate) struct LocalStatuses {
 impl LocalStatuses {
     /// Adds or replaces the status of a connector or task.
     pub(crate) fn insert(&self, subject: Subject, context: Context, state: RunState) -> Arc<LiveStatus> {
-        let live = Mutex::new(Live { state, ..Live::default() });
+        let live = Mutex::new(LiveState { state, ..LiveState::default() });
         let status = Arc::new(LiveStatus {
             context,
-            verification: verification::Slot::default(),
+            verification: VerificationSlot::default(),
             subject: subject.clone(),
             live,
             changed: Arc::clone(&self.changed),
@@ -186,6 +183,14 @@ impl LocalStatuses {
 
     pub(crate) fn get(&self, subject: &Subject) -> Option<Arc<LiveStatus>> {
         self.lock().get(subject).cloned()
+    }
+
+    pub(crate) fn all(&self) -> BTreeMap<Subject, Arc<LiveStatus>> {
+        self.lock().clone()
+    }
+
+    pub(crate) async fn until_changed(&self) {
+        self.changed.notified().await;
     }
 
     pub(crate) fn task_states(&self) -> Vec<RunState> {
@@ -207,110 +212,5 @@ impl LocalStatuses {
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<Subject, Arc<LiveStatus>>> {
         self.statuses.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-pub(crate) struct Publisher<'a> {
-    worker: &'a Worker,
-    /// The connectors and tasks that have run on this worker, with the time of their last status write.
-    published: BTreeMap<Subject, Instant>,
-    /// On the leader: the stored statuses whose connector or task no longer exists.
-    obsolete_since: BTreeMap<Subject, Instant>,
-}
-
-impl<'a> Publisher<'a> {
-    pub(crate) fn new(worker: &'a Worker) -> Self {
-        Self { worker, published: BTreeMap::new(), obsolete_since: BTreeMap::new() }
-    }
-
-    pub(crate) async fn run(&mut self) -> ! {
-        loop {
-            let _ = timeout(ROUND_INTERVAL, self.worker.local.changed.notified()).await;
-            self.round().await;
-        }
-    }
-
-    pub(crate) async fn round(&mut self) {
-        let local = self.worker.local.lock().clone();
-        let mut entries = self.released(&local);
-        for (subject, live) in &local {
-            entries.extend(self.changed(subject, live.snapshot(self.worker)));
-            if let Subject::Task(id) = subject {
-                entries.extend(self.new_topics(id, live));
-            }
-        }
-        if self.worker.is_leader() {
-            entries.extend(self.obsolete());
-        }
-        match self.worker.statuses.write(entries).await {
-            Ok(()) => self.published.retain(|subject, _| local.contains_key(subject)),
-            Err(error) => {
-                tracing::warn!(error = format!("{error:#}"), "cannot write to the status topic");
-                tokio::time::sleep(ROUND_INTERVAL).await;
-            }
-        }
-    }
-
-    fn changed(&mut self, subject: &Subject, status: Status) -> Option<LogEntry> {
-        let written = self.published.entry(subject.clone()).or_insert_with(Instant::now);
-        let essence =
-            |it: &Status| (it.state, it.trace.clone(), it.worker_id.clone(), it.details.retrying.clone());
-        let is_due = self.worker.statuses.read(|stored| match stored.statuses.get(subject) {
-            Some(stored) if essence(stored) == essence(&status) => {
-                stored.details != status.details && written.elapsed() >= DETAILS_INTERVAL
-            }
-            _ => true,
-        });
-        is_due.then(|| {
-            *written = Instant::now();
-            status_entry(subject, &status)
-        })
-    }
-
-    /// Status records for connectors and tasks that left this worker and have no new owner yet: UNASSIGNED, or a tombstone if deleted.
-    fn released(&self, local: &BTreeMap<Subject, Arc<LiveStatus>>) -> Vec<LogEntry> {
-        let gone = self.published.keys().filter(|subject| !local.contains_key(subject));
-        let unassigned = |subject: &Subject| {
-            let stored = self.worker.statuses.read(|stored| stored.statuses.get(subject).cloned())?;
-            let status =
-                Status { state: RunState::Unassigned, trace: None, details: RunDetails::default(), ..stored };
-            let entry = if self.worker.exists(subject) {
-                status_entry(subject, &status)
-            } else {
-                LogEntry::delete(subject.key())
-            };
-            (status.worker_id == self.worker.id).then_some(entry)
-        };
-        gone.filter_map(unassigned).collect()
-    }
-
-    fn new_topics(&self, id: &TaskId, live: &LiveStatus) -> Vec<LogEntry> {
-        let mut used = std::mem::take(&mut live.lock().topics);
-        let is_tracked = self.worker.config.settings.boolean("topic.tracking.enable");
-        self.worker.statuses.read(|stored| {
-            let known = stored.topics.get(&id.connector);
-            used.retain(|topic| is_tracked && !known.is_some_and(|known| known.contains(&**topic)));
-        });
-        used.iter().map(|topic| topic_entry(id, topic, now_ms())).collect()
-    }
-
-    /// Tombstones for connectors and tasks that no longer exist. A task's owner first gets the time to stop it and report that.
-    fn obsolete(&mut self) -> Vec<LogEntry> {
-        let (subjects, connectors): (Vec<_>, Vec<_>) = self.worker.statuses.read(|stored| {
-            (stored.statuses.keys().cloned().collect(), stored.topics.keys().cloned().collect())
-        });
-        let since =
-            |subject: &Subject| self.obsolete_since.get(subject).copied().unwrap_or_else(Instant::now);
-        let gone = subjects.iter().filter(|subject| !self.worker.exists(subject));
-        self.obsolete_since = gone.map(|subject| (subject.clone(), since(subject))).collect();
-        let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms") + ROUND_INTERVAL;
-        let overdue = self.obsolete_since.iter().filter(|(_, since)| since.elapsed() >= grace);
-        let mut entries: Vec<_> = overdue.map(|(subject, _)| LogEntry::delete(subject.key())).collect();
-        for name in
-            connectors.into_iter().filter(|name| !self.worker.exists(&Subject::Connector(name.clone())))
-        {
-            entries.extend(self.worker.statuses.read(|stored| stored.topic_deletions(&name)));
-        }
-        entries
     }
 }

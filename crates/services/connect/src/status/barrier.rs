@@ -1,5 +1,6 @@
 //! Stops a source task at a moment when it has caught up with its database and Kafka has all its records.
 
+use std::sync::Weak;
 use std::time::Duration;
 
 use headwater_connect_data::{ConnectError, Result};
@@ -7,9 +8,9 @@ use headwater_connector_api::Fields;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use super::{Job, lock};
+use super::LiveStatus;
+use crate::pipeline::EncodedRecords;
 use crate::store::statuses::RunState;
-use crate::task::pipeline::EncodedRecords;
 
 /// The longest pause of a task. It then continues, and accepts no records from the verification.
 const MAX_STOP: Duration = Duration::from_secs(30);
@@ -19,15 +20,15 @@ const STATE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 type Write = (EncodedRecords, oneshot::Sender<Result<()>>);
 
 /// A verification's request to pause, as the source task receives it.
-pub(in crate::task) struct Request(oneshot::Sender<Barrier>);
+pub(crate) struct BarrierRequest(oneshot::Sender<Barrier>);
 
-impl Request {
-    pub(in crate::task) fn is_cancelled(&self) -> bool {
+impl BarrierRequest {
+    pub(crate) fn is_cancelled(&self) -> bool {
         self.0.is_closed()
     }
 
     /// Returns when the task may continue, with any records that it must write first.
-    pub(in crate::task) async fn grant(self, position: Fields) -> Option<Write> {
+    pub(crate) async fn grant(self, position: Fields) -> Option<Write> {
         let (sender, receiver) = oneshot::channel();
         self.0.send(Barrier { position, writes: sender }).ok()?;
         timeout(MAX_STOP, receiver).await.ok()?.ok()
@@ -35,19 +36,18 @@ impl Request {
 }
 
 /// The verification's side. The task continues when it is dropped.
-pub(super) struct Barrier {
+pub(crate) struct Barrier {
     /// The end position that the task has reached.
     pub position: Fields,
     writes: oneshot::Sender<Write>,
 }
 
 impl Barrier {
-    pub(super) async fn reach(job: &Job) -> Result<Self> {
-        job.begin("waiting for the task to catch up");
+    pub(crate) async fn reach(task: &Weak<LiveStatus>) -> Result<Self> {
         let (sender, mut receiver) = oneshot::channel();
         let running_task =
-            || job.task.upgrade().filter(|task| task.state() == RunState::Running).ok_or_else(interrupted);
-        *lock(&running_task()?.verification.barrier) = Some(Request(sender));
+            || task.upgrade().filter(|task| task.state() == RunState::Running).ok_or_else(interrupted);
+        running_task()?.verification.request_barrier(BarrierRequest(sender));
         loop {
             if let Ok(granted) = timeout(STATE_CHECK_INTERVAL, &mut receiver).await {
                 return granted.map_err(|_| interrupted());
@@ -57,7 +57,7 @@ impl Barrier {
     }
 
     /// Confirms that the task has not continued yet, and has it commit these records first.
-    pub(super) async fn release(self, records: EncodedRecords) -> Result<()> {
+    pub(crate) async fn release(self, records: EncodedRecords) -> Result<()> {
         let (sender, receiver) = oneshot::channel();
         self.writes.send((records, sender)).map_err(|_| interrupted())?;
         receiver.await.map_err(|_| interrupted())?

@@ -1,8 +1,11 @@
 //! The state that all requests share, and what a handler knows of its request.
 
+mod instances;
+pub(crate) mod transient_queries;
+
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::extract::FromRequestParts;
@@ -17,8 +20,10 @@ use tokio::sync::OnceCell;
 
 use crate::catalog::{CatalogLog, State};
 use crate::failure::{Failure, Result};
+use crate::mutex::lock;
 use crate::processing_log::ProcessingLog;
-use crate::{cleanup, persistent, transient};
+use instances::Instances;
+use transient_queries::TransientQueries;
 
 /// With this header, statements that change anything are refused. A read-only console sets it.
 const READ_ONLY: &str = "x-headwater-read-only";
@@ -29,9 +34,11 @@ pub(crate) struct Server {
     pub context: Context,
     pub service_id: String,
     pub catalog: OnceCell<CatalogLog>,
+    /// Starts the tasks that follow the catalog.
+    on_catalog_open: fn(&Arc<Server>, &CatalogLog),
     pool: OnceCell<Pool>,
-    pub persistent: persistent::Instances,
-    pub transient: transient::Active,
+    pub persistent: Instances,
+    pub transient: TransientQueries,
     pub processing_log: ProcessingLog,
     pub lookups: Lookups,
 }
@@ -45,13 +52,14 @@ pub(crate) struct Lookups {
 }
 
 impl Server {
-    pub(crate) fn start(context: Context) -> Arc<Server> {
+    pub(crate) fn start(context: Context, on_catalog_open: fn(&Arc<Server>, &CatalogLog)) -> Arc<Server> {
         let service_id = context.settings().text("service.id").unwrap_or_default().to_owned();
         let server = Arc::new(Server {
             catalog: OnceCell::new(),
+            on_catalog_open,
             pool: OnceCell::new(),
-            persistent: persistent::Instances::default(),
-            transient: transient::Active::new(context.settings()),
+            persistent: Instances::default(),
+            transient: TransientQueries::new(context.settings()),
             processing_log: ProcessingLog::new(&context, &service_id),
             lookups: Lookups::default(),
             service_id,
@@ -89,11 +97,7 @@ impl Server {
     pub(crate) async fn catalog(self: &Arc<Self>) -> Result<&CatalogLog> {
         let open = async {
             let log = CatalogLog::open(&self.context, &self.name("catalog")).await?;
-            self.context
-                .spawn("queries", |stop| persistent::reconcile(Arc::clone(self), log.subscribe(), stop));
-            self.context
-                .spawn("offsets", |stop| persistent::offsets::keep(Arc::clone(self), log.subscribe(), stop));
-            self.context.spawn("cleanup", |stop| cleanup::run(Arc::clone(self), log.subscribe(), stop));
+            (self.on_catalog_open)(self, &log);
             Ok(log)
         };
         self.catalog.get_or_try_init(|| open).await
@@ -264,9 +268,4 @@ pub(crate) fn cores() -> usize {
 /// A name as one segment of a URL's path.
 pub(crate) fn path_segment(name: &str) -> String {
     headwater_http::percent_encode_name(name).to_string()
-}
-
-/// These locks guard maps that stay consistent after a panic.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

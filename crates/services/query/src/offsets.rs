@@ -58,7 +58,7 @@ pub(crate) async fn ranges(admin: &SharedAdmin, topic: &str) -> Result<Vec<Range
 }
 
 /// The committed records of a stream or table. Those that a table's topic had before its query are not part of it.
-pub(super) async fn of_source(call: &Call, state: &State, source: &Source) -> Result<Vec<Range>> {
+pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Result<Vec<Range>> {
     let admin = call.caller.clients().admin()?;
     let mut ranges = match ranges(&admin, &source.topic).await {
         // The processing log's topic does not exist until its first entry is written.
@@ -83,7 +83,7 @@ pub(super) async fn of_source(call: &Call, state: &State, source: &Source) -> Re
 }
 
 /// The parts of the ranges that can be within the bounds. A latest time does not end a range: producers set timestamps in any order.
-pub(super) async fn narrowed(
+pub(crate) async fn narrowed(
     admin: &SharedAdmin,
     mut ranges: Vec<Range>,
     bounds: &Bounds,

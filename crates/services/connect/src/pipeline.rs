@@ -1,4 +1,4 @@
-//! The way of one record between a connector and Kafka: transforms and converters.
+//! Applies the transforms and converters to each record between a connector and Kafka.
 //!
 //! Each record uses some of tokio's budget, so that a large batch does not delay requests and the herder.
 
@@ -10,12 +10,12 @@ use headwater_connect_data::transforms::TransformChain;
 use headwater_connect_data::{ConnectError, ErrorKind, Header, Record, Result, SchemaAndValue, Written};
 use tokio::task::coop::consume_budget;
 
-use super::converters::{self, Part, TaskConverter};
 use crate::config::ConnectorConfig;
+use crate::converters::{self, Part, TaskConverter};
 use crate::settings::WorkerConfig;
 
 /// Why a record did not get through, with the stage and class for a dead letter's headers.
-pub(super) struct StageError {
+pub(crate) struct StageError {
     pub stage: &'static str,
     pub class: &'static str,
     pub error: ConnectError,
@@ -24,19 +24,19 @@ pub(super) struct StageError {
 impl StageError {
     /// Whether the record itself caused the error, and so may be skipped. An outage, a refused authentication or an invalid setting
     /// would fail every record.
-    pub(super) fn is_fault_of_record(&self) -> bool {
+    pub(crate) fn is_fault_of_record(&self) -> bool {
         self.error.kind() == ErrorKind::Data
     }
 }
 
 /// Source records as bytes, all in one buffer.
 #[derive(Default)]
-pub(super) struct EncodedRecords {
+pub(crate) struct EncodedRecords {
     pub bytes: Vec<u8>,
     pub records: Vec<EncodedRecord>,
 }
 
-pub(super) struct EncodedRecord {
+pub(crate) struct EncodedRecord {
     /// The record's index in the connector's batch.
     pub index: usize,
     pub topic: Arc<str>,
@@ -49,7 +49,7 @@ pub(super) struct EncodedRecord {
     pub headers: Vec<(Arc<str>, Option<Range<usize>>)>,
 }
 
-pub(super) struct Pipeline {
+pub(crate) struct Pipeline {
     transforms: TransformChain,
     key: TaskConverter,
     value: TaskConverter,
@@ -59,7 +59,7 @@ pub(super) struct Pipeline {
 type StageResult<T> = std::result::Result<T, StageError>;
 
 impl Pipeline {
-    pub(super) fn new(worker: &WorkerConfig, connector: &ConnectorConfig) -> Result<Self> {
+    pub(crate) fn new(worker: &WorkerConfig, connector: &ConnectorConfig) -> Result<Self> {
         let converter = |part| converters::create(worker, connector.properties(), part);
         Ok(Self {
             transforms: TransformChain::new(connector.properties())?,
@@ -70,7 +70,7 @@ impl Pipeline {
     }
 
     /// Appends a source record, unless a transform drops it.
-    pub(super) async fn encode(
+    pub(crate) async fn encode(
         &mut self,
         index: usize,
         record: Record,
@@ -104,7 +104,7 @@ impl Pipeline {
     }
 
     /// A sink record, unless a transform drops it.
-    pub(super) async fn decode(
+    pub(crate) async fn decode(
         &mut self,
         topic: &Arc<str>,
         consumed: &ConsumedRecord<'_>,
@@ -123,14 +123,14 @@ impl Pipeline {
     }
 
     /// The key and value of a record that a source has written.
-    pub(super) async fn read(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Record> {
+    pub(crate) async fn read(&mut self, consumed: &ConsumedRecord<'_>) -> Result<Record> {
         consume_budget().await;
         let key = self.key.deserialize(consumed, consumed.key()).await?;
         Ok(Record::new(consumed.topic, key, self.value.deserialize(consumed, consumed.value()).await?))
     }
 
     /// What [`Self::read`] would return for a source record, unless a transform drops it.
-    pub(super) async fn read_back(&mut self, record: Record) -> Result<Option<Record>> {
+    pub(crate) async fn read_back(&mut self, record: Record) -> Result<Option<Record>> {
         consume_budget().await;
         let Some(record) = self.transform(record).map_err(|failure| failure.error)? else { return Ok(None) };
         let key = self.key.read_back(&record.topic, &record.key).await?;

@@ -1,0 +1,56 @@
+//! The state that a verification shares with its task and with the REST API.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use headwater_host::platform::verification::{Report, State};
+use tokio::sync::watch;
+
+use super::barrier::BarrierRequest;
+
+/// A task's last verification. Dropping it cancels a running one.
+#[derive(Default)]
+pub(crate) struct VerificationSlot {
+    report: Mutex<Option<watch::Receiver<Report>>>,
+    barrier: Mutex<Option<BarrierRequest>>,
+}
+
+impl VerificationSlot {
+    pub(crate) fn report(&self) -> Option<Report> {
+        lock(&self.report).as_ref().map(current)
+    }
+
+    pub(crate) fn cancel(&self) {
+        *lock(&self.report) = None;
+    }
+
+    /// Registers a new verification unless one is running. Returns the report of the running one.
+    pub(crate) fn insert_unless_running(&self, reports: watch::Receiver<Report>) -> Option<Report> {
+        let mut slot = lock(&self.report);
+        let running = slot.as_ref().map(current).filter(|report| report.state == State::Running);
+        if running.is_none() {
+            *slot = Some(reports);
+        }
+        running
+    }
+
+    pub(super) fn request_barrier(&self, request: BarrierRequest) {
+        *lock(&self.barrier) = Some(request);
+    }
+
+    pub(crate) fn take_barrier_request(&self) -> Option<BarrierRequest> {
+        lock(&self.barrier).take()
+    }
+}
+
+fn current(receiver: &watch::Receiver<Report>) -> Report {
+    let has_ended = receiver.has_changed().is_err();
+    let mut report = receiver.borrow().clone();
+    if has_ended && report.state == State::Running {
+        report.fail("The verification has a bug. See the worker's log.".to_owned());
+    }
+    report
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

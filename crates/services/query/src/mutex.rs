@@ -1,0 +1,8 @@
+//! Locking that ignores poisoning.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// These locks guard maps that stay consistent after a panic.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,119 @@
+//! The state of each persistent query on this server.
+
+use std::collections::BTreeMap;
+use std::ops::ControlFlow;
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use headwater_host::metrics_text::{Kind, Text};
+use headwater_host::platform::RecordLocation;
+use headwater_sql::TableStore;
+use headwater_streams::Running;
+use headwater_streams::topology::{Cause, UnusableRecord};
+
+use crate::mutex::lock;
+
+/// The committed count never decreases, so skipped records are a problem only for this long after it has grown.
+const SKIP_WARNING_TIME: Duration = Duration::from_secs(3_600);
+
+/// The last records that a query could not use, and whether it still skips records.
+#[derive(Clone, Default)]
+pub(crate) struct BadRecordHistory {
+    pub failed: Option<RecordLocation>,
+    pub skipped: Option<RecordLocation>,
+    /// The count of skipped records on all servers, and when this server first saw that value.
+    committed: Option<(u64, Instant)>,
+}
+
+/// A query on this server.
+#[derive(Clone, Default)]
+pub(crate) struct Instance {
+    pub running: Option<Arc<Running>>,
+    pub table: Option<TableStore>,
+    /// The query's last error, kept until it runs again.
+    pub error: Option<String>,
+    unusable_records: BTreeMap<Cause, u64>,
+    pub bad_records: BadRecordHistory,
+}
+
+/// The instances by their application, from before their start until they have stopped.
+#[derive(Default)]
+pub(crate) struct Instances(Mutex<BTreeMap<String, Instance>>);
+
+impl Instances {
+    pub(crate) fn get(&self, application: &str) -> Option<Instance> {
+        lock(&self.0).get(application).cloned()
+    }
+
+    pub(crate) fn update(&self, application: &str, change: impl FnOnce(&mut Instance)) {
+        change(lock(&self.0).entry(application.to_owned()).or_default());
+    }
+
+    pub(crate) fn remove(&self, application: &str) {
+        lock(&self.0).remove(application);
+    }
+
+    pub(crate) fn count_unusable(&self, application: &str, cause: Cause) {
+        if let Some(instance) = lock(&self.0).get_mut(application) {
+            *instance.unusable_records.entry(cause).or_default() += 1;
+        }
+    }
+
+    pub(crate) fn write_metrics(&self, text: &mut Text) {
+        const SKIPPED: &str = "headwater_sql_query_skipped_records_total";
+        const PROCESSED: &str = "headwater_sql_query_processed_records_total";
+        const FAILED: &str = "headwater_sql_query_failed";
+        let instances = lock(&self.0).clone();
+        text.family(
+            PROCESSED,
+            Kind::Counter,
+            "Records that a persistent query has read on this server since its start.",
+        );
+        for (query, running) in instances.iter().filter_map(|(query, it)| Some((query, it.running.as_ref()?)))
+        {
+            text.sample(PROCESSED, &[("query", query)], running.metrics().processed_records);
+        }
+        text.family(SKIPPED, Kind::Counter, "Records that a persistent query could not use on this server.");
+        for (query, instance) in &instances {
+            for (cause, count) in &instance.unusable_records {
+                text.sample(SKIPPED, &[("query", query), ("cause", cause.name())], *count);
+            }
+        }
+        text.family(
+            FAILED,
+            Kind::Gauge,
+            "1 for a persistent query that has failed and does not run again yet.",
+        );
+        for (query, instance) in &instances {
+            text.sample(FAILED, &[("query", query)], instance.error.is_some());
+        }
+    }
+
+    pub(crate) fn note_bad_record(
+        &self,
+        application: &str,
+        unusable: &UnusableRecord,
+        decision: ControlFlow<()>,
+    ) {
+        let record = &unusable.record;
+        // The result of a closed window has no source record.
+        let location = (!record.topic.is_empty())
+            .then(|| RecordLocation::new(&record.topic, record.partition, record.offset));
+        if let Some(instance) = lock(&self.0).get_mut(application) {
+            match decision {
+                ControlFlow::Break(()) => instance.bad_records.failed = location,
+                ControlFlow::Continue(()) => instance.bad_records.skipped = location,
+            }
+        }
+    }
+
+    /// Notes the committed count of skipped records, and returns whether it has grown recently.
+    pub(crate) fn observe_skipped(&self, application: &str, count: u64) -> bool {
+        let mut instances = lock(&self.0);
+        let Some(instance) = instances.get_mut(application) else { return false };
+        let committed = &mut instance.bad_records.committed;
+        committed.take_if(|(known, _)| *known != count);
+        let (_, since) = committed.get_or_insert((count, Instant::now()));
+        count > 0 && since.elapsed() < SKIP_WARNING_TIME
+    }
+}
