@@ -4,7 +4,7 @@ import globals from 'globals'
 import ts from 'typescript-eslint'
 
 export default ts.config(
-  { ignores: ['.svelte-kit', 'build', 'src/lib/api/platform.ts', 'src/lib/api/types.ts'] },
+  { ignores: ['.svelte-kit', 'build', 'src/lib/api/platform.ts', 'src/lib/api/subjects.ts', 'src/lib/api/types.ts'] },
   js.configs.recommended,
   ts.configs.recommended,
   svelte.configs.recommended,

@@ -78,7 +78,11 @@ pub(super) const ROWS: &[Row] = &[
         others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json", "sha2"],
     },
     // The records of `_schemas` are JSON.
-    Row { folder: "crates/core/subjects", ours: &["schema"], others: &["imbl", "serde", "serde_json"] },
+    Row {
+        folder: "crates/core/subjects",
+        ours: &["schema"],
+        others: &["imbl", "serde", "serde_json", "thiserror"],
+    },
     // Decimals, regular expressions and the JSON parser come from libraries.
     Row {
         folder: "crates/core/connect-data",

@@ -12,6 +12,7 @@ use crate::{Context, Decision, Error, ErrorCode, Metadata, Record, Registry, Rul
 /// Which earlier versions a new schema must be compatible with, and in which direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub enum CompatibilityLevel {
     None,
     /// The new schema reads data written with the latest version.
@@ -63,6 +64,7 @@ macro_rules! config {
         /// The settings of a subject, a context or the whole registry. A member that is `None` is not set at that scope.
         #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(default, rename_all = "camelCase")]
+        #[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
         pub struct Config {
             $($(#[$doc])* #[serde(skip_serializing_if = "Option::is_none")] pub $name: Option<$type>,)*
         }

@@ -13,6 +13,7 @@ use crate::{Error, ErrorCode, Metadata, RuleSet, SchemaText};
 /// A schema that another one uses under `name`: an Avro type, a `$ref` or a Protobuf import.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub struct Reference {
     #[serde(deserialize_with = "or_default")]
     pub name: String,
@@ -26,10 +27,12 @@ pub struct Reference {
 /// The body of a registration, a lookup or a compatibility check.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
+#[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct SchemaRequest {
     /// The schema text; empty in a registration that only changes the metadata or the rule set of the latest version.
     #[serde(deserialize_with = "or_default")]
     pub schema: String,
+    #[cfg_attr(test, ts(type = "'AVRO' | 'PROTOBUF' | 'JSON'"))]
     pub schema_type: Option<String>,
     #[serde(deserialize_with = "or_default")]
     pub references: Vec<Reference>,
@@ -45,15 +48,19 @@ pub struct SchemaRequest {
 /// A schema as it is stored. It serializes to the members that all responses share.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
+#[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct Definition {
     /// The schema type. A topic that another registry wrote may hold types of its plugins, which are served but never parsed.
+    #[cfg_attr(test, ts(type = "'AVRO' | 'PROTOBUF' | 'JSON'"))]
     pub schema_type: Cow<'static, str>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    #[cfg_attr(test, ts(as = "Option<Vec<Reference>>"))]
     pub references: Box<[Reference]>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub metadata: Option<Box<Metadata>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rule_set: Option<Box<RuleSet>>,
+    #[cfg_attr(test, ts(type = "string"))]
     pub schema: SchemaText,
 }
 

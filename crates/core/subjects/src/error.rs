@@ -32,7 +32,8 @@ pub enum ErrorCode {
 }
 
 /// A refused request. The message is meant for the user who sent it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct Error {
     pub code: ErrorCode,
     pub message: String,
@@ -64,11 +65,3 @@ impl From<SchemaError> for Error {
         Self::new(ErrorCode::InvalidSchema, format!("Invalid schema. {error}"))
     }
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for Error {}

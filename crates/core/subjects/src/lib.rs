@@ -25,6 +25,7 @@ mod read;
 mod record;
 mod references;
 mod register;
+pub mod response;
 mod state;
 mod tags;
 mod usage;

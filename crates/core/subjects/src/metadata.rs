@@ -25,6 +25,7 @@ pub(crate) fn layered<T: Clone>(layers: [Option<&T>; 3], merge: fn(T, &T) -> T) 
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(type = "Record<string, unknown>"))]
 pub struct Metadata {
     /// Tags by the path of a field.
     #[serde(deserialize_with = "or_default", skip_serializing_if = "BTreeMap::is_empty")]
@@ -66,12 +67,16 @@ impl Metadata {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
+#[cfg_attr(test, derive(ts_rs::TS), ts(optional_fields))]
 pub struct RuleSet {
     #[serde(deserialize_with = "or_default", skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(optional, type = "unknown[]"))]
     pub migration_rules: Vec<Rule>,
     #[serde(deserialize_with = "or_default", skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(optional, type = "unknown[]"))]
     pub domain_rules: Vec<Rule>,
     #[serde(deserialize_with = "or_default", skip_serializing_if = "Vec::is_empty")]
+    #[cfg_attr(test, ts(optional, type = "unknown[]"))]
     pub encoding_rules: Vec<Rule>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub enable_at: Option<String>,

@@ -2,6 +2,8 @@
 
 use headwater_client::shared::LogEntry;
 use headwater_connect_data::Properties;
+use headwater_host::platform::connect::CreateConnector;
+use headwater_host::platform::json::{from_object, to_sorted};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -28,25 +30,28 @@ impl NewConnector {
             true => {
                 let json: Value =
                     serde_json::from_str(&text).map_err(|error| format!("It is not valid JSON: {error}."))?;
-                let (config, nulls) = texts(json.get("config").filter(|it| it.is_object()).unwrap_or(&json))?;
+                let request: CreateConnector = from_object(&json).unwrap_or_default();
+                let (config, nulls) =
+                    texts(if request.config.is_object() { &request.config } else { &json })?;
                 if let Some(name) = nulls.first() {
                     return Err(format!("The setting {name} is null."));
                 }
-                (config, json)
+                (config, request)
             }
-            false => {
-                (headwater_base::properties::parse(&text).map_err(|error| error.to_string())?, Value::Null)
-            }
+            false => (
+                headwater_base::properties::parse(&text).map_err(|error| error.to_string())?,
+                CreateConnector::default(),
+            ),
         };
-        let name = request["name"].as_str().or(config.get("name").map(String::as_str));
+        let name = request.name.as_deref().or(config.get("name").map(String::as_str));
         let name = name.ok_or("It is missing the mandatory 'name' configuration.")?.to_owned();
-        Self::new(&name, config, &request["initial_state"])
+        Self::new(&name, config, &request.initial_state)
     }
 
     /// The body for `POST /connectors`.
     #[must_use]
     pub fn to_json(&self) -> String {
-        serde_json::json!(self).to_string()
+        to_sorted(self).to_string()
     }
 
     pub(crate) fn new(name: &str, mut config: Properties, initial_state: &Value) -> Result<Self, String> {

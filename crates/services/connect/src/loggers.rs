@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
+use headwater_host::platform::connect::LoggerLevel;
 use jiff::Timestamp;
-use serde::Serialize;
 
 const ROOT: &str = "root";
 /// Our loggers, each with the Java package whose level it takes.
@@ -25,25 +25,20 @@ pub struct LogControl {
     pub set_level: fn(&str, &str),
 }
 
-#[derive(Clone, Serialize)]
-pub(crate) struct Level {
-    level: String,
-    last_modified: Option<i64>,
-}
-
 static CONTROL: OnceLock<LogControl> = OnceLock::new();
-static CHANGED: Mutex<BTreeMap<String, Level>> = Mutex::new(BTreeMap::new());
+static CHANGED: Mutex<BTreeMap<String, LoggerLevel>> = Mutex::new(BTreeMap::new());
 
 /// Lets the REST API change the levels of this process's log. The first call counts.
 pub fn control_log(control: LogControl) {
     CONTROL.get_or_init(|| control);
 }
 
-pub(crate) fn levels() -> BTreeMap<String, Level> {
+pub(crate) fn levels() -> BTreeMap<String, LoggerLevel> {
     let level = CONTROL.get().map_or("INFO", |control| (control.root_level)());
     let names = KNOWN.iter().map(|(name, _)| *name).chain([ROOT]);
-    let mut levels: BTreeMap<_, _> =
-        names.map(|name| (name.to_owned(), Level { level: level.to_owned(), last_modified: None })).collect();
+    let mut levels: BTreeMap<_, _> = names
+        .map(|name| (name.to_owned(), LoggerLevel { level: level.to_owned(), last_modified: None }))
+        .collect();
     levels.extend(changed().clone());
     levels
 }
@@ -70,12 +65,12 @@ pub(crate) fn set_level(logger: &str, level: &str) -> Vec<String> {
         CONTROL.get().inspect(|control| (control.set_level)(name, effective));
         changed().insert(
             name.clone(),
-            Level { level: level.to_owned(), last_modified: Some(Timestamp::now().as_millisecond()) },
+            LoggerLevel { level: level.to_owned(), last_modified: Some(Timestamp::now().as_millisecond()) },
         );
     }
     affected
 }
 
-fn changed() -> MutexGuard<'static, BTreeMap<String, Level>> {
+fn changed() -> MutexGuard<'static, BTreeMap<String, LoggerLevel>> {
     CHANGED.lock().unwrap_or_else(PoisonError::into_inner)
 }

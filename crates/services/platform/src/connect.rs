@@ -1,10 +1,12 @@
-//! Response bodies of Kafka Connect's REST API. They also read a Java worker's responses, which lack our additions.
+//! The bodies of Kafka Connect's REST API. They also read a Java worker's responses, which lack our additions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 use crate::RecordLocation;
+use crate::json::default_if_invalid;
 
 /// The gauge of the bad records that a task has tolerated since its start.
 pub const SKIPPED_RECORDS: &str = "skipped_records";
@@ -30,11 +32,11 @@ impl std::fmt::Display for RunState {
 
 /// `GET /connectors/NAME/status`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
-pub struct ConnectorStatus {
-    pub connector: RunStatus,
+#[cfg_attr(test, derive(ts_rs::TS), ts(concrete(R = RunStatus)))]
+pub struct ConnectorStatus<R = RunStatus> {
+    pub connector: R,
     pub name: String,
-    pub tasks: Vec<RunStatus>,
+    pub tasks: Vec<R>,
     /// `source`, `sink` or `unknown`.
     #[serde(rename = "type")]
     pub kind: String,
@@ -72,6 +74,17 @@ impl RunStatus {
     pub fn causes(&self) -> impl Iterator<Item = &str> {
         self.trace.iter().flat_map(|trace| trace.lines()).filter(|line| !line.starts_with('\t'))
     }
+}
+
+/// The fields of a [`RunStatus`] that every Kafka version has. Its state can be one that [`RunState`] lacks, such as `DESTROYED`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct BasicRunStatus {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<u32>,
+    pub state: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trace: Option<String>,
+    pub worker_id: Option<String>,
 }
 
 /// Our additions to a status. They are also stored in the status topic, where Java workers ignore them.
@@ -112,19 +125,19 @@ pub struct RunProgress {
 }
 
 /// The response to `GET /connectors?expand=…`, by connector name.
-pub type Listing = BTreeMap<String, ExpandedConnector>;
+pub type Listing<R = RunStatus> = BTreeMap<String, ExpandedConnector<R>>;
 
 /// Has the parts that `expand` named.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
-pub struct ExpandedConnector {
+#[cfg_attr(test, derive(ts_rs::TS), ts(concrete(R = RunStatus)))]
+pub struct ExpandedConnector<R = RunStatus> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub info: Option<ConnectorInfo>,
     /// The offsets that a sink has not committed yet; null for a source, or if unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lag: Option<Option<i64>>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub status: Option<ConnectorStatus>,
+    pub status: Option<ConnectorStatus<R>>,
 }
 
 /// `GET /connectors/NAME`.
@@ -148,9 +161,9 @@ pub struct TaskName {
 
 /// `GET /connectors/NAME/topics` has one, under the connector's name.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(ts_rs::TS))]
-pub struct ActiveTopics {
-    pub topics: BTreeSet<String>,
+#[cfg_attr(test, derive(ts_rs::TS), ts(concrete(C = BTreeSet<String>)))]
+pub struct ActiveTopics<C = BTreeSet<String>> {
+    pub topics: C,
 }
 
 /// An item of `GET /connector-plugins`.
@@ -212,4 +225,88 @@ pub struct SettingValue {
     pub visible: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+}
+
+/// The request of `POST /connectors`. The worker checks the types of the values, so that its errors can name a setting.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct CreateConnector {
+    #[serde(default)]
+    #[cfg_attr(test, ts(type = "Record<string, string>"))]
+    pub config: Value,
+    #[serde(default, skip_serializing_if = "Value::is_null")]
+    #[cfg_attr(test, ts(type = "'RUNNING' | 'PAUSED' | 'STOPPED'"))]
+    pub initial_state: Value,
+    #[serde(default, deserialize_with = "default_if_invalid")]
+    pub name: Option<String>,
+}
+
+/// An item of `GET /connectors/NAME/tasks`.
+#[derive(Debug, Serialize)]
+pub struct TaskInfo {
+    pub config: BTreeMap<String, String>,
+    pub id: TaskName,
+}
+
+/// The response of `GET /connectors/NAME/offsets`, and the request of `PATCH`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct OffsetList<T = PartitionOffset> {
+    pub offsets: Vec<T>,
+}
+
+/// A source defines the fields of its partitions and offsets. A sink has a [`SinkPartition`] and a [`SinkOffset`].
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PartitionOffset {
+    /// In a request, null deletes the offset.
+    pub offset: Value,
+    pub partition: Value,
+}
+
+/// In a request, the number may also be a string.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct SinkPartition {
+    pub kafka_partition: Value,
+    pub kafka_topic: String,
+}
+
+/// In a request, the number may also be a string.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct SinkOffset {
+    pub kafka_offset: Value,
+}
+
+/// The response of `PATCH` and `DELETE /connectors/NAME/offsets`.
+#[derive(Debug, Serialize)]
+pub struct OffsetsChanged {
+    pub message: String,
+}
+
+/// `GET /`.
+#[derive(Debug, Serialize)]
+pub struct WorkerInfo {
+    pub commit: String,
+    pub kafka_cluster_id: String,
+    pub version: &'static str,
+}
+
+/// `GET /health`.
+#[derive(Debug, Serialize)]
+pub struct WorkerHealth {
+    pub message: String,
+    /// `healthy`, `starting` or `unhealthy`.
+    pub status: &'static str,
+}
+
+/// `GET /admin/loggers/NAME`.
+#[derive(Clone, Debug, Serialize)]
+pub struct LoggerLevel {
+    pub last_modified: Option<i64>,
+    pub level: String,
+}
+
+/// The request of `PUT /admin/loggers/NAME`.
+#[derive(Debug, Deserialize)]
+pub struct SetLoggerLevel {
+    pub level: String,
 }

@@ -6,6 +6,7 @@
 //! | `problem.rs` | the kinds of problems, with their severities |
 //! | `visibility.rs` | the part of a report that a caller may see |
 //! | `connect.rs`, `verification.rs`, `sql.rs` | the bodies of Kafka Connect's REST API and of the SQL service |
+//! | `json.rs` | conversions between bodies and JSON values, and the shared error body |
 //! | `connectors.rs` | the jobs and problems that follow from connectors' statuses |
 //! | `typescript.rs` | a test that generates the console's TypeScript types |
 //!
@@ -13,6 +14,7 @@
 
 pub mod connect;
 mod connectors;
+pub mod json;
 mod problem;
 mod report;
 pub mod sql;

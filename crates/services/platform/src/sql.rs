@@ -2,12 +2,43 @@
 //!
 //! | Route | Request | Response |
 //! | --- | --- | --- |
-//! | `POST /script` | as `/query-stream`, with any number of statements | one line for each [`ScriptEvent`] or row |
+//! | `POST /script` | [`Statements`] | one line for each [`ScriptEvent`] or row |
 //! | `GET /names` | | [`Names`] |
 //! | `GET /queries` | | [`RunningQuery`]`[]` |
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
+use serde_json::{Map, Value};
+
+/// The request of `/ksql`, `/query`, `/query-stream` and `/script`. A `commandSequenceNumber` is ignored, because every statement
+/// waits for all acknowledged commands.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct Statements {
+    #[serde(alias = "ksql")]
+    pub sql: String,
+    #[cfg_attr(test, ts(optional, type = "Record<string, unknown>"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub properties: Option<Map<String, Value>>,
+    #[cfg_attr(test, ts(optional, type = "Record<string, unknown>"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub streams_properties: Option<Map<String, Value>>,
+    #[cfg_attr(test, ts(optional, type = "Record<string, unknown>"))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub session_variables: Option<Map<String, Value>>,
+}
+
+/// The values that SET and DEFINE have changed.
+#[derive(Debug, Serialize, Deserialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct SessionState {
+    pub properties: BTreeMap<String, String>,
+    pub session_variables: BTreeMap<String, String>,
+}
 
 /// A line of a script's response. A row is a JSON array instead, and an empty line keeps the connection open.
 #[derive(Debug, Serialize, Deserialize)]
@@ -30,7 +61,7 @@ pub enum ScriptEvent {
     /// Ends a result.
     End(String),
     /// The `properties` and `sessionVariables` for the next request.
-    Session(#[cfg_attr(test, ts(type = "Record<string, unknown>"))] serde_json::Value),
+    Session(SessionState),
     /// The last line after a failure. `line` counts from 1.
     Error {
         message: String,

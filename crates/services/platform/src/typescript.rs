@@ -18,8 +18,8 @@ fn the_typescript_types_are_current() {
     let declarations = declarations![&config;
         Report, ServiceReport, Owned, Job, JobState, DeadLetterTopic, Problem, ProblemKind, Severity, Subject, SubjectKind, RecordLocation,
         RunState, ConnectorStatus, RunStatus, RunProgress, ExpandedConnector, ConnectorInfo, TaskName, ActiveTopics, PluginInfo,
-        ValidationResult, ValidatedSetting, SettingDefinition, SettingValue,
-        ScriptEvent, ColumnInfo, Names, SourceNames, RunningQuery,
+        ValidationResult, ValidatedSetting, SettingDefinition, SettingValue, CreateConnector,
+        ScriptEvent, ColumnInfo, Names, SourceNames, RunningQuery, Statements, SessionState,
     ];
     let generated =
         format!("// Generated from crates/services/platform. Do not edit.\n\n{}", declarations.join("\n"));

@@ -4,7 +4,9 @@ use axum::Json;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use headwater_host::HttpError;
-use serde_json::{Value, json};
+use serde_json::Value;
+
+use crate::ksql::ErrorBody;
 
 pub(crate) type Result<T> = std::result::Result<T, Failure>;
 
@@ -61,22 +63,25 @@ impl Failure {
         StatusCode::from_u16((self.code / 100) as u16).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
-    pub(crate) fn to_json(&self) -> Value {
-        json!({"@type": "generic_error", "error_code": self.code, "message": self.message})
+    pub(crate) fn body(&self) -> ErrorBody<'_> {
+        ErrorBody::Generic { error_code: self.code, message: &self.message }
     }
 
     /// The response for a statement, with the results of those before it.
     pub(crate) fn in_statement(&self, text: &str, entities: Vec<Value>) -> Response {
-        let mut body = self.to_json();
-        (body["@type"], body["statementText"], body["entities"]) =
-            ("statement_error".into(), text.into(), entities.into());
+        let body = ErrorBody::Statement {
+            entities,
+            error_code: self.code,
+            message: &self.message,
+            statement_text: text,
+        };
         (self.status(), Json(body)).into_response()
     }
 }
 
 impl IntoResponse for Failure {
     fn into_response(self) -> Response {
-        (self.status(), Json(self.to_json())).into_response()
+        (self.status(), Json(self.body())).into_response()
     }
 }
 

@@ -3,7 +3,8 @@
 //! | Path | Job |
 //! | --- | --- |
 //! | `rest.rs` | ksqlDB's resources, and those for the shell and the console |
-//! | `statements/` | one statement: authorization, its effects, and its result as JSON |
+//! | `ksql/` | the request and response bodies of ksqlDB's resources |
+//! | `statements/` | one statement: authorization, its effects, and its result |
 //! | `server/` | the state that all requests share, including the running queries |
 //! | `catalog.rs` | streams, tables, types and plans, following the catalog topic |
 //! | `ownership.rs` | the user who created each stream, table and type |
@@ -22,7 +23,7 @@ mod catalog;
 mod cleanup;
 mod engine;
 mod failure;
-mod media_types;
+mod ksql;
 mod mutex;
 mod offsets;
 mod ownership;
@@ -47,7 +48,7 @@ use headwater_host::Service;
 use headwater_host::platform::sql as api;
 
 use catalog::CatalogLog;
-use media_types::{DELIMITED, V1_JSON};
+use ksql::{DELIMITED, V1_JSON};
 use server::Server;
 
 /// The definition of the SQL service.

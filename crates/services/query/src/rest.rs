@@ -9,15 +9,17 @@ use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
+use headwater_host::platform::json::{from_object, to_sorted};
 use headwater_sql::split;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
-use serde_json::{Map, Value, json};
 
-use crate::api::ScriptEvent;
+use crate::api::{ScriptEvent, SessionState, Statements};
 use crate::failure::{Failure, Result};
-use crate::media_types::{DELIMITED, V1_JSON};
+use crate::ksql::{
+    CloseQuery, CommandStatus, CommandStatuses, DELIMITED, Health, HealthCheck, HealthDetails, InfoResponse,
+    InsertArguments, SUCCESS, ServerInfo, V1_JSON,
+};
 use crate::server::{Call, Server};
 use crate::statements::{Accepted, Executed, Session, execute, insert, inspect, present};
 use crate::transient::{Layout, Output, pull};
@@ -45,18 +47,6 @@ pub(crate) fn router(server: Arc<Server>) -> Router {
         .route(pull::STORE_PATH, post(pull::serve))
         .route(pull::PAGE_PATH, post(pull::serve_page))
         .with_state(server)
-}
-
-/// The body of `/ksql`, `/query`, `/query-stream` and `/script`. A `commandSequenceNumber` needs no attention: every statement waits
-/// for all commands that have been acknowledged.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct Statements {
-    #[serde(alias = "ksql")]
-    sql: String,
-    properties: Option<Map<String, Value>>,
-    streams_properties: Option<Map<String, Value>>,
-    session_variables: Option<Map<String, Value>>,
 }
 
 fn malformed(error: impl std::fmt::Display) -> Failure {
@@ -93,10 +83,15 @@ fn accepts(headers: &HeaderMap, media_type: &str) -> bool {
         .is_some_and(|it| it.trim_start().starts_with(media_type))
 }
 
-async fn info(State(server): State<Arc<Server>>) -> Result<Json<Value>> {
+async fn info(State(server): State<Arc<Server>>) -> Result<Json<InfoResponse>> {
     let cluster = server.context.clients().admin()?.describe_cluster().await?;
-    let info = json!({"version": VERSION, "kafkaClusterId": cluster.id, "ksqlServiceId": server.service_id, "serverStatus": "RUNNING"});
-    Ok(Json(json!({"KsqlServerInfo": info})))
+    let info = ServerInfo {
+        kafka_cluster_id: cluster.id,
+        ksql_service_id: server.service_id.clone(),
+        server_status: "RUNNING",
+        version: VERSION,
+    };
+    Ok(Json(InfoResponse { info }))
 }
 
 async fn healthcheck(State(server): State<Arc<Server>>) -> Response {
@@ -107,10 +102,11 @@ async fn healthcheck(State(server): State<Arc<Server>>) -> Response {
         tokio::time::timeout(HEALTH_TIMEOUT, catalog)
     );
     let (kafka, catalog) = (matches!(kafka, Ok(Ok(_))), matches!(catalog, Ok(Ok(_))));
-    let details = json!({"kafka": {"isHealthy": kafka}, "metastore": {"isHealthy": catalog}, "commandRunner": {"isHealthy": catalog}});
+    let check = |is_healthy| HealthCheck { is_healthy };
+    let details =
+        HealthDetails { command_runner: check(catalog), kafka: check(kafka), metastore: check(catalog) };
     let status = if kafka && catalog { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (status, Json(json!({"isHealthy": kafka && catalog, "details": details, "serverState": "READY"})))
-        .into_response()
+    (status, Json(Health { details, is_healthy: kafka && catalog, server_state: "READY" })).into_response()
 }
 
 async fn ksql(call: Call, body: Bytes) -> Result<Response> {
@@ -118,7 +114,7 @@ async fn ksql(call: Call, body: Bytes) -> Result<Response> {
     let mut entities = Vec::new();
     for (text, lines_before) in numbered(&script) {
         match execute(&call, &mut session, text, lines_before, Accepted::AllButQueries).await {
-            Ok(Executed::Entity(entity)) => entities.push(entity),
+            Ok(Executed::Entity(entity)) => entities.push(to_sorted(&entity)),
             Ok(_) => {}
             Err(failure) => return Ok(failure.in_statement(text, entities)),
         }
@@ -191,9 +187,10 @@ async fn run_script(call: &Call, mut session: Session, script: &str, output: &mu
             return output.event(&ScriptEvent::Error { message, line });
         }
         if (&before.0, &before.1) != (&session.properties, &session.variables) {
-            output.event(&ScriptEvent::Session(
-                json!({"properties": session.properties, "sessionVariables": session.variables}),
-            ));
+            output.event(&ScriptEvent::Session(SessionState {
+                properties: session.properties.clone(),
+                session_variables: session.variables.clone(),
+            }));
         }
         output.flush().await;
     }
@@ -201,8 +198,8 @@ async fn run_script(call: &Call, mut session: Session, script: &str, output: &mu
 }
 
 async fn close_query(call: Call, body: Bytes) -> Result<()> {
-    let id =
-        read::<Value>(&body)?["queryId"].as_str().ok_or_else(|| malformed("queryId is missing"))?.to_owned();
+    let CloseQuery { query_id: id } =
+        from_object(&read(&body)?).ok_or_else(|| malformed("queryId is missing"))?;
     match call.server.transient.cancel(&call, &id).await? {
         true => Ok(()),
         false => Err(Failure::http(StatusCode::BAD_REQUEST, format!("No query {id} runs on this server."))),
@@ -212,30 +209,30 @@ async fn close_query(call: Call, body: Bytes) -> Result<()> {
 async fn inserts_stream(call: Call, headers: HeaderMap, body: Bytes) -> Result<Response> {
     let objects = serde_json::Deserializer::from_slice(&body).into_iter::<&RawValue>();
     let mut objects = objects.collect::<std::result::Result<Vec<_>, _>>().map_err(malformed)?;
-    let arguments: Value = read(objects.first().map_or("", |first| first.get()).as_bytes())?;
-    let target = arguments["target"].as_str().ok_or_else(|| malformed("the first object has no target"))?;
-    let acks = insert::objects(&call, target, objects.split_off(1)).await?;
+    let arguments = read(objects.first().map_or("", |first| first.get()).as_bytes())?;
+    let InsertArguments { target } =
+        from_object(&arguments).ok_or_else(|| malformed("the first object has no target"))?;
+    let acks = insert::objects(&call, &target, objects.split_off(1)).await?;
     Ok(match accepts(&headers, "application/json") {
         true => Json(acks).into_response(),
         false => (
             [(header::CONTENT_TYPE, DELIMITED)],
-            acks.iter().map(|ack| format!("{ack}\n")).collect::<String>(),
+            acks.iter().map(|ack| format!("{}\n", to_sorted(ack))).collect::<String>(),
         )
             .into_response(),
     })
 }
 
 /// A command is stored only if it succeeds, and its request returns after that.
-async fn statuses(call: Call) -> Result<Json<Value>> {
-    let statuses: Map<_, _> =
-        call.state().await?.messages.keys().map(|id| (id.clone(), "SUCCESS".into())).collect();
-    Ok(Json(json!({"commandStatuses": statuses})))
+async fn statuses(call: Call) -> Result<Json<CommandStatuses>> {
+    let command_statuses = call.state().await?.messages.keys().map(|id| (id.clone(), SUCCESS)).collect();
+    Ok(Json(CommandStatuses { command_statuses }))
 }
 
-async fn status(call: Call, Path(id): Path<String>) -> Result<Json<Value>> {
+async fn status(call: Call, Path(id): Path<String>) -> Result<Json<CommandStatus>> {
     let state = call.state().await?;
     let found = state.messages.iter().find(|(known, _)| known.replace('`', "") == id.replace('`', ""));
     let (_, message) =
         found.ok_or_else(|| Failure::http(StatusCode::NOT_FOUND, format!("There is no command {id}.")))?;
-    Ok(Json(json!({"status": "SUCCESS", "message": message})))
+    Ok(Json(CommandStatus { message: message.clone(), query_id: None, status: SUCCESS }))
 }

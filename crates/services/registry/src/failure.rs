@@ -4,6 +4,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use headwater_client::{ErrorCode, ErrorKind};
 use headwater_host::HttpError;
+use headwater_host::platform::json::{ErrorBody, to_sorted};
 
 use crate::rest::V1_JSON;
 
@@ -55,8 +56,9 @@ impl Failure {
 
 impl IntoResponse for Failure {
     fn into_response(self) -> Response {
-        let body = serde_json::json!({"error_code": self.code, "message": self.message});
-        (self.status(), [(header::CONTENT_TYPE, V1_JSON)], body.to_string()).into_response()
+        let status = self.status();
+        let body = to_sorted(&ErrorBody { error_code: self.code, message: self.message });
+        (status, [(header::CONTENT_TYPE, V1_JSON)], body.to_string()).into_response()
     }
 }
 

@@ -1,10 +1,18 @@
 // The part of Kafka Connect's REST API that the pages use. The console's server forwards it, and passwords come as `HIDDEN`.
 import { request } from './client'
-import type { ConnectorStatus, ExpandedConnector, PluginInfo, SettingValue, ValidatedSetting, ValidationResult } from './platform'
+import type {
+  ConnectorStatus,
+  CreateConnector,
+  ExpandedConnector,
+  PluginInfo,
+  SettingValue,
+  ValidatedSetting,
+  ValidationResult,
+} from './platform'
 
 export const HIDDEN = '[hidden]'
 
-export type Config = Record<string, string>
+export type Config = CreateConnector['config']
 
 export type Connector = ConnectorStatus & { lag: number | null }
 
@@ -37,5 +45,6 @@ export const connect = {
     const { configs } = await request<ValidationResult>('PUT', path, { body, signal })
     return { configs: configs.flatMap(({ definition, value }) => (value ? { definition, value } : [])) }
   },
-  create: (config: Config) => request('POST', '/connect/connectors', { body: { name: config.name, config } }),
+  create: (config: Config) =>
+    request('POST', '/connect/connectors', { body: { name: config.name, config } satisfies CreateConnector }),
 }

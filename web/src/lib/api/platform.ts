@@ -194,9 +194,14 @@ importance: string, name: string, order_in_group: number, required: boolean, typ
 export type SettingValue = { errors: Array<string>, name: string, recommended_values: Array<string>, value: string | null, visible: boolean, warnings?: Array<string>, };
 
 /**
+ * The request of `POST /connectors`. The worker checks the types of the values, so that its errors can name a setting.
+ */
+export type CreateConnector = { config: Record<string, string>, initial_state?: 'RUNNING' | 'PAUSED' | 'STOPPED', name: string | null, };
+
+/**
  * A line of a script's response. A row is a JSON array instead, and an empty line keeps the connection open.
  */
-export type ScriptEvent = { "message": string } | { "header": { columns: Array<ColumnInfo>, live: boolean, } } | { "tombstone": unknown[] } | { "progress": { read: number, total: number, } } | { "end": string } | { "session": Record<string, unknown> } | { "error": { message: string, line: number | null, } } | { "done": boolean };
+export type ScriptEvent = { "message": string } | { "header": { columns: Array<ColumnInfo>, live: boolean, } } | { "tombstone": unknown[] } | { "progress": { read: number, total: number, } } | { "end": string } | { "session": SessionState } | { "error": { message: string, line: number | null, } } | { "done": boolean };
 
 export type ColumnInfo = { name: string, type: string, };
 
@@ -231,3 +236,14 @@ lag: number | null,
  * The records that it could not use, on all servers.
  */
 skippedRecords: number | null, guarantee: string, };
+
+/**
+ * The request of `/ksql`, `/query`, `/query-stream` and `/script`. A `commandSequenceNumber` is ignored, because every statement
+ * waits for all acknowledged commands.
+ */
+export type Statements = { sql: string, properties?: Record<string, unknown>, streamsProperties?: Record<string, unknown>, sessionVariables?: Record<string, unknown>, };
+
+/**
+ * The values that SET and DEFINE have changed.
+ */
+export type SessionState = { properties: { [key in string]: string }, sessionVariables: { [key in string]: string }, };

@@ -1,21 +1,17 @@
 // The part of Confluent's Schema Registry API that the pages use. The console's server forwards it.
 import { Failure, request } from './client'
+import type { CompatibilityResult, Config, SchemaRequest, SchemaVersion } from './subjects'
 
-export type SchemaType = 'AVRO' | 'PROTOBUF' | 'JSON'
+export type SchemaType = SchemaVersion['schemaType']
 export const SCHEMA_TYPES: Record<string, string> = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' }
 
-export interface Schema {
-  schema: string
-  /** Avro if absent. */
-  schemaType?: SchemaType
-  references?: { name: string; subject: string; version: number }[]
-}
+/** The type is Avro if it is absent. */
+export type Schema = Pick<SchemaRequest, 'schema'> & Partial<Pick<SchemaRequest, 'schemaType' | 'references'>>
 
-export interface Version extends Schema {
-  subject: string
-  version: number
-  id: number
-}
+export type Version = Schema & Required<Pick<SchemaVersion, 'subject' | 'version' | 'id'>>
+
+/** With `defaultToGlobal`, every subject has a level. */
+type EffectiveConfig = Required<Pick<Config, 'compatibilityLevel'>>
 
 function subject(name: string) {
   const encoded = encodeURIComponent(name)
@@ -24,17 +20,17 @@ function subject(name: string) {
     versions: (signal: AbortSignal) => request<number[]>('GET', `${path}/versions`, { signal }),
     version: (version: number | 'latest', signal: AbortSignal) =>
       request<Version>('GET', `${path}/versions/${version}`, { signal }),
-    register: (body: Schema) => request<{ id: number }>('POST', `${path}/versions`, { body }),
+    register: (body: Schema) => request<Pick<Version, 'id'>>('POST', `${path}/versions`, { body }),
     delete: () => request('DELETE', path),
     deleteVersion: (version: number) => request('DELETE', `${path}/versions/${version}`),
     check: (body: Schema, signal: AbortSignal) =>
-      request<{ is_compatible: boolean; messages?: string[] }>('POST', `/registry/compatibility/subjects/${encoded}/versions`, {
+      request<CompatibilityResult>('POST', `/registry/compatibility/subjects/${encoded}/versions`, {
         query: { verbose: true },
         body,
         signal,
       }),
     compatibility: (signal: AbortSignal) =>
-      request<{ compatibilityLevel: string }>('GET', `/registry/config/${encoded}`, { query: { defaultToGlobal: true }, signal }),
+      request<EffectiveConfig>('GET', `/registry/config/${encoded}`, { query: { defaultToGlobal: true }, signal }),
     setCompatibility: (compatibility: string) => request('PUT', `/registry/config/${encoded}`, { body: { compatibility } }),
   }
 }

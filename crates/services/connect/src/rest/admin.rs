@@ -1,12 +1,15 @@
 //! `/`, `/health` and `/admin/loggers`.
 
+use std::collections::BTreeMap;
+
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::Path;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use headwater_host::HttpError;
-use serde_json::{Value, json};
+use headwater_host::platform::connect::{LoggerLevel, SetLoggerLevel, WorkerHealth, WorkerInfo};
+use headwater_host::platform::json::from_object;
 
 use super::{Parameters, Result, State, bad_request, json_body, not_found};
 use crate::loggers::{self, LEVELS};
@@ -16,11 +19,13 @@ use crate::store::configs::logger_entry;
 /// The Kafka version that the REST API reports. Clients choose features by it.
 const KAFKA_VERSION: &str = "4.3.1";
 
-pub(super) async fn root(instance: State) -> Result<Json<Value>> {
+pub(super) async fn root(instance: State) -> Result<Json<WorkerInfo>> {
     let cluster = instance.context.clients().admin()?.describe_cluster().await?;
-    Ok(Json(
-        json!({"version": KAFKA_VERSION, "commit": format!("headwater-{VERSION}"), "kafka_cluster_id": cluster.id}),
-    ))
+    Ok(Json(WorkerInfo {
+        commit: format!("headwater-{VERSION}"),
+        kafka_cluster_id: cluster.id,
+        version: KAFKA_VERSION,
+    }))
 }
 
 pub(super) async fn health(instance: State) -> impl IntoResponse {
@@ -39,17 +44,17 @@ pub(super) async fn health(instance: State) -> impl IntoResponse {
             "Worker has completed startup and is ready to handle requests.".to_owned(),
         ),
     };
-    (code, Json(json!({"status": status, "message": message})))
+    (code, Json(WorkerHealth { message, status }))
 }
 
-pub(super) async fn loggers() -> Json<Value> {
-    Json(json!(loggers::levels()))
+pub(super) async fn loggers() -> Json<BTreeMap<String, LoggerLevel>> {
+    Json(loggers::levels())
 }
 
-pub(super) async fn logger(Path(logger): Path<String>) -> Result<Json<Value>> {
+pub(super) async fn logger(Path(logger): Path<String>) -> Result<Json<LoggerLevel>> {
     let level =
         loggers::levels().remove(&logger).ok_or_else(|| not_found(format!("Logger {logger} not found.")))?;
-    Ok(Json(json!(level)))
+    Ok(Json(level))
 }
 
 pub(super) async fn set_level(
@@ -58,10 +63,9 @@ pub(super) async fn set_level(
     parameters: Parameters,
     body: Bytes,
 ) -> Result<Response> {
-    let body = json_body(&body)?;
-    let level = body["level"]
-        .as_str()
+    let request: SetLoggerLevel = from_object(&json_body(&body)?)
         .ok_or_else(|| bad_request("Desired 'level' parameter was not specified in request."))?;
+    let level = request.level.as_str();
     if !LEVELS.contains(&level) {
         return Err(not_found(format!("invalid log level '{level}'.")));
     }

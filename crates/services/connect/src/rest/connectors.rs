@@ -11,8 +11,11 @@ use axum::response::{IntoResponse, Response};
 use headwater_connect_data::{ConfigDef, Properties};
 use headwater_connector_api::Plugin;
 use headwater_host::HttpError;
-use headwater_host::platform::connect::{ConnectorInfo, ExpandedConnector, Listing, TaskName};
-use serde_json::{Value, json};
+use headwater_host::platform::connect::{
+    ConnectorInfo, CreateConnector, ExpandedConnector, Listing, TaskInfo, TaskName,
+};
+use headwater_host::platform::json::from_object;
+use serde_json::Value;
 use tokio::time::timeout;
 
 use super::{
@@ -79,17 +82,19 @@ pub(super) async fn tasks(
     instance: State,
     Path(name): Path<String>,
     parameters: Parameters,
-) -> Result<Json<Value>> {
+) -> Result<Json<Vec<TaskInfo>>> {
     let (_, stored) = find(&instance, &name, connector_not_found).await?;
-    let task = |(id, config)| json!({"id": id, "config": shown(&instance.config, config, &parameters)});
-    Ok(Json(stored.task_ids(&name).into_iter().zip(stored.tasks.iter()).map(task).collect()))
+    let info = |(task, config)| TaskInfo {
+        config: shown(&instance.config, config, &parameters),
+        id: TaskName { connector: name.clone(), task },
+    };
+    Ok(Json((0..).zip(stored.tasks.iter()).map(info).collect()))
 }
 
 pub(super) async fn create(instance: State, parameters: Parameters, body: Bytes) -> Result<Response> {
-    let body = json_body(&body)?;
-    let (config, nulls) = texts(&body["config"]).map_err(bad_request)?;
-    let connector =
-        NewConnector::new(body["name"].as_str().unwrap_or_default(), config, &body["initial_state"]);
+    let request: CreateConnector = from_object(&json_body(&body)?).unwrap_or_default();
+    let (config, nulls) = texts(&request.config).map_err(bad_request)?;
+    let connector = NewConnector::new(&request.name.unwrap_or_default(), config, &request.initial_state);
     let connector = connector.map_err(bad_request)?;
     let exists =
         || HttpError::new(StatusCode::CONFLICT, format!("Connector {} already exists", connector.name));

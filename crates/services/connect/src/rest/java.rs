@@ -2,6 +2,8 @@
 //!
 //! A connector stays with the worker that has its name. A new one goes to the Java worker if this worker lacks one of its classes, or
 //! a feature that the Java connector has.
+//!
+//! The Java worker's responses are edited as JSON values, so that they keep the fields that our structs lack.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,7 +17,13 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use headwater_connect_data::{ConfigDef, Properties, Setting};
 use headwater_host::HttpError;
-use serde_json::{Value, json};
+use headwater_host::platform::connect::{
+    BasicRunStatus, ConnectorInfo, ConnectorStatus, CreateConnector, ExpandedConnector, PluginInfo,
+    RunDetails, RunState,
+};
+use headwater_host::platform::json::{error_message, from_object, to_sorted};
+use serde::Deserialize;
+use serde_json::Value;
 
 use super::{Parameters, Result, State, bad_request, connectors};
 use crate::config::{secrets, variables};
@@ -66,7 +74,8 @@ pub(super) async fn route(
         },
         ("POST", "/connectors") => {
             let json: Value = serde_json::from_slice(&routing.body).unwrap_or_default();
-            routing.write(json["name"].as_str().unwrap_or_default().trim(), "/config", next).await
+            let request: CreateConnector = from_object(&json).unwrap_or_default();
+            routing.write(request.name.unwrap_or_default().trim(), "/config", next).await
         }
         ("PUT" | "PATCH", "/connectors/{name}/config") => routing.write(name.trim(), "", next).await,
         // A task that is not a number could be another path to the Java worker's server than the one that was authorized.
@@ -91,6 +100,14 @@ pub(super) async fn route(
 /// Whether `name` has the form of a Java class name. Other text could reach a path of the Java worker that was not authorized.
 fn is_class_name(name: &str) -> bool {
     name.starts_with(char::is_alphabetic) && name.chars().all(|it| it.is_alphanumeric() || "._$".contains(it))
+}
+
+/// The part of a setting's definition that redaction needs. A plugin's null in another field must not reveal a password.
+#[derive(Deserialize)]
+struct TypedSetting {
+    name: String,
+    #[serde(rename = "type")]
+    kind: String,
 }
 
 struct Routing<'a> {
@@ -144,19 +161,25 @@ impl Routing<'_> {
             StatusCode::OK => Ok(texts(&json).map_err(bad_request)?.0),
             StatusCode::NOT_FOUND => Ok(Properties::new()),
             status => {
-                let message =
-                    json["message"].as_str().unwrap_or("The Java worker returned no configuration.");
-                Err(HttpError::new(status, message.to_owned()))
+                let message = error_message(&json)
+                    .unwrap_or_else(|| "The Java worker returned no configuration.".to_owned());
+                Err(HttpError::new(status, message))
             }
         }
     }
 
     /// Adds `"worker":"java"` and the reason to a connector's status.
     fn mark_status(&self, status: &mut Value) {
-        let reason = status["name"].as_str().and_then(|name| self.java.reason(&self.instance.config, name));
-        if let Some(Value::Object(connector)) = status.get_mut("connector") {
-            connector.insert("worker".to_owned(), "java".into());
-            connector.extend(reason.map(|reason| ("worker_reason".to_owned(), reason.into())));
+        let parsed = from_object::<ConnectorStatus<BasicRunStatus>>(status);
+        let details = RunDetails {
+            worker: Some("java".to_owned()),
+            worker_reason: parsed.and_then(|it| self.java.reason(&self.instance.config, &it.name)),
+            ..RunDetails::default()
+        };
+        if let Some(Value::Object(connector)) = status.get_mut("connector")
+            && let Value::Object(details) = to_sorted(&details)
+        {
+            connector.extend(details);
         }
     }
 
@@ -260,7 +283,8 @@ impl Routing<'_> {
         if parts.headers.remove(header::LOCATION).is_some()
             && let Ok(json) = serde_json::from_slice::<Value>(&body)
         {
-            let location = json["name"].as_str().map(|name| connectors::location(self.instance, name));
+            let location =
+                from_object(&json).map(|it: ConnectorInfo| connectors::location(self.instance, &it.name));
             parts
                 .headers
                 .extend(location.and_then(|it| Some((header::LOCATION, HeaderValue::try_from(it).ok()?))));
@@ -309,8 +333,11 @@ impl Routing<'_> {
         let response = self.java.send(&self.worker, call, false).await.ok();
         let settings: Vec<Value> =
             response.and_then(|it| serde_json::from_slice(it.body()).ok()).unwrap_or_default();
-        let names =
-            settings.iter().filter(|it| it["type"] == "PASSWORD").filter_map(|it| it["name"].as_str());
+        let names = settings
+            .iter()
+            .filter_map(from_object::<TypedSetting>)
+            .filter(|it| it.kind == "PASSWORD")
+            .map(|it| it.name);
         names.fold(ConfigDef::new(), |definition, name| definition.define(Setting::password(name)))
     }
 
@@ -345,7 +372,7 @@ impl Routing<'_> {
             }
             Ok(Value::Array(native)) => {
                 names.extend(native.iter().filter_map(Value::as_str).map(str::to_owned));
-                json!(names)
+                names.into_iter().collect()
             }
             Ok(native) => native,
         };
@@ -354,12 +381,22 @@ impl Routing<'_> {
 
     /// A connector's entry while the Java worker is down. Leaving it out would say that it does not exist.
     fn unassigned(&self, name: &str) -> Value {
-        let state = json!({"state": "UNASSIGNED", "worker_id": self.worker.id, "trace": "The Java worker is not available."});
-        let parts = [
-            ("status", json!({"name": name, "connector": state, "tasks": [], "type": "unknown"})),
-            ("info", json!({"name": name, "config": {}, "tasks": [], "type": "unknown"})),
-        ];
-        parts.into_iter().filter(|(part, _)| self.parameters.all("expand").any(|it| it == *part)).collect()
+        let expands = |part| self.parameters.all("expand").any(|it| it == part);
+        let connector = BasicRunStatus {
+            id: None,
+            state: RunState::Unassigned.to_string(),
+            trace: Some("The Java worker is not available.".to_owned()),
+            worker_id: Some(self.worker.id.clone()),
+        };
+        let info =
+            ConnectorInfo { name: name.to_owned(), kind: "unknown".to_owned(), ..ConnectorInfo::default() };
+        let status =
+            ConnectorStatus { connector, name: name.to_owned(), tasks: Vec::new(), kind: info.kind.clone() };
+        to_sorted(&ExpandedConnector {
+            info: expands("info").then_some(info),
+            lag: None,
+            status: expands("status").then_some(status),
+        })
     }
 
     /// A class that both workers have is listed once, as ours, because that is where its connectors run.
@@ -369,7 +406,7 @@ impl Routing<'_> {
             Ok(_) => Vec::new(),
             Err(response) => return Ok(response),
         };
-        let identity = |plugin: &Value| (plugin["class"].to_string(), plugin["type"].to_string());
+        let identity = |plugin: &Value| from_object(plugin).map(|it: PluginInfo| (it.class, it.kind));
         let native = BTreeSet::from_iter(plugins.iter().map(identity));
         if let Value::Array(of_java) = self.java_json(true).await {
             plugins.extend(of_java.into_iter().filter(|plugin| !native.contains(&identity(plugin))));

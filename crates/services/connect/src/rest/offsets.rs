@@ -14,7 +14,11 @@ use headwater_client::{ErrorCode, PartitionIndex, TopicPartition};
 use headwater_connect_data::{ConnectError, java};
 use headwater_connector_api::{Fields, Plugin, SourceConnector, SourceOffsets};
 use headwater_host::HttpError;
-use serde_json::{Value, json};
+use headwater_host::platform::connect::{
+    OffsetList, OffsetsChanged, PartitionOffset, SinkOffset, SinkPartition,
+};
+use headwater_host::platform::json::{from_object, to_sorted};
+use serde_json::Value;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Result, State, bad_request, connector_not_found, find, json_body};
@@ -30,7 +34,7 @@ const LAG_TIMEOUT: Duration = Duration::from_secs(3);
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 const STOP_CHECK_INTERVAL: Duration = Duration::from_millis(50);
 
-pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Json<Value>> {
+pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Json<OffsetList>> {
     let (worker, stored) = find(&instance, &name, connector_not_found).await?;
     let connector = ConnectorConfig::read(&worker.config, &stored.config).map_err(server_error)?;
     let read = async {
@@ -38,33 +42,54 @@ pub(super) async fn get(instance: State, Path(name): Path<String>) -> Result<Jso
             Plugin::Source(source) => {
                 let shown = |offset: &Fields| offset.without(source.hidden_offset_fields()).to_json();
                 let offsets = worker.connector_offsets(&connector)?.read().await?;
-                offsets.iter().map(|(partition, offset)| json!({"partition": partition.to_json(), "offset": offset.map(shown)})).collect()
+                offsets
+                    .iter()
+                    .map(|(partition, offset)| PartitionOffset {
+                        offset: offset.map(shown).into(),
+                        partition: partition.to_json(),
+                    })
+                    .collect()
             }
             Plugin::Sink(_) => {
                 let (admin, group) = sink_group(&worker, &connector)?;
-                let entry = |(key, offset): (TopicPartition, i64)| json!({"partition": {"kafka_topic": key.topic, "kafka_partition": key.partition.0}, "offset": {"kafka_offset": offset}});
+                let entry = |(key, offset): (TopicPartition, i64)| PartitionOffset {
+                    offset: to_sorted(&SinkOffset { kafka_offset: offset.into() }),
+                    partition: to_sorted(&SinkPartition {
+                        kafka_partition: key.partition.0.into(),
+                        kafka_topic: key.topic,
+                    }),
+                };
                 committed(&admin, &group).await?.into_iter().map(entry).collect()
             }
         })
     };
-    Ok(Json(json!({"offsets": read.await.map_err(|error| scrubbed(&connector, &error))?})))
+    Ok(Json(OffsetList { offsets: read.await.map_err(|error| scrubbed(&connector, &error))? }))
 }
 
-pub(super) async fn alter(instance: State, Path(name): Path<String>, body: Bytes) -> Result<Json<Value>> {
-    let body = json_body(&body)?;
-    let changes = body["offsets"].as_array().filter(|changes| !changes.is_empty());
-    let changes = changes.ok_or_else(|| {
+pub(super) async fn alter(
+    instance: State,
+    Path(name): Path<String>,
+    body: Bytes,
+) -> Result<Json<OffsetsChanged>> {
+    let request = from_object::<OffsetList<Value>>(&json_body(&body)?).filter(|it| !it.offsets.is_empty());
+    let request = request.ok_or_else(|| {
         bad_request("Partitions / offsets need to be provided for an alter offsets request")
     })?;
-    modify(&instance, &name, Some(changes)).await
+    // An item that is not an object is refused later, with the message for a source or for a sink.
+    let changes: Vec<_> = request.offsets.iter().map(|it| from_object(it).unwrap_or_default()).collect();
+    modify(&instance, &name, Some(&changes)).await
 }
 
-pub(super) async fn reset(instance: State, Path(name): Path<String>) -> Result<Json<Value>> {
+pub(super) async fn reset(instance: State, Path(name): Path<String>) -> Result<Json<OffsetsChanged>> {
     modify(&instance, &name, None).await
 }
 
 /// Without `changes`, all offsets are reset.
-async fn modify(instance: &Arc<Instance>, name: &str, changes: Option<&[Value]>) -> Result<Json<Value>> {
+async fn modify(
+    instance: &Arc<Instance>,
+    name: &str,
+    changes: Option<&[PartitionOffset]>,
+) -> Result<Json<OffsetsChanged>> {
     let (_, stored) = find(instance, name, connector_not_found).await?;
     if stored.target != TargetState::Stopped || !stored.tasks.is_empty() {
         return Err(bad_request(format!(
@@ -92,7 +117,7 @@ async fn modify(instance: &Arc<Instance>, name: &str, changes: Option<&[Value]>)
              manages offsets externally, they will need to be manually {verb} in the system that the connector uses."
         ),
     };
-    Ok(Json(json!({"message": message})))
+    Ok(Json(OffsetsChanged { message }))
 }
 
 /// Waits for the connector's tasks to stop, because their last commit would overwrite the altered offsets.
@@ -123,7 +148,7 @@ async fn modify_source(
     store.write(&changes).await.map(|()| has_checked)
 }
 
-fn source_changes(changes: &[Value]) -> Result<SourceOffsets> {
+fn source_changes(changes: &[PartitionOffset]) -> Result<SourceOffsets> {
     let fields = |value: &Value| {
         let fields = Fields::from_json(value)
             .filter(|it| it.iter().all(|(_, value)| !value.is_array() && !value.is_object()));
@@ -133,8 +158,8 @@ fn source_changes(changes: &[Value]) -> Result<SourceOffsets> {
     };
     let mut offsets = SourceOffsets::new();
     for change in changes {
-        let offset = Some(&change["offset"]).filter(|offset| !offset.is_null());
-        offsets.set(fields(&change["partition"])?, offset.map(fields).transpose()?);
+        let offset = Some(&change.offset).filter(|offset| !offset.is_null());
+        offsets.set(fields(&change.partition)?, offset.map(fields).transpose()?);
     }
     Ok(offsets)
 }
@@ -170,13 +195,10 @@ async fn modify_sink(
     }
 }
 
-fn sink_changes(changes: &[Value]) -> Result<BTreeMap<TopicPartition, Option<i64>>> {
+fn sink_changes(changes: &[PartitionOffset]) -> Result<BTreeMap<TopicPartition, Option<i64>>> {
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let parse = |change: &Value| {
-        let (partition, offset) = (&change["partition"], &change["offset"]);
-        let (Some(topic), Some(index)) =
-            (partition["kafka_topic"].as_str(), partition.get("kafka_partition").map(text))
-        else {
+    let parse = |PartitionOffset { offset, partition }: &PartitionOffset| {
+        let Some(SinkPartition { kafka_partition, kafka_topic: topic }) = from_object(partition) else {
             return Err("The partition for a sink connector offset must contain the keys 'kafka_topic' and 'kafka_partition'".to_owned());
         };
         let malformed = |what: &str, title: &str, value: &str| {
@@ -184,10 +206,11 @@ fn sink_changes(changes: &[Value]) -> Result<BTreeMap<TopicPartition, Option<i64
                 "Failed to parse the following Kafka {what} value in the provided offsets: '{value}'. {title} values for sink connectors need to be integers."
             )
         };
+        let index = text(&kafka_partition);
         let partition =
             PartitionIndex(index.parse().map_err(|_| malformed("partition", "Partition", &index))?);
         let offset =
-            match offset.get("kafka_offset").map(text) {
+            match from_object(offset).map(|it: SinkOffset| text(&it.kafka_offset)) {
                 Some(number) => Some(number.parse().map_err(|_| malformed("offset", "Offset", &number))?),
                 None if offset.is_null() => None,
                 None => return Err(
@@ -195,12 +218,12 @@ fn sink_changes(changes: &[Value]) -> Result<BTreeMap<TopicPartition, Option<i64
                         .to_owned(),
                 ),
             };
-        Ok((TopicPartition { topic: topic.to_owned(), partition }, offset))
+        Ok((TopicPartition { topic, partition }, offset))
     };
     changes.iter().map(parse).collect::<Result<_, String>>().map_err(bad_request)
 }
 
-/// The records that a sink has not committed yet; `None` for a source, or if the brokers do not tell.
+/// The records that a sink has not committed yet; `None` for a source, or if the brokers do not respond.
 pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64> {
     let connector = ConnectorConfig::read(&worker.config, &stored.config)
         .ok()

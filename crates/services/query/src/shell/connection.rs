@@ -5,11 +5,12 @@ use std::time::Duration;
 use axum::body::{Body, Bytes};
 use axum::http::{HeaderValue, Method, Request, header};
 use headwater_host::Peers;
+use headwater_host::platform::json::{error_message, to_sorted};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
 
 use super::{Outcome, Shell, Stop};
-use crate::api::Names;
+use crate::api::{Names, Statements};
 
 /// How long to wait for the headers of a response.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -55,9 +56,9 @@ impl Connection {
             return Ok(response.into_body());
         }
         let document = self.document::<Value>(response.into_body()).await.unwrap_or_default();
-        Err(match document["message"].as_str() {
+        Err(match error_message(&document) {
             Some(message) if status.is_client_error() && !matches!(status.as_u16(), 404 | 405) => {
-                Stop(Outcome::Failed, message.to_owned())
+                Stop(Outcome::Failed, message)
             }
             Some(message) => unreachable(url, message),
             None => {
@@ -77,8 +78,8 @@ impl Connection {
         self.document(self.send(Method::GET, "/names", String::new()).await?).await
     }
 
-    pub(super) async fn script(&self, request: &Value) -> Result<Lines, Stop> {
-        let body = self.send(Method::POST, "/script", request.to_string()).await?;
+    pub(super) async fn script(&self, request: &Statements) -> Result<Lines, Stop> {
+        let body = self.send(Method::POST, "/script", to_sorted(request).to_string()).await?;
         Ok(Lines { body, piece: Bytes::new(), line: Vec::new() })
     }
 }

@@ -12,9 +12,9 @@ use std::time::Duration;
 use axum::http::HeaderValue;
 use headwater_client::config::Properties;
 use rustyline::error::ReadlineError;
-use serde_json::{Value, json};
+use serde_json::{Map, Value};
 
-use crate::api::ScriptEvent;
+use crate::api::{ScriptEvent, Statements};
 use connection::Connection;
 pub use output::Format;
 use output::Output;
@@ -75,8 +75,8 @@ impl From<io::Error> for Stop {
 struct Session<'a> {
     shell: &'a Shell,
     connection: Connection,
-    /// The properties and variables that the next request carries.
-    state: Value,
+    /// The next request, with the session's properties and variables.
+    request: Statements,
 }
 
 impl Shell {
@@ -84,10 +84,11 @@ impl Shell {
     pub fn run(&self, script: Option<&str>) -> Outcome {
         let started = || -> Result<Outcome, Stop> {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            let variables: serde_json::Map<_, _> =
-                self.variables.iter().map(|(name, value)| (name.clone(), json!(value))).collect();
-            let state = json!({"sessionVariables": variables});
-            let mut session = Session { shell: self, connection: Connection::new(self)?, state };
+            let request = Statements {
+                session_variables: Some(to_object(self.variables.clone())),
+                ..Statements::default()
+            };
+            let mut session = Session { shell: self, connection: Connection::new(self)?, request };
             match script {
                 Some(script) => Ok(runtime.block_on(session.execute(script))),
                 None => session.interact(&runtime),
@@ -95,6 +96,10 @@ impl Shell {
         };
         started().unwrap_or_else(report)
     }
+}
+
+fn to_object(pairs: impl IntoIterator<Item = (String, String)>) -> Map<String, Value> {
+    pairs.into_iter().map(|(name, value)| (name, value.into())).collect()
 }
 
 fn report(Stop(outcome, message): Stop) -> Outcome {
@@ -154,9 +159,8 @@ impl Session<'_> {
     }
 
     async fn follow(&mut self, script: &str, output: &mut Output) -> Result<(), Stop> {
-        let mut request = self.state.clone();
-        request["sql"] = json!(script);
-        let mut lines = self.connection.script(&request).await?;
+        script.clone_into(&mut self.request.sql);
+        let mut lines = self.connection.script(&self.request).await?;
         loop {
             let line = match output.has_live_rows() {
                 true => tokio::time::timeout(LIVE_DELAY, lines.next()).await,
@@ -180,7 +184,10 @@ impl Session<'_> {
                 ScriptEvent::Tombstone(cells) => output.row(cells, true)?,
                 ScriptEvent::Progress { read, total } => output.progress(read, total),
                 ScriptEvent::End(_) => output.end()?,
-                ScriptEvent::Session(state) => self.state = state,
+                ScriptEvent::Session(state) => {
+                    self.request.properties = Some(to_object(state.properties));
+                    self.request.session_variables = Some(to_object(state.session_variables));
+                }
                 ScriptEvent::Error { message, .. } => return Err(Stop(Outcome::Failed, message)),
                 ScriptEvent::Done(_) => return Ok(()),
             }

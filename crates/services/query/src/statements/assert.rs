@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use axum::http::{Method, StatusCode};
 use headwater_sql::Topics as _;
-use serde_json::{Value, json};
 use tokio::time::Instant;
 
+use super::quoted_message;
 use crate::engine::registry_access;
 use crate::failure::{ASSERTION_FAILED, Failure, Result};
+use crate::ksql::entity::Entity;
 use crate::server::{Call, path_segment};
 
 const DEFAULT_TIMEOUT_MS: i64 = 1_000;
@@ -20,10 +21,10 @@ fn deadline(timeout_ms: Option<i64>) -> Instant {
         + Duration::from_millis(timeout_ms.unwrap_or(DEFAULT_TIMEOUT_MS).clamp(0, MAX_TIMEOUT_MS) as u64)
 }
 
-/// Pauses before the next attempt, or fails with the `finding` after the deadline.
-async fn pause(deadline: Instant, finding: String) -> Result<()> {
+/// Pauses before the next attempt, or fails with the `message` after the deadline.
+async fn pause(deadline: Instant, message: String) -> Result<()> {
     if Instant::now() >= deadline {
-        return Err(Failure::new(ASSERTION_FAILED, finding));
+        return Err(Failure::new(ASSERTION_FAILED, message));
     }
     tokio::time::sleep(INTERVAL).await;
     Ok(())
@@ -35,10 +36,10 @@ pub(super) async fn topic(
     exists: bool,
     (partitions, replicas): (Option<i32>, Option<i16>),
     timeout_ms: Option<i64>,
-) -> Result<Value> {
+) -> Result<Entity> {
     let deadline = deadline(timeout_ms);
     loop {
-        let finding = match tokio::task::block_in_place(|| call.describe(topic))
+        let message = match tokio::task::block_in_place(|| call.describe(topic))
             .map_err(|it| call.explain(headwater_sql::Error::new(it)))?
         {
             None if !exists => break,
@@ -55,9 +56,9 @@ pub(super) async fn topic(
                 it.partitions, it.replicas
             ),
         };
-        pause(deadline, finding).await?;
+        pause(deadline, message).await?;
     }
-    Ok(json!({"@type": "assert_topic", "topicName": topic, "exists": exists}))
+    Ok(Entity::AssertTopic { topic_name: topic.to_owned(), exists })
 }
 
 pub(super) async fn schema(
@@ -66,7 +67,7 @@ pub(super) async fn schema(
     id: Option<i32>,
     exists: bool,
     timeout_ms: Option<i64>,
-) -> Result<Value> {
+) -> Result<Entity> {
     let absent = || Failure::statement("There is no Schema Registry. Set headwater.sql.schema.registry.url.");
     let (urls, authorization) =
         registry_access(&call.server, call.authorization.clone()).ok_or_else(absent)?;
@@ -85,12 +86,12 @@ pub(super) async fn schema(
             (status, body) => {
                 return Err(Failure::http(
                     status,
-                    format!("The registry refused the request: {}", body["message"]),
+                    format!("The registry refused the request: {}", quoted_message(&body)),
                 ));
             }
         };
         if is_found == exists {
-            return Ok(json!({"@type": "assert_schema", "subject": subject, "id": id, "exists": exists}));
+            return Ok(Entity::AssertSchema { subject: subject.map(str::to_owned), id, exists });
         }
         pause(
             deadline,

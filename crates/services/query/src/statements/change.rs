@@ -11,13 +11,14 @@ use headwater_sql::ast::Statement;
 use headwater_sql::{
     Catalog, Change, Host as _, PROCESSING_LOG, PersistentQuery, Planned, Prepared, SourceKind,
 };
-use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{Execution, warning};
+use super::{Execution, quoted_message, warning};
 use crate::catalog::{Entry, State};
 use crate::engine::{random, registry_access};
 use crate::failure::{Failure, Result};
+use crate::ksql::entity::Entity;
+use crate::ksql::{CommandStatus, SUCCESS};
 use crate::server::{Call, path_segment};
 use crate::unusable::dead_letter_topic;
 use crate::{cleanup, offsets, persistent, processing_log};
@@ -70,7 +71,7 @@ async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result
 }
 
 impl Execution<'_> {
-    pub(super) async fn change(&self) -> Result<Value> {
+    pub(super) async fn change(&self) -> Result<Entity> {
         self.call.require_writable()?;
         let log = self.call.server.catalog().await?;
         let turn = log.turn.lock().await;
@@ -118,10 +119,12 @@ impl Execution<'_> {
             if let Some(topic) = &prepared.delete_topic {
                 self.delete_topic(topic, &state, &after).await?;
             }
-            let status = json!({"status": "SUCCESS", "message": entry.message, "queryId": prepared.command.query().map(|it| &it.id)});
-            return Ok(
-                json!({"@type": "currentStatus", "commandId": entry.command_id, "commandStatus": status, "commandSequenceNumber": entry.sequence}),
-            );
+            let query_id = Some(prepared.command.query().map(|it| it.id.clone()));
+            return Ok(Entity::CurrentStatus {
+                command_id: entry.command_id,
+                command_status: CommandStatus { message: entry.message, query_id, status: SUCCESS },
+                command_sequence_number: entry.sequence,
+            });
         }
         Err(Failure::unavailable("Other servers keep changing the catalog. Try again."))
     }
@@ -269,7 +272,7 @@ impl Execution<'_> {
                         status,
                         format!(
                             "The topic was deleted, but not the subject {topic}-{part}: {}",
-                            body["message"]
+                            quoted_message(&body)
                         ),
                     ));
                 }

@@ -1,12 +1,20 @@
 //! Statements about connectors. Each is a request to Kafka Connect with the caller's credentials, so Connect authorizes it.
 
 use axum::http::{Method, StatusCode};
+use headwater_host::platform::connect::{
+    self, ActiveTopics, BasicRunStatus, ConnectorInfo, CreateConnector, PluginInfo,
+};
+use headwater_host::platform::json::{error_message, from_object, to_sorted};
 use headwater_sql::ast::Listing;
-use serde_json::{Map, Value, json};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
 
 use super::warning;
 use crate::failure::{Failure, Result};
+use crate::ksql::entity::{ConnectorDescription, ConnectorSummary, Entity, PluginSummary};
 use crate::server::{Call, path_segment};
+
+type Connectors = connect::Listing<BasicRunStatus>;
 
 async fn request(call: &Call, method: Method, path: &str, body: Option<Value>) -> Result<Value> {
     let context = &call.server.context;
@@ -22,7 +30,7 @@ async fn request(call: &Call, method: Method, path: &str, body: Option<Value>) -
             let status = if status == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { status };
             Err(Failure::http(
                 status,
-                format!("Kafka Connect: {}", body["message"].as_str().unwrap_or(status.as_str())),
+                format!("Kafka Connect: {}", error_message(&body).as_deref().unwrap_or(status.as_str())),
             ))
         }
     }
@@ -40,84 +48,95 @@ fn path(name: &str, resource: &str) -> String {
     format!("/connectors/{}{resource}", path_segment(name))
 }
 
+fn parse<T: DeserializeOwned>(body: &Value) -> Result<T> {
+    T::deserialize(body).map_err(|error| {
+        Failure::http(StatusCode::BAD_GATEWAY, format!("Kafka Connect sent an unexpected response: {error}"))
+    })
+}
+
+/// The connector's class; empty for a caller who may not read its settings.
+fn class(info: Option<ConnectorInfo>) -> String {
+    info.and_then(|mut info| info.config.remove("connector.class")?).unwrap_or_default()
+}
+
+async fn exists(call: &Call, name: &str) -> bool {
+    request(call, Method::GET, &path(name, ""), None).await.is_ok()
+}
+
 pub(super) async fn create(
     call: &Call,
     name: &str,
-    is_source: bool,
     if_not_exists: bool,
     config: &[(String, String)],
-) -> Result<Value> {
+) -> Result<Entity> {
     call.require_writable()?;
-    let config: Map<String, Value> =
-        config.iter().map(|(name, value)| (name.clone(), value.as_str().into())).collect();
-    let mut entity =
-        match request(call, Method::POST, "/connectors", Some(json!({"name": name, "config": config}))).await
+    let connector = CreateConnector {
+        name: Some(name.to_owned()),
+        config: config.iter().cloned().collect(),
+        initial_state: Value::Null,
+    };
+    // Connect trims the name.
+    let stored_name = name.trim();
+    match request(call, Method::POST, "/connectors", Some(to_sorted(&connector))).await {
+        // A worker also responds with 409 during a rebalance.
+        Err(failure)
+            if if_not_exists
+                && failure.status() == StatusCode::CONFLICT
+                && exists(call, stored_name).await =>
         {
-            Err(failure)
-                if if_not_exists
-                    && failure.status() == StatusCode::CONFLICT
-                    && failure.message.contains("already exists") =>
-            {
-                warning(format!("The connector {name} already exists."))
-            }
-            outcome => json!({"@type": "connector_info", "info": outcome?}),
-        };
-    // The settings have passwords, and clients log this text.
-    entity["statementText"] =
-        format!("CREATE {} CONNECTOR `{name}` WITH (…);", if is_source { "SOURCE" } else { "SINK" }).into();
-    Ok(entity)
+            Ok(warning(format!("The connector {name} already exists.")))
+        }
+        outcome => Ok(Entity::ConnectorInfo { info: outcome?, name: stored_name.to_owned() }),
+    }
 }
 
-pub(super) async fn delete(call: &Call, name: &str, if_exists: bool) -> Result<Value> {
+pub(super) async fn delete(call: &Call, name: &str, if_exists: bool) -> Result<Entity> {
     call.require_writable()?;
     match request(call, Method::DELETE, &path(name, ""), None).await {
         Err(failure) if if_exists && failure.status() == StatusCode::NOT_FOUND => {
             Ok(warning(format!("There is no connector {name}.")))
         }
-        outcome => outcome.map(|_| json!({"@type": "drop_connector", "connectorName": name})),
+        outcome => outcome.map(|_| Entity::DropConnector { connector_name: name.to_owned() }),
     }
 }
 
-pub(super) async fn list(call: &Call, what: Listing) -> Result<Value> {
-    let all = request(call, Method::GET, "/connectors?expand=status", None).await?;
-    let settings = settings(call, "/connectors?expand=info").await?;
+pub(super) async fn list(call: &Call, what: Listing) -> Result<Entity> {
+    let all: Connectors = parse(&request(call, Method::GET, "/connectors?expand=status", None).await?)?;
+    let mut settings: Connectors =
+        from_object(&settings(call, "/connectors?expand=info").await?).unwrap_or_default();
     let wanted = [(Listing::SourceConnectors, "source"), (Listing::SinkConnectors, "sink")]
         .into_iter()
         .find(|it| it.0 == what);
     let mut connectors = Vec::new();
-    for (name, connector) in all.as_object().into_iter().flatten() {
-        let status = &connector["status"];
-        let tasks = status["tasks"].as_array().map_or(&[][..], Vec::as_slice);
-        let running = tasks.iter().filter(|task| task["state"] == "RUNNING").count();
-        let state = format!(
-            "{} ({running}/{} tasks RUNNING)",
-            status["connector"]["state"].as_str().unwrap_or("UNKNOWN"),
-            tasks.len()
-        );
-        if wanted.is_none_or(|(_, kind)| status["type"] == kind) {
-            let class = settings[name]["info"]["config"]["connector.class"].as_str().unwrap_or_default();
-            connectors
-                .push(json!({"name": name, "type": status["type"], "className": class, "state": state}));
+    for (name, connector) in all {
+        let Some(status) = connector.status else { continue };
+        let running = status.tasks.iter().filter(|task| task.state == "RUNNING").count();
+        let state = format!("{} ({running}/{} tasks RUNNING)", status.connector.state, status.tasks.len());
+        if wanted.is_none_or(|(_, kind)| status.kind == kind) {
+            let class_name = class(settings.remove(&name).and_then(|it| it.info));
+            connectors.push(ConnectorSummary { name, kind: status.kind, class_name, state });
         }
     }
-    Ok(json!({"@type": "connector_list", "connectors": connectors}))
+    Ok(Entity::ConnectorList { connectors })
 }
 
-pub(super) async fn plugins(call: &Call) -> Result<Value> {
-    let all = request(call, Method::GET, "/connector-plugins", None).await?;
-    let plugin = |it: &Value| json!({"className": it["class"], "type": it["type"], "version": it["version"]});
-    let plugins: Vec<_> = all.as_array().into_iter().flatten().map(plugin).collect();
-    Ok(json!({"@type": "connector_plugins_list", "connectorsPlugins": plugins}))
+pub(super) async fn plugins(call: &Call) -> Result<Entity> {
+    let all: Vec<PluginInfo> = parse(&request(call, Method::GET, "/connector-plugins", None).await?)?;
+    let summary = |it: PluginInfo| PluginSummary { class_name: it.class, kind: it.kind, version: it.version };
+    Ok(Entity::ConnectorPluginsList { connectors_plugins: all.into_iter().map(summary).collect() })
 }
 
-pub(super) async fn describe(call: &Call, name: &str) -> Result<Value> {
+pub(super) async fn describe(call: &Call, name: &str) -> Result<Entity> {
     let status = request(call, Method::GET, &path(name, "/status"), None).await?;
     let info = settings(call, &path(name, "")).await?;
     // A worker can have topic tracking turned off.
     let topics = request(call, Method::GET, &path(name, "/topics"), None).await.unwrap_or_default();
-    let topics = topics[name]["topics"].as_array().cloned().unwrap_or_default();
-    let class = info["config"]["connector.class"].as_str().unwrap_or_default();
-    Ok(
-        json!({"@type": "connector_description", "connectorClass": class, "status": status, "sources": [], "topics": topics}),
-    )
+    let active: ActiveTopics<Vec<String>> = topics.get(name).and_then(from_object).unwrap_or_default();
+    Ok(Entity::ConnectorDescription(Box::new(ConnectorDescription {
+        connector_class: class(from_object(&info)),
+        parsed_status: parse(&status)?,
+        status,
+        sources: [],
+        topics: active.topics,
+    })))
 }

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use headwater_client::Record;
 use headwater_host::AclOperation;
 use headwater_sql::{ColumnRole, Field, Insert, RecordWriter, Source, SourceKind, Type, Value, read_json};
-use serde_json::json;
 use serde_json::value::RawValue;
 use tokio::task::block_in_place;
 
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
+use crate::ksql::InsertAck;
 use crate::server::Call;
 
 async fn writer(call: &Call, host: &Arc<QueryHost>, source: &Source) -> Result<RecordWriter> {
@@ -35,11 +35,7 @@ pub(super) async fn values(call: &Call, host: &Arc<QueryHost>, insert: Insert) -
 }
 
 /// Inserts JSON objects in their order, and returns an acknowledgement for each up to the first that fails.
-pub(crate) async fn objects(
-    call: &Call,
-    target: &str,
-    objects: Vec<&RawValue>,
-) -> Result<Vec<serde_json::Value>> {
+pub(crate) async fn objects(call: &Call, target: &str, objects: Vec<&RawValue>) -> Result<Vec<InsertAck>> {
     let state = call.state().await?;
     let quoted = ['`', '"'].into_iter().find_map(|quote| target.strip_prefix(quote)?.strip_suffix(quote));
     let name = quoted.map_or_else(|| target.to_uppercase(), str::to_owned);
@@ -74,14 +70,16 @@ pub(crate) async fn objects(
             }
         }
     }
-    let error = |seq: usize, it: Failure| json!({"status": "error", "seq": seq, "error_code": it.code, "message": it.message});
+    let error = |seq: usize, it: Failure| InsertAck {
+        error_code: Some(it.code),
+        message: Some(it.message),
+        seq,
+        status: "error",
+    };
+    let ok = |seq| InsertAck { error_code: None, message: None, seq, status: "ok" };
     let mut acks = Vec::new();
     for (seq, delivery) in deliveries.into_iter().enumerate() {
-        acks.push(
-            delivery
-                .await
-                .map_or_else(|cause| error(seq, cause.into()), |_| json!({"status": "ok", "seq": seq})),
-        );
+        acks.push(delivery.await.map_or_else(|cause| error(seq, cause.into()), |_| ok(seq)));
     }
     acks.extend(refusal.map(|failure| error(acks.len(), failure)));
     Ok(acks)

@@ -5,52 +5,26 @@ use std::time::Duration;
 
 use headwater_host::AclOperation;
 use headwater_sql::ast::{Listing, Name};
-use headwater_sql::functions::{self, Body, Function};
 use headwater_sql::{
-    Column, ColumnRole, Field, KEYWORDS, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind, Type,
-    processing_log_source, suggestion,
+    KEYWORDS, PROCESSING_LOG, PersistentQuery, Planned, Source, SourceKind, Type, processing_log_source,
+    suggestion,
 };
-use serde_json::{Map, Value, json};
 
-use super::Session;
 use super::names::visible_statement;
+use super::{Session, functions, unknown};
 use crate::api::{Names, RunningQuery, SourceNames};
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
+use crate::ksql::description::{
+    CustomType, FieldInfo, QueryDescription, QueryError, QueryStatus, QuerySummary, SourceDescription,
+    SourceSummary,
+};
+use crate::ksql::entity::{Entity, Property, TopicSummary, Variable};
 use crate::server::Call;
 use crate::{persistent, properties};
 
 /// A listing does not wait longer for the offsets of all its queries.
 const LAG_TIMEOUT: Duration = Duration::from_secs(5);
-
-fn schema(ty: &Type) -> Value {
-    let mut info = json!({"type": ty.base_name(), "fields": null, "memberSchema": null});
-    match ty {
-        Type::Array(member) | Type::Map(_, member) => info["memberSchema"] = schema(member),
-        Type::Struct(fields) => info["fields"] = fields.iter().map(field).collect(),
-        Type::Decimal { precision, scale } => {
-            info["parameters"] = json!({"precision": precision, "scale": scale})
-        }
-        _ => {}
-    }
-    info
-}
-
-/// `typeText` is an addition to ksqlDB's fields, as are `lag`, `skippedRecords`, `guarantee` and `createdBy` below.
-fn field(field: &Field) -> Value {
-    json!({"name": field.name, "schema": schema(&field.ty), "typeText": field.ty.to_string()})
-}
-
-fn column(column: &Column) -> Value {
-    let mut info = field(&Field::new(&column.name, column.ty.clone()));
-    match &column.role {
-        ColumnRole::Value => {}
-        ColumnRole::Key => info["type"] = "KEY".into(),
-        ColumnRole::Headers => info["type"] = "HEADER".into(),
-        ColumnRole::Header(key) => (info["type"], info["headerKey"]) = ("HEADER".into(), key.as_str().into()),
-    }
-    info
-}
 
 fn kind_name(kind: SourceKind) -> &'static str {
     if kind == SourceKind::Table { "TABLE" } else { "STREAM" }
@@ -127,60 +101,78 @@ pub(crate) async fn running_queries(call: &Call) -> Result<Vec<RunningQuery>> {
     Ok(with_lag(call, &state, &queries).await)
 }
 
-fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> Value {
-    let sinks: Vec<_> = query.plan.sink.iter().map(|sink| &sink.name).collect();
-    json!({
-        "id": query.id, "queryString": query.statement, "queryType": "PERSISTENT", "state": running.state,
-        "statusCount": {running.state: 1}, "sinks": sinks, "sinkKafkaTopics": running.sink_topic.as_slice(),
-        "lag": running.lag, "createdBy": running.created_by,
-        "skippedRecords": running.skipped_records,
-    })
+fn query_summary(query: &PersistentQuery, running: &RunningQuery) -> QuerySummary {
+    QuerySummary {
+        id: query.id.clone(),
+        query_string: query.statement.clone(),
+        query_type: "PERSISTENT",
+        state: running.state,
+        status_count: [(running.state, 1)].into(),
+        sinks: query.plan.sink.iter().map(|sink| sink.name.clone()).collect(),
+        sink_kafka_topics: running.sink_topic.as_slice().to_vec(),
+        skipped_records: running.skipped_records,
+        lag: Some(running.lag),
+        created_by: Some(running.created_by.clone()),
+    }
 }
 
-fn plan_description(query: &PersistentQuery) -> Value {
-    let (sources, sink) = (query.plan.sources(), query.plan.sink.as_ref());
-    json!({
-        "id": query.id, "statementText": query.statement, "queryType": "PERSISTENT", "executionPlan": query.plan.to_string(),
-        "windowType": sink.and_then(|it| it.window.as_ref()).map(|it| it.name()),
-        "fields": sink.iter().flat_map(|it| &it.columns).map(column).collect::<Vec<_>>(),
-        "sources": sources.iter().map(|it| &it.name).collect::<Vec<_>>(), "sinks": sink.map(|it| &it.name).as_slice(),
-        "overriddenProperties": query.properties, "topology": "", "ksqlHostQueryStatus": {}, "queryErrors": [], "tasksMetadata": [],
-    })
+fn plan_description(query: &PersistentQuery) -> QueryDescription {
+    let sink = query.plan.sink.as_ref();
+    QueryDescription {
+        id: query.id.clone(),
+        statement_text: query.statement.clone(),
+        query_type: "PERSISTENT",
+        execution_plan: query.plan.to_string(),
+        window_type: Some(sink.and_then(|it| it.window.as_ref()).map(|it| it.name())),
+        fields: sink.iter().flat_map(|it| &it.columns).map(FieldInfo::from).collect(),
+        sources: query.plan.sources().iter().map(|it| it.name.clone()).collect(),
+        sinks: sink.iter().map(|it| it.name.clone()).collect(),
+        overridden_properties: query.properties.clone(),
+        ..QueryDescription::default()
+    }
 }
 
-fn query_description(call: &Call, query: &PersistentQuery, running: &RunningQuery) -> Value {
-    let mut description = plan_description(query);
-    let error = |message| json!({"timestamp": jiff::Timestamp::now().as_millisecond(), "errorMessage": message, "type": "UNKNOWN"});
-    description["queryErrors"] = running.error.iter().map(error).collect();
-    description["ksqlHostQueryStatus"] =
-        json!({call.server.context.advertised_address().to_string(): running.state});
-    description["state"] = running.state.into();
-    description["consumerGroupId"] = running.group.as_str().into();
-    description["skippedRecords"] = running.skipped_records.into();
-    description["guarantee"] = running.guarantee.into();
-    description["lag"] = running.lag.into();
-    description["createdBy"] = running.created_by.as_str().into();
-    description
+fn query_description(call: &Call, query: &PersistentQuery, running: &RunningQuery) -> QueryDescription {
+    let timestamp = jiff::Timestamp::now().as_millisecond();
+    let error = |error_message| QueryError { kind: "UNKNOWN", timestamp, error_message };
+    let address = call.server.context.advertised_address().to_string();
+    QueryDescription {
+        query_errors: running.error.iter().cloned().map(error).collect(),
+        ksql_host_query_status: [(address, running.state)].into(),
+        status: Some(QueryStatus {
+            state: running.state,
+            consumer_group_id: running.group.clone(),
+            skipped_records: running.skipped_records,
+            guarantee: running.guarantee,
+            lag: running.lag,
+            created_by: running.created_by.clone(),
+        }),
+        ..plan_description(query)
+    }
 }
 
-async fn queries(call: &Call, state: &State, extended: bool) -> Result<Value> {
+async fn queries(call: &Call, state: &State, extended: bool) -> Result<Entity> {
     let queries = visible_queries(state, &call.visible_topics(state).await?);
     let running = with_lag(call, state, &queries).await;
     if extended {
         let descriptions: Vec<_> =
             queries.iter().zip(&running).map(|(query, it)| query_description(call, query, it)).collect();
-        return Ok(json!({"@type": "query_descriptions", "queryDescriptions": descriptions}));
+        return Ok(Entity::QueryDescriptions { query_descriptions: descriptions });
     }
     let mut all: Vec<_> =
         queries.iter().zip(&running).map(|(query, running)| query_summary(query, running)).collect();
     for (id, query) in call.server.transient.visible(call).await? {
-        all.push(json!({
-            "id": id, "queryString": query.statement, "queryType": if query.is_push { "PUSH" } else { "PULL" }, "state": "RUNNING",
-            "statusCount": {"RUNNING": 1}, "sinks": [], "sinkKafkaTopics": [],
-            "skippedRecords": query.skipped_records.load(std::sync::atomic::Ordering::Relaxed),
-        }));
+        all.push(QuerySummary {
+            id,
+            query_string: query.statement,
+            query_type: if query.is_push { "PUSH" } else { "PULL" },
+            state: "RUNNING",
+            status_count: [("RUNNING", 1)].into(),
+            skipped_records: Some(query.skipped_records.load(std::sync::atomic::Ordering::Relaxed)),
+            ..QuerySummary::default()
+        });
     }
-    Ok(json!({"@type": "queries", "queries": all}))
+    Ok(Entity::Queries { queries: all })
 }
 
 /// Lists topics with each partition's replica count. Names that start with an underscore are included only with `all`.
@@ -198,12 +190,17 @@ async fn topics(call: &Call, all: bool) -> Result<Vec<(String, Vec<usize>)>> {
     Ok(topics)
 }
 
-fn function_type(function: &Function) -> &'static str {
-    match function.body {
-        Body::Aggregate(_) => "AGGREGATE",
-        Body::Table(_) => "TABLE",
-        _ => "SCALAR",
-    }
+async fn sources(call: &Call, state: &State, kind: SourceKind) -> Result<Vec<SourceSummary>> {
+    let visible = call.visible_topics(state).await?;
+    let summary = |it: Source| SourceSummary {
+        kind: kind_name(kind),
+        name: it.name,
+        topic: it.topic,
+        key_format: it.key_format.format.name(),
+        value_format: it.value_format.format.name(),
+        is_windowed: it.window.is_some(),
+    };
+    Ok(visible_sources(call, state, kind, &visible).into_iter().map(summary).collect())
 }
 
 pub(super) async fn show(
@@ -212,54 +209,39 @@ pub(super) async fn show(
     session: &Session,
     what: Listing,
     extended: bool,
-) -> Result<Value> {
+) -> Result<Entity> {
     Ok(match what {
-        Listing::Streams | Listing::Tables => {
-            let (kind, name) = if what == Listing::Tables {
-                (SourceKind::Table, "tables")
-            } else {
-                (SourceKind::Stream, "streams")
-            };
-            if extended {
-                return describe_all(call, state, kind, true).await;
-            }
-            let visible = call.visible_topics(state).await?;
-            let sources = visible_sources(call, state, kind, &visible);
-            let info = |it: &Source| {
-                json!({"type": kind_name(kind), "name": it.name, "topic": it.topic, "keyFormat": it.key_format.format.name(),
-                    "valueFormat": it.value_format.format.name(), "isWindowed": it.window.is_some()})
-            };
-            json!({"@type": name, name: sources.iter().map(info).collect::<Vec<_>>()})
-        }
+        Listing::Streams if extended => describe_all(call, state, SourceKind::Stream, true).await?,
+        Listing::Tables if extended => describe_all(call, state, SourceKind::Table, true).await?,
+        Listing::Streams => Entity::Streams { streams: sources(call, state, SourceKind::Stream).await? },
+        Listing::Tables => Entity::Tables { tables: sources(call, state, SourceKind::Table).await? },
         Listing::Topics | Listing::AllTopics => {
             let topics = topics(call, what == Listing::AllTopics).await?.into_iter();
-            let topics: Vec<_> =
-                topics.map(|(name, replicas)| json!({"name": name, "replicaInfo": replicas})).collect();
-            json!({"@type": "kafka_topics", "topics": topics})
+            Entity::KafkaTopics {
+                topics: topics.map(|(name, replica_info)| TopicSummary { name, replica_info }).collect(),
+            }
         }
         Listing::Queries => queries(call, state, extended).await?,
         Listing::Properties => {
-            let property = |(name, value)| json!({"name": name, "scope": "KSQL", "value": value, "editable": true, "level": "QUERY"});
-            let all: Vec<_> =
-                properties::all(call.server.context.settings(), &session.properties).map(property).collect();
-            let overwritten: Vec<_> = session.properties.keys().collect();
-            json!({"@type": "properties", "properties": all, "overwrittenProperties": overwritten, "defaultProperties": []})
+            let property =
+                |(name, value)| Property { name, value, scope: "KSQL", level: "QUERY", editable: true };
+            let all = properties::all(call.server.context.settings(), &session.properties);
+            Entity::Properties {
+                properties: all.map(property).collect(),
+                overwritten_properties: session.properties.keys().cloned().collect(),
+                default_properties: [],
+            }
         }
-        Listing::Functions => function_names(),
+        Listing::Functions => functions::list(),
         Listing::Types => {
-            let described = |ty: &Type| {
-                let mut info = schema(ty);
-                info["typeText"] = ty.to_string().into();
-                info
-            };
-            let types: Map<_, _> =
-                state.catalog.types().map(|(name, ty)| (name.to_owned(), described(ty))).collect();
-            json!({"@type": "type_list", "types": types})
+            let described = |ty: &Type| CustomType { schema: ty.into(), type_text: ty.to_string() };
+            Entity::TypeList {
+                types: state.catalog.types().map(|(name, ty)| (name.to_owned(), described(ty))).collect(),
+            }
         }
         Listing::Variables => {
-            let all: Vec<_> =
-                session.variables.iter().map(|(name, value)| json!({"name": name, "value": value})).collect();
-            json!({"@type": "variables", "variables": all})
+            let variables = session.variables.clone().into_iter();
+            Entity::Variables { variables: variables.map(|(name, value)| Variable { name, value }).collect() }
         }
         Listing::Connectors
         | Listing::SourceConnectors
@@ -270,22 +252,14 @@ pub(super) async fn show(
     })
 }
 
-fn function_names() -> Value {
-    let all = functions::families().flat_map(|(family, rows)| rows.iter().map(move |row| (family, row)));
-    let all: Vec<_> = all
-        .map(|(family, it)| json!({"name": it.name, "type": function_type(it), "category": family}))
-        .collect();
-    json!({"@type": "function_names", "functions": all})
-}
-
 async fn source_description(
     call: &Call,
     state: &State,
     source: &Source,
     visible: &BTreeSet<String>,
     extended: bool,
-) -> Result<Value> {
-    let statement = visible_statement(call, state, source).await?;
+) -> Result<SourceDescription> {
+    let statement = visible_statement(call, state, source).await?.to_owned();
     let described = match extended {
         true => call
             .caller
@@ -298,29 +272,32 @@ async fn source_description(
         false => Vec::new(),
     };
     let queries = visible_queries(state, visible);
-    let summaries = |of: Vec<&PersistentQuery>| -> Vec<Value> {
+    let summaries = |of: Vec<&PersistentQuery>| -> Vec<QuerySummary> {
         of.into_iter()
             .filter(|it| queries.contains(it))
             .map(|it| query_summary(it, &running(call, state, it)))
             .collect()
     };
-    Ok(json!({
-        "name": source.name, "type": kind_name(source.kind), "topic": source.topic, "statement": statement, "extended": extended,
-        "fields": source.columns.iter().map(column).collect::<Vec<_>>(), "windowType": source.window.as_ref().map(|it| it.name()),
-        "keyFormat": source.key_format.format.name(), "valueFormat": source.value_format.format.name(),
-        "timestamp": source.timestamp.as_ref().map_or("", |it| it.column.as_str()),
-        "readQueries": summaries(state.catalog.readers(&source.name).collect()),
-        "writeQueries": summaries(state.catalog.writers(&source.name).collect()),
-        "partitions": described.len(), "replication": described.first().map_or(0, |first| first.replicas.len()),
-        "statistics": "", "errorStats": "", "queryOffsetSummaries": [], "sourceConstraints": [], "clusterStatistics": [], "clusterErrorStats": [],
-    }))
+    Ok(SourceDescription {
+        kind: kind_name(source.kind),
+        name: source.name.clone(),
+        topic: source.topic.clone(),
+        statement,
+        extended,
+        fields: source.columns.iter().map(FieldInfo::from).collect(),
+        window_type: source.window.as_ref().map(|it| it.name()),
+        key_format: source.key_format.format.name(),
+        value_format: source.value_format.format.name(),
+        timestamp: source.timestamp.as_ref().map(|it| it.column.clone()).unwrap_or_default(),
+        read_queries: summaries(state.catalog.readers(&source.name).collect()),
+        write_queries: summaries(state.catalog.writers(&source.name).collect()),
+        partitions: described.len(),
+        replication: described.first().map_or(0, |first| first.replicas.len()),
+        ..SourceDescription::default()
+    })
 }
 
-fn unknown(name: &Name, message: String) -> Failure {
-    headwater_sql::Error { position: Some(name.position), ..headwater_sql::Error::new(message) }.into()
-}
-
-pub(super) async fn describe(call: &Call, state: &State, name: &Name, extended: bool) -> Result<Value> {
+pub(super) async fn describe(call: &Call, state: &State, name: &Name, extended: bool) -> Result<Entity> {
     let visible = call.visible_topics(state).await?;
     let log = (name.text == PROCESSING_LOG).then(|| processing_log_source(&call.server.processing_log.topic));
     let Some(source) = state.catalog.source(&name.text).or(log.as_ref()) else {
@@ -335,9 +312,9 @@ pub(super) async fn describe(call: &Call, state: &State, name: &Name, extended: 
         return Err(unknown(name, format!("There is no stream or table {}.{hint}", name.text)));
     };
     call.require(AclOperation::Describe, &source.topic).await?;
-    Ok(
-        json!({"@type": "sourceDescription", "sourceDescription": source_description(call, state, source, &visible, extended).await?}),
-    )
+    Ok(Entity::SourceDescription {
+        source_description: Box::new(source_description(call, state, source, &visible, extended).await?),
+    })
 }
 
 pub(super) async fn describe_all(
@@ -345,56 +322,34 @@ pub(super) async fn describe_all(
     state: &State,
     kind: SourceKind,
     extended: bool,
-) -> Result<Value> {
+) -> Result<Entity> {
     let (visible, mut descriptions) = (call.visible_topics(state).await?, Vec::new());
     for source in visible_sources(call, state, kind, &visible) {
         descriptions.push(source_description(call, state, &source, &visible, extended).await?);
     }
-    Ok(json!({"@type": "source_descriptions", "sourceDescriptions": descriptions}))
+    Ok(Entity::SourceDescriptions { source_descriptions: descriptions })
 }
 
-pub(super) fn describe_function(name: &Name) -> Result<Value> {
-    let hint = || suggestion(&name.text, functions::all().map(|function| function.name));
-    let function = functions::find(&name.text)
-        .ok_or_else(|| unknown(name, format!("There is no function {}.{}", name.text, hint())))?;
-    let overload = |signature: &&str| {
-        let (parameters, result) = signature.trim_start_matches('(').rsplit_once(") ").unwrap_or_default();
-        let mut depth = 0;
-        let is_separator = |letter: char| {
-            depth += i32::from(letter == '<') - i32::from(letter == '>');
-            letter == ',' && depth == 0
-        };
-        let argument = |(name, ty): (&str, &str)| json!({"name": name, "type": ty.trim_end_matches('.'), "description": "", "isVariadic": ty.ends_with("...")});
-        let arguments: Vec<_> =
-            parameters.split(is_separator).filter_map(|it| it.trim().split_once(' ')).map(argument).collect();
-        json!({"arguments": arguments, "returnType": result, "description": format!("{}{signature}", function.name)})
-    };
-    let (expression, result) = function.example;
-    Ok(json!({
-        "@type": "describe_function", "name": function.name, "type": function_type(function), "author": "Headwater", "version": "", "path": "internal",
-        "description": format!("{}\nExample: {expression} is {result}", function.description),
-        "functions": function.signatures.iter().map(overload).collect::<Vec<_>>(),
-    }))
-}
-
-pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Result<Value> {
+pub(super) async fn explain_query(call: &Call, state: &State, id: &str) -> Result<Entity> {
     let queries = visible_queries(state, &call.visible_topics(state).await?);
     let absent =
         || Failure::statement(format!("There is no persistent query {id}. SHOW QUERIES lists them."));
     let query = queries.into_iter().find(|query| query.id.eq_ignore_ascii_case(id)).ok_or_else(absent)?;
     let running = with_lag(call, state, &[query]).await;
-    Ok(json!({"@type": "queryDescription", "queryDescription": query_description(call, query, &running[0])}))
+    Ok(Entity::QueryDescription { query_description: Box::new(query_description(call, query, &running[0])) })
 }
 
-pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result<Value> {
+pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result<Entity> {
     let (description, topics) = match &planned {
         Planned::Select(select) => {
-            let description = json!({
-                "id": "", "statementText": text, "queryType": if select.is_push { "PUSH" } else { "PULL" }, "executionPlan": select.to_string(),
-                "fields": select.columns.iter().map(field).collect::<Vec<_>>(), "sinks": [], "overriddenProperties": {}, "topology": "",
-                "sources": select.inputs.iter().map(|it| &it.source.name).collect::<Vec<_>>(),
-                "ksqlHostQueryStatus": {}, "queryErrors": [], "tasksMetadata": [],
-            });
+            let description = QueryDescription {
+                statement_text: text.to_owned(),
+                query_type: if select.is_push { "PUSH" } else { "PULL" },
+                execution_plan: select.to_string(),
+                fields: select.columns.iter().map(FieldInfo::from).collect(),
+                sources: select.inputs.iter().map(|it| it.source.name.clone()).collect(),
+                ..QueryDescription::default()
+            };
             (description, select.inputs.iter().map(|it| it.source.topic.as_str()).collect())
         }
         Planned::Command(prepared) if let Some(query) = prepared.command.query() => {
@@ -409,7 +364,7 @@ pub(super) async fn explain(call: &Call, planned: Planned, text: &str) -> Result
     for topic in topics {
         call.require(AclOperation::Describe, topic).await?;
     }
-    Ok(json!({"@type": "queryDescription", "queryDescription": description}))
+    Ok(Entity::QueryDescription { query_description: Box::new(description) })
 }
 
 /// A name as a statement has to spell it. Names without quotes are taken in upper case, but those of topics as they are.
@@ -442,7 +397,7 @@ pub(crate) async fn names(call: &Call) -> Result<Names> {
             .map(|topic| spelled(&topic.name, true))
             .collect(),
         queries: visible_queries(&state, &visible).iter().map(|query| spelled(&query.id, false)).collect(),
-        functions: functions::all().map(|function| function.name.to_owned()).collect(),
+        functions: headwater_sql::functions::all().map(|function| function.name.to_owned()).collect(),
         keywords: KEYWORDS.iter().map(|keyword| (*keyword).to_owned()).collect(),
     })
 }

@@ -4,6 +4,7 @@ mod assert;
 mod audit;
 mod change;
 mod connectors;
+mod functions;
 pub(crate) mod insert;
 pub(crate) mod inspect;
 mod names;
@@ -13,13 +14,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_host::AclOperation;
-use headwater_sql::ast::{Listing, Statement};
+use headwater_host::platform::json::error_message;
+use headwater_sql::ast::{Listing, Name, Statement};
 use headwater_sql::{Planned, Planner, parse, substitute};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use crate::catalog::State;
 use crate::engine::{QueryHost, random};
 use crate::failure::{Failure, QUERY_ENDPOINT, Result};
+use crate::ksql::entity::{Entity, StatementResult, Warning};
 use crate::properties::{self, Properties};
 use crate::server::Call;
 use crate::transient::{Query, Survey};
@@ -73,8 +76,8 @@ pub(crate) enum Accepted {
     All,
 }
 
-pub(crate) enum Executed {
-    Entity(Value),
+pub(crate) enum Executed<E = Entity> {
+    Entity(E),
     /// A statement for which ksqlDB has no entity.
     Nothing,
     Query(Box<Query>),
@@ -96,7 +99,7 @@ pub(crate) async fn execute(
     text: &str,
     lines_before: usize,
     accepted: Accepted,
-) -> Result<Executed> {
+) -> Result<Executed<StatementResult>> {
     let text = substitute(text, &session.variables)?;
     let located = |failure: Failure| failure.located(&text, lines_before);
     let state = call.state().await?;
@@ -119,26 +122,45 @@ pub(crate) async fn execute(
         Execution { call, text: &text, statement: &statement, properties: session.properties.clone(), host };
     let outcome = execution.run(&state, session).await;
     audit::record(&call.caller, &statement, &outcome);
-    let mut executed = outcome.map_err(located)?;
+    let executed = outcome.map_err(located)?;
     session.warnings.extend(execution.host.take_warnings());
-    match &executed {
-        Executed::Query(query) => session.warnings.drain(..).for_each(|warning| query.warn(warning)),
-        Executed::Nothing if accepted == Accepted::All && !session.warnings.is_empty() => {
-            executed = Executed::Entity(warning(std::mem::take(&mut session.warnings).join("\n")))
+    let entity = match executed {
+        Executed::Entity(entity) => entity,
+        Executed::Query(query) => {
+            session.warnings.drain(..).for_each(|warning| query.warn(warning));
+            return Ok(Executed::Query(query));
         }
-        _ => {}
-    }
-    if let Executed::Entity(Value::Object(entity)) = &mut executed {
-        entity.entry("statementText").or_insert(text.into());
-        entity
-            .entry("warnings")
-            .or_insert(session.warnings.drain(..).map(|message| json!({"message": message})).collect());
-    }
-    Ok(executed)
+        Executed::Nothing if accepted == Accepted::All && !session.warnings.is_empty() => {
+            warning(std::mem::take(&mut session.warnings).join("\n"))
+        }
+        Executed::Nothing => return Ok(Executed::Nothing),
+    };
+    let warnings = session.warnings.drain(..).map(|message| Warning { message }).collect();
+    Ok(Executed::Entity(StatementResult {
+        entity,
+        statement_text: redacted_text(&statement, &text),
+        warnings,
+    }))
 }
 
-fn warning(message: impl Into<String>) -> Value {
-    json!({"@type": "warning_entity", "message": message.into()})
+/// Clients log a statement's text, so it omits a connector's settings, which have passwords.
+fn redacted_text(statement: &Statement, text: &str) -> String {
+    let Statement::CreateConnector { name, is_source, .. } = statement else { return text.to_owned() };
+    format!("CREATE {} CONNECTOR `{}` WITH (…);", if *is_source { "SOURCE" } else { "SINK" }, name.text)
+}
+
+/// The error for a name that does not exist, with its position in the statement.
+fn unknown(name: &Name, message: String) -> Failure {
+    headwater_sql::Error { position: Some(name.position), ..headwater_sql::Error::new(message) }.into()
+}
+
+fn warning(message: impl Into<String>) -> Entity {
+    Entity::Warning { message: message.into() }
+}
+
+/// The message of the registry's error response as a JSON string, or `null`.
+fn quoted_message(body: &Value) -> Value {
+    error_message(body).into()
 }
 
 impl Execution<'_> {
@@ -200,14 +222,14 @@ impl Execution<'_> {
             Statement::DescribeAll { kind, extended } => {
                 inspect::describe_all(call, state, *kind, *extended).await?
             }
-            Statement::DescribeFunction(name) => inspect::describe_function(name)?,
+            Statement::DescribeFunction(name) => functions::describe(name)?,
             Statement::ExplainQuery(id) => inspect::explain_query(call, state, id).await?,
             Statement::Explain(statement) => {
                 inspect::explain(call, self.plan(state, statement).await?, self.text).await?
             }
             Statement::DescribeConnector(name) => connectors::describe(call, &name.text).await?,
-            Statement::CreateConnector { name, is_source, if_not_exists, config } => {
-                connectors::create(call, &name.text, *is_source, *if_not_exists, config).await?
+            Statement::CreateConnector { name, if_not_exists, config, .. } => {
+                connectors::create(call, &name.text, *if_not_exists, config).await?
             }
             Statement::DropConnector { name, if_exists } => {
                 connectors::delete(call, &name.text, *if_exists).await?
@@ -219,7 +241,7 @@ impl Execution<'_> {
                 assert::schema(call, subject.as_deref(), *id, *exists, *timeout_ms).await?
             }
             Statement::Terminate(Some(id)) if call.server.transient.cancel(call, id).await? => {
-                json!({"@type": "terminate_query", "queryId": id, "wasTerminated": true})
+                Entity::TerminateQuery { query_id: id.clone(), was_terminated: true }
             }
             _ => self.change().await?,
         };

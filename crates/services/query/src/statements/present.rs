@@ -3,44 +3,9 @@
 use serde_json::Value;
 
 use crate::api::{ColumnInfo, ScriptEvent};
+use crate::ksql::description::{FieldInfo, QueryDescription, QuerySummary, SourceDescription, SourceSummary};
+use crate::ksql::entity::{ConnectorDescription, Entity, StatementResult};
 use crate::transient::Output;
-
-/// The title of each column, and the JSON pointer to its value in a row.
-type Columns = &'static [(&'static str, &'static str)];
-
-const SOURCES: Columns = &[
-    ("NAME", "/name"),
-    ("TOPIC", "/topic"),
-    ("KEY_FORMAT", "/keyFormat"),
-    ("VALUE_FORMAT", "/valueFormat"),
-    ("WINDOWED", "/isWindowed"),
-];
-const FIELDS: Columns = &[("COLUMN", "/name"), ("TYPE", "/typeText"), ("ROLE", "/type")];
-
-/// Entities that are one list: their type, the list's field, and its columns.
-#[rustfmt::skip]
-const LISTS: &[(&str, &str, Columns)] = &[
-    ("streams", "streams", SOURCES),
-    ("tables", "tables", SOURCES),
-    ("queries", "queries", &[("ID", "/id"), ("TYPE", "/queryType"), ("STATE", "/state"), ("LAG", "/lag"), ("SINK", "/sinks/0"), ("STATEMENT", "/queryString"), ("SKIPPED", "/skippedRecords")]),
-    ("properties", "properties", &[("NAME", "/name"), ("VALUE", "/value")]),
-    ("variables", "variables", &[("NAME", "/name"), ("VALUE", "/value")]),
-    ("function_names", "functions", &[("NAME", "/name"), ("FAMILY", "/category")]),
-    ("connector_list", "connectors", &[("NAME", "/name"), ("TYPE", "/type"), ("CLASS", "/className"), ("STATE", "/state")]),
-    ("connector_plugins_list", "connectorsPlugins", &[("CLASS", "/className"), ("TYPE", "/type"), ("VERSION", "/version")]),
-];
-
-fn text(value: &Value) -> String {
-    match value {
-        Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
-}
-
-fn items(list: &Value) -> &[Value] {
-    list.as_array().map_or(&[], Vec::as_slice)
-}
 
 fn message(output: &mut Output, message: String) {
     output.event(&ScriptEvent::Message(message));
@@ -62,19 +27,19 @@ fn table(output: &mut Output, titles: &[&str], rows: Vec<Vec<Value>>) {
     output.event(&ScriptEvent::End(String::new()));
 }
 
-fn list(output: &mut Output, columns: Columns, list: &Value) {
-    let cell = |row: &Value, pointer: &str| match row.pointer(pointer) {
-        None | Some(Value::Null) => "".into(),
-        Some(Value::String(text)) if text.contains('\n') => {
+/// A cell on one line. An absent value is empty.
+fn cell(value: &(impl Clone + Into<Value>)) -> Value {
+    match value.clone().into() {
+        Value::Null => "".into(),
+        Value::String(text) if text.contains('\n') => {
             text.split_whitespace().collect::<Vec<_>>().join(" ").into()
         }
-        Some(value) => value.clone(),
-    };
-    let rows = items(list)
-        .iter()
-        .map(|row| columns.iter().map(|(_, pointer)| cell(row, pointer)).collect())
-        .collect();
-    table(output, &columns.iter().map(|(title, _)| *title).collect::<Vec<_>>(), rows);
+        value => value,
+    }
+}
+
+fn list<T, const N: usize>(output: &mut Output, items: &[T], titles: [&str; N], row: fn(&T) -> [Value; N]) {
+    table(output, &titles, items.iter().map(|item| row(item).into()).collect());
 }
 
 /// Lines of `label: value`, without those that have no value.
@@ -84,122 +49,144 @@ fn facts(output: &mut Output, facts: &[(&str, String)]) {
     message(output, lines.collect::<Vec<_>>().join("\n"));
 }
 
-fn joined(list: &Value, field: &str) -> String {
-    items(list).iter().map(|item| text(&item[field])).collect::<Vec<_>>().join(", ")
+fn or_empty(value: Option<impl ToString>) -> String {
+    value.map(|it| it.to_string()).unwrap_or_default()
 }
 
-fn source(output: &mut Output, source: &Value) {
-    let of = |field: &str| text(&source[field]);
+fn fields(output: &mut Output, fields: &[FieldInfo]) {
+    list(output, fields, ["COLUMN", "TYPE", "ROLE"], |it| {
+        [cell(&it.name), cell(&it.type_text), cell(&it.kind)]
+    });
+}
+
+fn sources(output: &mut Output, sources: &[SourceSummary]) {
+    list(output, sources, ["NAME", "TOPIC", "KEY_FORMAT", "VALUE_FORMAT", "WINDOWED"], |it| {
+        [cell(&it.name), cell(&it.topic), cell(&it.key_format), cell(&it.value_format), cell(&it.is_windowed)]
+    });
+}
+
+fn source(output: &mut Output, source: &SourceDescription) {
+    let SourceDescription { kind, name, topic, key_format, value_format, .. } = source;
     message(
         output,
-        format!(
-            "{} {} in the topic {}, with {} keys and {} values",
-            of("type"),
-            of("name"),
-            of("topic"),
-            of("keyFormat"),
-            of("valueFormat")
-        ),
+        format!("{kind} {name} in the topic {topic}, with {key_format} keys and {value_format} values"),
     );
-    list(output, FIELDS, &source["fields"]);
-    if source["extended"] == true {
-        let (writers, readers) =
-            (joined(&source["writeQueries"], "id"), joined(&source["readQueries"], "id"));
+    fields(output, &source.fields);
+    if source.extended {
+        let ids = |queries: &[QuerySummary]| Vec::from_iter(queries.iter().map(|it| &*it.id)).join(", ");
         let all = [
-            ("Partitions", of("partitions")),
-            ("Replicas", of("replication")),
-            ("Window", of("windowType")),
-            ("Timestamp column", of("timestamp")),
-            ("Written by", writers),
-            ("Read by", readers),
-            ("Statement", of("statement")),
+            ("Partitions", source.partitions.to_string()),
+            ("Replicas", source.replication.to_string()),
+            ("Window", or_empty(source.window_type)),
+            ("Timestamp column", source.timestamp.clone()),
+            ("Written by", ids(&source.write_queries)),
+            ("Read by", ids(&source.read_queries)),
+            ("Statement", source.statement.clone()),
         ];
         facts(output, &all);
     }
 }
 
-fn query(output: &mut Output, query: &Value) {
-    let of = |field: &str| text(&query[field]);
-    let is_persistent = query.get("state").is_some();
-    if is_persistent {
+fn queries(output: &mut Output, queries: &[QuerySummary]) {
+    list(output, queries, ["ID", "TYPE", "STATE", "LAG", "SINK", "STATEMENT", "SKIPPED"], |it| {
+        [
+            cell(&it.id),
+            cell(&it.query_type),
+            cell(&it.state),
+            cell(&it.lag),
+            cell(&it.sinks.first().cloned()),
+            cell(&it.query_string),
+            cell(&it.skipped_records),
+        ]
+    });
+}
+
+fn query(output: &mut Output, query: &QueryDescription) {
+    if let Some(status) = &query.status {
         let all = [
-            ("Query", of("id")),
-            ("State", of("state")),
-            ("Error", joined(&query["queryErrors"], "errorMessage")),
-            ("Lag", of("lag")),
-            ("Skipped records", of("skippedRecords")),
-            ("Guarantee", of("guarantee")),
-            ("Created by", of("createdBy")),
-            ("Group", of("consumerGroupId")),
-            ("Statement", of("statementText")),
+            ("Query", query.id.clone()),
+            ("State", status.state.to_owned()),
+            ("Error", Vec::from_iter(query.query_errors.iter().map(|it| &*it.error_message)).join(", ")),
+            ("Lag", or_empty(status.lag)),
+            ("Skipped records", or_empty(status.skipped_records)),
+            ("Guarantee", status.guarantee.to_owned()),
+            ("Created by", status.created_by.clone()),
+            ("Group", status.consumer_group_id.clone()),
+            ("Statement", query.statement_text.clone()),
         ];
         facts(output, &all);
     }
-    list(output, FIELDS, &query["fields"]);
-    message(output, of("executionPlan"));
+    fields(output, &query.fields);
+    message(output, query.execution_plan.clone());
 }
 
-pub(crate) fn present(entity: &Value, output: &mut Output) {
-    items(&entity["warnings"]).iter().for_each(|warning| message(output, text(&warning["message"])));
-    let kind = entity["@type"].as_str().unwrap_or_default();
-    if let Some((_, field, columns)) = LISTS.iter().find(|(known, ..)| *known == kind) {
-        return list(output, columns, &entity[field]);
-    }
-    let at = |pointer: &str| entity.pointer(pointer).map(text).unwrap_or_default();
-    match kind {
-        "kafka_topics" => {
-            let row = |topic: &Value| {
-                vec![
-                    topic["name"].clone(),
-                    items(&topic["replicaInfo"]).len().into(),
-                    topic["replicaInfo"][0].clone(),
-                ]
-            };
-            table(
-                output,
-                &["NAME", "PARTITIONS", "REPLICAS"],
-                items(&entity["topics"]).iter().map(row).collect(),
-            );
+fn connector(output: &mut Output, description: &ConnectorDescription) {
+    let status = &description.parsed_status;
+    let all = [
+        ("Class", description.connector_class.clone()),
+        ("State", status.connector.state.clone()),
+        ("Error", or_empty(status.connector.trace.as_ref())),
+        ("Topics", description.topics.join(", ")),
+    ];
+    facts(output, &all);
+    list(output, &status.tasks, ["TASK", "STATE", "ERROR"], |it| {
+        [cell(&it.id), cell(&it.state), cell(&it.trace)]
+    });
+}
+
+pub(crate) fn present(result: &StatementResult, output: &mut Output) {
+    result.warnings.iter().for_each(|warning| message(output, warning.message.clone()));
+    match &result.entity {
+        Entity::Streams { streams: all } | Entity::Tables { tables: all } => sources(output, all),
+        Entity::SourceDescription { source_description } => source(output, source_description),
+        Entity::SourceDescriptions { source_descriptions: all } => {
+            all.iter().for_each(|it| source(output, it))
         }
-        "type_list" => {
-            let types = entity["types"].as_object().into_iter().flatten();
-            table(
-                output,
-                &["NAME", "TYPE"],
-                types.map(|(name, ty)| vec![name.as_str().into(), ty["typeText"].clone()]).collect(),
-            );
+        Entity::Queries { queries: all } => queries(output, all),
+        Entity::QueryDescription { query_description } => query(output, query_description),
+        Entity::QueryDescriptions { query_descriptions: all } => all.iter().for_each(|it| query(output, it)),
+        Entity::KafkaTopics { topics } => list(output, topics, ["NAME", "PARTITIONS", "REPLICAS"], |it| {
+            [cell(&it.name), it.replica_info.len().into(), it.replica_info.first().copied().into()]
+        }),
+        Entity::Properties { properties, .. } => {
+            list(output, properties, ["NAME", "VALUE"], |it| [cell(&it.name), cell(&it.value)])
         }
-        "sourceDescription" => source(output, &entity[kind]),
-        "source_descriptions" => {
-            items(&entity["sourceDescriptions"]).iter().for_each(|it| source(output, it))
+        Entity::Variables { variables } => {
+            list(output, variables, ["NAME", "VALUE"], |it| [cell(&it.name), cell(&it.value)])
         }
-        "queryDescription" => query(output, &entity[kind]),
-        "query_descriptions" => items(&entity["queryDescriptions"]).iter().for_each(|it| query(output, it)),
-        "describe_function" => {
+        Entity::TypeList { types } => {
+            let rows =
+                types.iter().map(|(name, it)| vec![name.as_str().into(), it.type_text.as_str().into()]);
+            table(output, &["NAME", "TYPE"], rows.collect());
+        }
+        Entity::FunctionNames { functions } => {
+            list(output, functions, ["NAME", "FAMILY"], |it| [cell(&it.name), cell(&it.category)])
+        }
+        Entity::DescribeFunction(function) => {
             let signatures: String =
-                items(&entity["functions"]).iter().map(|it| text(&it["description"]) + "\n").collect();
-            message(output, signatures + &at("/description"));
+                function.functions.iter().map(|it| it.description.clone() + "\n").collect();
+            message(output, signatures + &function.description);
         }
-        "connector_description" => {
-            let topics = items(&entity["topics"]).iter().map(text).collect::<Vec<_>>().join(", ");
-            let all = [
-                ("Class", at("/connectorClass")),
-                ("State", at("/status/connector/state")),
-                ("Error", at("/status/connector/trace")),
-                ("Topics", topics),
-            ];
-            facts(output, &all);
-            list(
-                output,
-                &[("TASK", "/id"), ("STATE", "/state"), ("ERROR", "/trace")],
-                &entity["status"]["tasks"],
-            );
+        Entity::ConnectorList { connectors } => {
+            list(output, connectors, ["NAME", "TYPE", "CLASS", "STATE"], |it| {
+                [&it.name, &it.kind, &it.class_name, &it.state].map(cell)
+            })
         }
-        "currentStatus" => message(output, at("/commandStatus/message")),
-        "connector_info" => message(output, format!("Created the connector {}.", at("/info/name"))),
-        "drop_connector" => message(output, format!("Dropped the connector {}.", at("/connectorName"))),
-        "terminate_query" => message(output, format!("Terminated {}.", at("/queryId"))),
-        "assert_topic" | "assert_schema" => message(output, "The assertion holds.".to_owned()),
-        _ => message(output, at("/message")),
+        Entity::ConnectorPluginsList { connectors_plugins } => {
+            list(output, connectors_plugins, ["CLASS", "TYPE", "VERSION"], |it| {
+                [cell(&it.class_name), cell(&it.kind), cell(&it.version)]
+            })
+        }
+        Entity::ConnectorDescription(description) => connector(output, description),
+        Entity::ConnectorInfo { name, .. } => message(output, format!("Created the connector {name}.")),
+        Entity::DropConnector { connector_name } => {
+            message(output, format!("Dropped the connector {connector_name}."))
+        }
+        Entity::CurrentStatus { command_status, .. } => message(output, command_status.message.clone()),
+        Entity::TerminateQuery { query_id, .. } => message(output, format!("Terminated {query_id}.")),
+        Entity::AssertTopic { .. } | Entity::AssertSchema { .. } => {
+            message(output, "The assertion holds.".to_owned())
+        }
+        Entity::Warning { message: text } => message(output, text.clone()),
     }
 }

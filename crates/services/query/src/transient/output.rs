@@ -9,14 +9,13 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::response::{IntoResponse as _, Response};
 use headwater_sql::{Field, JsonStyle, ResultRow, write_json};
-use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::api::{ColumnInfo, ScriptEvent};
 use crate::failure::Failure;
-use crate::media_types::{DELIMITED, V1_JSON};
+use crate::ksql::{DELIMITED, FinalMessage, QueryItem, StreamHeader, V1_JSON};
 
 /// A reader that does not keep up stops the query after this many pieces.
 const MAX_QUEUED: usize = 16;
@@ -38,25 +37,6 @@ pub(crate) enum Layout {
     /// Lines of text, for the output of PRINT.
     Text,
     Script,
-}
-
-#[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
-struct ArraysHeader<'a> {
-    column_names: Vec<String>,
-    column_types: Vec<String>,
-    query_id: &'a str,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
-}
-
-/// The last item of a response that has succeeded.
-#[derive(Serialize)]
-#[serde(rename_all = "camelCase")]
-struct Ending<'a> {
-    final_message: &'a str,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<String>,
 }
 
 struct Pieces(mpsc::Receiver<Vec<u8>>);
@@ -222,11 +202,11 @@ impl Output {
                     format!("{it}{}", if !is_live && key_columns.contains(&index) { " KEY" } else { "" })
                 };
                 let schema = columns.iter().enumerate().map(column).collect::<Vec<_>>().join(", ");
-                self.json(&json!({"header": {"queryId": query_id, "schema": schema}}));
+                self.json(&QueryItem::Header { query_id, schema });
             }
             Layout::Arrays { .. } => {
                 let warnings = std::mem::take(&mut self.warnings);
-                self.json(&ArraysHeader { column_names: names, column_types: types, query_id, warnings })
+                self.json(&StreamHeader { column_names: names, column_types: types, query_id, warnings })
             }
             Layout::Text => {}
             Layout::Script => {
@@ -297,10 +277,10 @@ impl Output {
             _ => false,
         };
         match (self.layout, outcome) {
-            (_, Ok(final_message)) if has_ending => self.json(&Ending { final_message, warnings }),
-            (Layout::Objects { .. }, Err(failure)) => self.json(&json!({"errorMessage": failure.to_json()})),
+            (_, Ok(final_message)) if has_ending => self.json(&FinalMessage { final_message, warnings }),
+            (Layout::Objects { .. }, Err(failure)) => self.json(&QueryItem::ErrorMessage(failure.body())),
             (Layout::Text, Err(failure)) => _ = writeln!(self.buffer, "{}", failure.message),
-            (_, Err(failure)) => self.json(&failure.to_json()),
+            (_, Err(failure)) => self.json(&failure.body()),
             (_, Ok(_)) => {}
         }
         if self.ends_lines_early() {

@@ -7,12 +7,12 @@ use axum::Json;
 use axum::http::Method;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_host::AclOperation;
+use headwater_host::platform::json::to_sorted;
 use headwater_sql::{Input, TableStore};
 use headwater_streams::topology::{Entry, RawRecord};
 use headwater_streams::{Location, Query, StoreReader};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 
 use crate::catalog::State;
 use crate::failure::{Failure, Result};
@@ -152,7 +152,7 @@ impl Table {
                     Some(records) => records,
                     None => {
                         counter = &call.server.lookups.forwarded;
-                        from_wire(forward(call, &location, STORE_PATH, json!(lookup)).await?)?
+                        from_wire(forward(call, &location, STORE_PATH, to_sorted(&lookup)).await?)?
                     }
                 };
                 if found.len() > before && !records.is_empty() {
@@ -185,7 +185,7 @@ impl Table {
         if let Some(page) = self.page_here(&request) {
             return Some(page);
         }
-        let Page { records, next } = forward(call, location, PAGE_PATH, json!(request)).await?;
+        let Page { records, next } = forward(call, location, PAGE_PATH, to_sorted(&request)).await?;
         Some(Page { records: from_wire(records)?, next })
     }
 

@@ -4,6 +4,7 @@
 
 mod assumptions;
 mod backlog;
+mod connectors;
 mod persistent;
 mod rest;
 mod scans;

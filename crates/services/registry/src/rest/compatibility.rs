@@ -1,7 +1,7 @@
 //! `/compatibility`.
 
+use headwater_subjects::response::CompatibilityResult;
 use headwater_subjects::{ErrorCode, SchemaRequest};
-use serde_json::json;
 
 use super::Reply;
 use super::call::Call;
@@ -18,10 +18,8 @@ pub(super) async fn check(call: Call) -> Reply {
             Err(error) if verbose && error.code == ErrorCode::InvalidSchema => vec![error.message],
             outcome => outcome?,
         };
-    let is_compatible = messages.is_empty();
-    call.json(&if verbose {
-        json!({"is_compatible": is_compatible, "messages": messages})
-    } else {
-        json!({"is_compatible": is_compatible})
+    call.json(&CompatibilityResult {
+        is_compatible: messages.is_empty(),
+        messages: verbose.then_some(messages),
     })
 }

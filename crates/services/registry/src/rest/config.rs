@@ -1,8 +1,9 @@
 //! `/config` and `/mode`. An alias is not followed here: it is itself a setting of the subject.
 
+use headwater_subjects::response::ModeResponse;
 use headwater_subjects::{ErrorCode, Mode, Subject};
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::Reply;
 use super::access::Change;
@@ -51,7 +52,9 @@ pub(super) async fn delete_config(call: Call) -> Reply {
 pub(super) async fn get_mode(call: Call) -> Reply {
     let (scope, state) = (call.scope(), call.latest().await?);
     call.require_read(&scope).await?;
-    call.json(&json!({"mode": if call.flag("defaultToGlobal") { state.effective_mode(&scope) } else { state.mode(&scope)? }}))
+    let mode =
+        if call.flag("defaultToGlobal") { state.effective_mode(&scope) } else { state.mode(&scope)? };
+    call.json(&ModeResponse { mode })
 }
 
 pub(super) async fn put_mode(call: Call) -> Reply {
@@ -64,7 +67,7 @@ pub(super) async fn put_mode(call: Call) -> Reply {
     call.write(
         call.latest().await?,
         move |state| state.set_mode(&scope, mode, force),
-        async |mode| call.json(&json!({"mode": mode})),
+        async |mode| call.json(&ModeResponse { mode }),
     )
     .await
 }
@@ -74,7 +77,7 @@ pub(super) async fn delete_mode(call: Call) -> Reply {
     call.write(
         call.latest().await?,
         move |state| state.delete_mode(&scope, recursive),
-        async |mode| call.json(&json!({"mode": mode})),
+        async |mode| call.json(&ModeResponse { mode }),
     )
     .await
 }

@@ -5,10 +5,10 @@ mod associations;
 mod call;
 mod compatibility;
 mod config;
+mod format;
 mod root;
 mod schemas;
 mod subjects;
-mod view;
 
 use std::sync::Arc;
 

@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 use axum::response::IntoResponse;
-use serde_json::json;
+use serde::Serialize;
 
 use super::Reply;
 use super::call::Call;
@@ -10,8 +10,36 @@ use super::call::Call;
 /// The version of Confluent's REST API that is implemented.
 const API_VERSION: &str = "8.3.1";
 
+#[derive(Serialize)]
+struct Index {}
+
+#[derive(Serialize)]
+struct ClusterId<'a> {
+    scope: Scope<'a>,
+}
+
+#[derive(Serialize)]
+struct Scope<'a> {
+    clusters: Clusters<'a>,
+    path: &'a [String],
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct Clusters<'a> {
+    kafka_cluster: String,
+    schema_registry_cluster: Option<&'a str>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ServerVersion {
+    commit_id: &'static str,
+    version: &'static str,
+}
+
 pub(super) async fn index(call: Call) -> Reply {
-    call.json(&json!({}))
+    call.json(&Index {})
 }
 
 pub(super) async fn contexts(call: Call) -> Reply {
@@ -33,9 +61,13 @@ pub(super) async fn delete_context(call: Call) -> Reply {
 pub(super) async fn cluster_id(call: Call) -> Reply {
     let cluster = call.caller.clients().admin()?.describe_cluster().await?;
     let group = call.instance.context.settings().text("schema.registry.group.id");
-    call.json(&json!({"scope": {"path": [], "clusters": {"kafka-cluster": cluster.id, "schema-registry-cluster": group}}}))
+    let clusters = Clusters { kafka_cluster: cluster.id, schema_registry_cluster: group };
+    call.json(&ClusterId { scope: Scope { clusters, path: &[] } })
 }
 
 pub(super) async fn version(call: Call) -> Reply {
-    call.json(&json!({"version": API_VERSION, "commitId": concat!("headwater-", env!("CARGO_PKG_VERSION"))}))
+    call.json(&ServerVersion {
+        commit_id: concat!("headwater-", env!("CARGO_PKG_VERSION")),
+        version: API_VERSION,
+    })
 }

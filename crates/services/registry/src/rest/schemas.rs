@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use axum::http::StatusCode;
+use headwater_subjects::response::{ContextId, SchemaVersion, SubjectVersion};
 use headwater_subjects::{Entry, Error, Guid, Registry, Subject, SubjectPrefix};
-use serde_json::json;
 
 use super::Reply;
 use super::call::Call;
-use super::view::View;
 use crate::failure::Failure;
 
 pub(super) async fn types(call: Call) -> Reply {
@@ -25,7 +24,7 @@ pub(super) async fn list(call: Call) -> Reply {
         });
     }
     let entries = call.readable(entries, |entry| &entry.subject).await?;
-    call.json(&call.page(entries.into_iter().map(View::from)))
+    call.json(&call.page(entries.into_iter().map(SchemaVersion::from)))
 }
 
 fn id(call: &Call) -> Result<i32, Failure> {
@@ -60,7 +59,7 @@ async fn find_id(call: &Call) -> Result<(Arc<Registry>, Entry), Failure> {
 pub(super) async fn by_id(call: Call) -> Reply {
     let (state, entry) = find_id(&call).await?;
     let max_id = call.flag("fetchMaxId").then(|| state.max_id(entry.subject.context()));
-    call.json(&View { id: None, max_id, ..View::from(&entry) })
+    call.json(&SchemaVersion { id: None, max_id, ..SchemaVersion::from(&entry) })
 }
 
 pub(super) async fn text(call: Call) -> Reply {
@@ -86,7 +85,9 @@ pub(super) async fn subjects(call: Call) -> Reply {
 pub(super) async fn versions(call: Call) -> Reply {
     let entries = users(&call).await?;
     call.json(
-        &call.page(entries.iter().map(|entry| json!({"subject": entry.subject, "version": entry.version}))),
+        &call.page(
+            entries.iter().map(|entry| SubjectVersion { subject: &entry.subject, version: entry.version }),
+        ),
     )
 }
 
@@ -99,7 +100,7 @@ pub(super) async fn by_guid(call: Call) -> Reply {
     let guid = call.path("guid").unwrap_or_default().parse()?;
     let (state, entries) = call.find(|state| with_guid(state, guid)).await?;
     let entry = call.formatted(&state, call.readable_versions(&state, entries).await?.swap_remove(0)).await?;
-    call.json(&View { subject: None, version: None, id: None, ..View::from(&entry) })
+    call.json(&SchemaVersion { subject: None, version: None, id: None, ..SchemaVersion::from(&entry) })
 }
 
 pub(super) async fn ids(call: Call) -> Reply {
@@ -107,7 +108,7 @@ pub(super) async fn ids(call: Call) -> Reply {
     let state = call.latest().await?;
     let entries = call.readable_versions(&state, with_guid(&state, guid)?).await?;
     let mut ids: Vec<_> =
-        entries.iter().map(|entry| json!({"context": entry.subject.context(), "id": entry.id})).collect();
+        entries.iter().map(|entry| ContextId { context: entry.subject.context(), id: entry.id }).collect();
     ids.dedup();
     call.json(&ids)
 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_subjects::response::SchemaVersion;
 use headwater_subjects::{
     Deleted, Entry, Registry, SchemaRequest, SubjectPrefix, TagRequest, VersionSelector,
 };
@@ -9,7 +10,6 @@ use headwater_subjects::{
 use super::Reply;
 use super::access::Change;
 use super::call::Call;
-use super::view::View;
 use crate::failure::Failure;
 
 pub(super) async fn list(call: Call) -> Reply {
@@ -40,7 +40,7 @@ async fn find_version(call: &Call) -> Result<(Arc<Registry>, Entry), Failure> {
 
 pub(super) async fn version(call: Call) -> Reply {
     let (state, entry) = find_version(&call).await?;
-    call.json(&View::from(&call.formatted(&state, entry).await?))
+    call.json(&SchemaVersion::from(&call.formatted(&state, entry).await?))
 }
 
 pub(super) async fn text(call: Call) -> Reply {
@@ -58,7 +58,7 @@ pub(super) async fn latest_with_metadata(call: Call) -> Reply {
     let subject = call.readable_subject(&state).await?;
     let properties: Vec<_> = call.query_all("key").zip(call.query_all("value")).collect();
     let entry = state.latest_with_metadata(&subject, &properties, call.flag("deleted"))?.clone();
-    call.json(&View::from(&call.formatted(&state, entry).await?))
+    call.json(&SchemaVersion::from(&call.formatted(&state, entry).await?))
 }
 
 pub(super) async fn lookup(call: Call) -> Reply {
@@ -70,7 +70,7 @@ pub(super) async fn lookup(call: Call) -> Reply {
     let found =
         call.instance.compute(move || snapshot.lookup(&searched, &request, normalize, deleted)).await?;
     let entry = call.readable_version(&state, &subject, found).await?;
-    call.json(&View::from(&call.formatted(&state, entry).await?))
+    call.json(&SchemaVersion::from(&call.formatted(&state, entry).await?))
 }
 
 pub(super) async fn register(call: Call) -> Reply {
@@ -86,7 +86,7 @@ pub(super) async fn register(call: Call) -> Reply {
     let decide = move |state: &Registry| state.register(&target, &request, normalize);
     let respond = async |entry| {
         let entry = call.formatted(&call.instance.store().await?.snapshot(), entry).await?;
-        call.json(&View { subject: None, ..View::from(&entry) })
+        call.json(&SchemaVersion { subject: None, ..SchemaVersion::from(&entry) })
     };
     let Err(denial) = call.require_change(Change::Register, &subject).await else {
         call.require_context(&state, &subject).await?;
@@ -107,7 +107,7 @@ pub(super) async fn register(call: Call) -> Reply {
 pub(super) async fn edit_tags(call: Call) -> Reply {
     let (request, version, state): (TagRequest, _, _) = (call.body()?, call.version()?, call.latest().await?);
     let subject = call.changeable_subject(Change::Register, &state).await?;
-    let respond = async |entry| call.json(&View { subject: None, ..View::from(&entry) });
+    let respond = async |entry| call.json(&SchemaVersion { subject: None, ..SchemaVersion::from(&entry) });
     call.write(state, move |state| state.edit_tags(&subject, version, &request), respond).await
 }
 

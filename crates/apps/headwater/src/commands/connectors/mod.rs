@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use headwater_platform::connect::{ConnectorStatus, Listing, RunState, ValidationResult};
+use headwater_platform::connect::{ConnectorStatus, CreateConnector, Listing, RunState, ValidationResult};
+use headwater_platform::json::from_object;
 use headwater_serdes::{Error, JsonClient, block_on};
 use serde_json::{Value, json};
 
@@ -169,7 +170,7 @@ impl Worker {
     fn show_status(&self, name: &str, result: Option<&str>) -> Result<bool, Failure> {
         let mut status = self.get(&["connectors", name, "status"], "")?;
         let typed: ConnectorStatus = parse(&status)?;
-        let lags = match typed.kind.as_str() {
+        let lags: Listing = match typed.kind.as_str() {
             "sink" => parse(&self.get(&["connectors"], "?expand=lag")?)?,
             _ => Listing::new(),
         };
@@ -186,7 +187,9 @@ impl Worker {
     fn apply(&self, file: &Path, only_checks: bool) -> Result<bool, Failure> {
         let request: Value = serde_json::from_str(&services::read_connector_file(file)?)
             .map_err(|error| Failure::about(file.display(), error))?;
-        let (name, config) = (request["name"].as_str().unwrap_or_default(), &request["config"]);
+        let connector: CreateConnector = from_object(&request).unwrap_or_default();
+        let name = connector.name.as_deref().unwrap_or_default();
+        let config = &connector.config;
         let class = config["connector.class"]
             .as_str()
             .ok_or_else(|| Failure::about(file.display(), "connector.class is not set."))?;

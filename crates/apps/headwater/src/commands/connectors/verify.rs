@@ -2,11 +2,12 @@
 
 use std::time::{Duration, Instant};
 
+use headwater_platform::verification::{Counts, Report, State};
 use headwater_tools::table::{Screen, Table};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::Worker;
 use super::text::printable;
+use super::{Worker, parse};
 use crate::failure::Failure;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -15,15 +16,14 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// Returns whether something was compared and no difference remains.
 pub(super) fn run(worker: &Worker, name: &str, repair: bool, force: bool) -> Result<bool, Failure> {
     let path = ["connectors", name, "verification"];
-    let mut report = worker.call("POST", &path, &format!("?repair={repair}&force={force}"), None)?;
+    let mut body = worker.call("POST", &path, &format!("?repair={repair}&force={force}"), None)?;
+    let mut report: Report = parse(&body)?;
     let mut shown = String::new();
     let mut shown_at = Instant::now();
-    while report["state"] == "RUNNING" {
+    while report.state == State::Running {
         let progress = format!(
             "{name}: {} ({} rows and {} records read)",
-            text(&report["step"]),
-            report["rows_read"],
-            report["records_read"]
+            report.step, report.rows_read, report.records_read
         );
         if shown_at.elapsed() >= PROGRESS_INTERVAL && progress != shown {
             eprintln!("{}", printable(&progress));
@@ -31,13 +31,14 @@ pub(super) fn run(worker: &Worker, name: &str, repair: bool, force: bool) -> Res
             shown_at = Instant::now();
         }
         std::thread::sleep(POLL_INTERVAL);
-        report = worker.get(&path, "")?;
+        body = worker.get(&path, "")?;
+        report = parse(&body)?;
     }
-    if let Some(error) = report["error"].as_str() {
+    if let Some(error) = &report.error {
         return Err(Failure(printable(error)));
     }
     let (is_equal, verdict) = verdict(&report);
-    worker.format.print(&format!("{}{verdict}\n", details(&report)), &report)?;
+    worker.format.print(&format!("{}{verdict}\n", details(&report)), &body)?;
     Ok(is_equal)
 }
 
@@ -49,50 +50,43 @@ pub(super) fn cancel(worker: &Worker, name: &str) -> Result<(), Failure> {
     )
 }
 
-fn destinations(report: &Value) -> impl Iterator<Item = (&String, &Value)> {
-    report["destinations"].as_object().into_iter().flatten()
-}
-
-fn details(report: &Value) -> String {
+fn details(report: &Report) -> String {
     let mut counts = Table::new(&["DESTINATION", "EQUAL", "MISSING", "EXTRA", "DIFFERENT", "NOT-COMPARED"]);
-    for (name, keys) in destinations(report) {
-        let numbers =
-            ["equal", "missing", "extra", "different", "not_compared"].map(|field| keys[field].to_string());
+    for (name, keys) in &report.destinations {
+        let numbers = [keys.equal, keys.missing, keys.extra, keys.different, keys.not_compared]
+            .map(|it| it.to_string());
         counts.row([printable(name)].into_iter().chain(numbers));
     }
-    let mut lines =
-        destinations(report).next().map(|_| counts.render(Screen::of_process()) + "\n").unwrap_or_default();
-    let differences = items(&report["differences"]).map(|it| {
-        let columns = Vec::from_iter(items(&it["columns"]).map(text)).join(", ");
-        format!("{} in {}: {} {columns}", text(&it["kind"]), text(&it["destination"]), text(&it["key"]))
+    let mut lines = if report.destinations.is_empty() {
+        String::new()
+    } else {
+        counts.render(Screen::of_process()) + "\n"
+    };
+    let differences = report.differences.iter().map(|it| {
+        let columns = it.columns.join(", ");
+        format!("{} in {}: {} {columns}", it.kind, it.destination, it.key)
     });
-    let notes = items(&report["notes"]).map(|note| format!("note: {}", text(note)));
+    let notes = report.notes.iter().map(|note| format!("note: {note}"));
     lines.extend(differences.chain(notes).map(|line| printable(line.trim_end()) + "\n"));
     lines
 }
 
-fn verdict(report: &Value) -> (bool, String) {
-    let total = |field: &str| destinations(report).filter_map(|(_, keys)| keys[field].as_u64()).sum::<u64>();
-    let differences = total("missing") + total("extra") + total("different");
-    let repaired = total("repaired");
-    let listed = items(&report["differences"]).count() as u64;
+fn verdict(report: &Report) -> (bool, String) {
+    let total = |count: fn(&Counts) -> u64| report.destinations.values().map(count).sum::<u64>();
+    let differences = total(|it| it.missing) + total(|it| it.extra) + total(|it| it.different);
+    let repaired = total(|it| it.repaired);
+    let listed = report.differences.len() as u64;
     match differences {
-        0 if destinations(report).next().is_none() || (total("equal") == 0 && total("not_compared") > 0) => {
+        0 if report.destinations.is_empty()
+            || (total(|it| it.equal) == 0 && total(|it| it.not_compared) > 0) =>
+        {
             (false, "Nothing could be compared.".to_owned())
         }
         0 => (true, "No differences were found.".to_owned()),
-        _ if report["repair"] == true => {
+        _ if report.repair => {
             (repaired == differences, format!("Differences: {differences}, repaired: {repaired}."))
         }
         _ if listed < differences => (false, format!("Differences: {differences}, listed: {listed}.")),
         _ => (false, format!("Differences: {differences}.")),
     }
-}
-
-fn items(array: &Value) -> impl Iterator<Item = &Value> {
-    array.as_array().into_iter().flatten()
-}
-
-fn text(value: &Value) -> &str {
-    value.as_str().unwrap_or_default()
 }

@@ -135,7 +135,7 @@ pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
         Some(
             SchemasCommand::Register { registration, check: true } | SchemasCommand::Check(registration),
         ) => match registry.and_then(|registry| registration.check(&registry)) {
-            Ok(report) => report,
+            Ok((exit_code, (text, json))) => return arguments.format.print(&text, &json).map(|()| exit_code),
             Err(failure) => {
                 eprintln!("{failure}");
                 return Ok(ExitCode::from(NO_VERDICT));
@@ -143,7 +143,7 @@ pub fn run(arguments: &SchemasArguments) -> Result<ExitCode, Failure> {
         },
     };
     arguments.format.print(&text, &json)?;
-    Ok(if json["accepted"] == false { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    Ok(ExitCode::SUCCESS)
 }
 
 fn version_json(it: &SubjectVersion) -> Value {
@@ -279,16 +279,15 @@ impl Registration {
         Ok(schema)
     }
 
-    fn check(&self, registry: &RegistryClient) -> Result<Report, Failure> {
+    fn check(&self, registry: &RegistryClient) -> Result<(ExitCode, Report), Failure> {
         let refusal = self.refusal(registry, &self.read(registry)?)?;
         let problems = problem_list(refusal.as_deref().unwrap_or_default());
         let json = json!({ "subject": self.subject, "accepted": refusal.is_none(), "problems": problems });
-        Ok((
-            refusal.unwrap_or_else(|| {
-                format!("{} can be registered under {}.\n", self.file.display(), self.subject)
-            }),
-            json,
-        ))
+        let exit_code = if refusal.is_none() { ExitCode::SUCCESS } else { ExitCode::FAILURE };
+        let text = refusal.unwrap_or_else(|| {
+            format!("{} can be registered under {}.\n", self.file.display(), self.subject)
+        });
+        Ok((exit_code, (text, json)))
     }
 
     fn refusal(&self, registry: &RegistryClient, schema: &SchemaText) -> Result<Option<String>, Failure> {

@@ -1,0 +1,202 @@
+//! Entities: the results of statements other than queries, as `/ksql` returns them.
+
+use std::collections::BTreeMap;
+
+use headwater_host::platform::connect::{BasicRunStatus, ConnectorStatus};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::description::{CustomType, QueryDescription, QuerySummary, SourceDescription, SourceSummary};
+use super::{CommandStatus, EmptyList};
+
+/// An entity with the fields that all entities share.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct StatementResult {
+    #[serde(flatten)]
+    pub entity: Entity,
+    pub statement_text: String,
+    pub warnings: Vec<Warning>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct Warning {
+    pub message: String,
+}
+
+#[derive(Serialize)]
+#[serde(tag = "@type", rename_all = "snake_case", rename_all_fields = "camelCase")]
+pub(crate) enum Entity {
+    #[serde(rename = "warning_entity")]
+    Warning {
+        message: String,
+    },
+    #[serde(rename = "currentStatus")]
+    CurrentStatus {
+        command_id: String,
+        command_status: CommandStatus,
+        command_sequence_number: u64,
+    },
+    TerminateQuery {
+        query_id: String,
+        was_terminated: bool,
+    },
+    AssertTopic {
+        topic_name: String,
+        exists: bool,
+    },
+    AssertSchema {
+        subject: Option<String>,
+        id: Option<i32>,
+        exists: bool,
+    },
+    Streams {
+        streams: Vec<SourceSummary>,
+    },
+    Tables {
+        tables: Vec<SourceSummary>,
+    },
+    #[serde(rename = "sourceDescription")]
+    SourceDescription {
+        source_description: Box<SourceDescription>,
+    },
+    SourceDescriptions {
+        source_descriptions: Vec<SourceDescription>,
+    },
+    Queries {
+        queries: Vec<QuerySummary>,
+    },
+    #[serde(rename = "queryDescription")]
+    QueryDescription {
+        query_description: Box<QueryDescription>,
+    },
+    QueryDescriptions {
+        query_descriptions: Vec<QueryDescription>,
+    },
+    KafkaTopics {
+        topics: Vec<TopicSummary>,
+    },
+    Properties {
+        properties: Vec<Property>,
+        overwritten_properties: Vec<String>,
+        default_properties: EmptyList,
+    },
+    Variables {
+        variables: Vec<Variable>,
+    },
+    TypeList {
+        types: BTreeMap<String, CustomType>,
+    },
+    FunctionNames {
+        functions: Vec<FunctionSummary>,
+    },
+    DescribeFunction(FunctionDescription),
+    ConnectorInfo {
+        /// Connect's response, unchanged.
+        info: Value,
+        #[serde(skip)]
+        name: String,
+    },
+    DropConnector {
+        connector_name: String,
+    },
+    ConnectorList {
+        connectors: Vec<ConnectorSummary>,
+    },
+    ConnectorPluginsList {
+        connectors_plugins: Vec<PluginSummary>,
+    },
+    ConnectorDescription(Box<ConnectorDescription>),
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct TopicSummary {
+    pub name: String,
+    /// The number of replicas of each partition.
+    pub replica_info: Vec<usize>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct Property {
+    pub name: String,
+    pub value: Option<String>,
+    pub scope: &'static str,
+    pub level: &'static str,
+    pub editable: bool,
+}
+
+#[derive(Serialize)]
+pub(crate) struct Variable {
+    pub name: String,
+    pub value: String,
+}
+
+#[derive(Serialize)]
+pub(crate) struct FunctionSummary {
+    pub name: &'static str,
+    #[serde(rename = "type")]
+    pub kind: &'static str,
+    pub category: &'static str,
+}
+
+#[derive(Serialize)]
+pub(crate) struct FunctionDescription {
+    pub name: &'static str,
+    #[serde(rename = "type")]
+    pub kind: &'static str,
+    pub author: &'static str,
+    pub version: &'static str,
+    pub path: &'static str,
+    pub description: String,
+    pub functions: Vec<Overload>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Overload {
+    pub arguments: Vec<Argument>,
+    pub return_type: &'static str,
+    pub description: String,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Argument {
+    pub name: &'static str,
+    #[serde(rename = "type")]
+    pub kind: &'static str,
+    pub description: &'static str,
+    pub is_variadic: bool,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ConnectorSummary {
+    pub name: String,
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub class_name: String,
+    pub state: String,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct PluginSummary {
+    pub class_name: String,
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub version: Option<String>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ConnectorDescription {
+    pub connector_class: String,
+    /// Connect's response, unchanged.
+    pub status: Value,
+    #[serde(skip)]
+    pub parsed_status: ConnectorStatus<BasicRunStatus>,
+    pub sources: EmptyList,
+    pub topics: Vec<String>,
+}
