@@ -23,7 +23,7 @@ impl ClientSettings {
         role: &str,
     ) -> Result<Self> {
         let mut overrides = defaults(worker, connector, role);
-        let own = connector.common.with_prefix(&format!("{role}.override."));
+        let own = connector.overrides(role);
         // The worker's credentials must not go to a cluster that a REST caller names.
         let base = match own.get("bootstrap.servers").filter(|_| worker.is_restricted()) {
             Some(servers) => {

@@ -87,8 +87,8 @@ async fn task_configs(
     connector: &ConnectorConfig,
     status: &LiveStatus,
 ) -> Result<Vec<Properties>> {
-    let (class, max_tasks) =
-        (connector.plugin.connector(), connector.common.int("tasks.max").unsigned_abs() as usize);
+    let class = connector.plugin.connector();
+    let max_tasks = connector.common.max_tasks;
     let overlays = class.task_configs(connector.properties(), max_tasks, &status.context).await?;
     if overlays.len() > max_tasks {
         let count = overlays.len();

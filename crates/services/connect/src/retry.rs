@@ -35,7 +35,7 @@ impl Backoff {
         }
         self.note_outage(connector, &error, status, now)?;
         let delays = self.delays.get_or_insert_with(|| {
-            Delays::new(FIRST_DELAY, millis(connector, "errors.retry.delay.max.ms"))
+            Delays::new(FIRST_DELAY, connector.common.max_retry_delay)
                 .with_jitter(RandomState::new().hash_one(()))
         });
         Ok(delays.next_delay().max(MIN_DELAY))
@@ -49,7 +49,7 @@ impl Backoff {
         status: &LiveStatus,
         now: Instant,
     ) -> Result<()> {
-        let limit = millis(connector, "errors.retry.timeout");
+        let limit = Duration::from_millis(connector.common.retry_timeout_ms.try_into().unwrap_or(0));
         if now - *self.outage_start.get_or_insert(now) >= limit && !limit.is_zero() {
             return Err(ConnectError::fatal(format!(
                 "The outage has lasted longer than errors.retry.timeout: {cause}"
@@ -64,8 +64,4 @@ impl Backoff {
             status.set_retrying(None);
         }
     }
-}
-
-fn millis(connector: &ConnectorConfig, setting: &str) -> Duration {
-    Duration::from_millis(connector.common.long(setting).try_into().unwrap_or(0))
 }

@@ -162,8 +162,8 @@ impl Worker {
         let of_worker = Arc::clone(&self.offsets);
         // A transaction cannot write its offsets to another cluster than its records.
         let is_remote = self.config.is_exactly_once()
-            && connector.common.external("producer.override.bootstrap.servers").is_some();
-        let topic = connector.common.optional_string("offsets.storage.topic").unwrap_or(of_worker.topic());
+            && connector.overrides("producer").contains_key("bootstrap.servers");
+        let topic = connector.source.offsets_topic.as_deref().unwrap_or(of_worker.topic());
         let mut own = None;
         if self.config.mode != Mode::Standalone && (is_remote || topic != of_worker.topic()) {
             let ClientSettings { base, mut overrides } =

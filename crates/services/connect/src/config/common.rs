@@ -1,6 +1,15 @@
-//! The settings that the worker obeys for every connector.
+//! The settings that the worker applies to every connector.
 
-use headwater_connect_data::{ConfigDef, Properties, Setting, Validator};
+#![cfg_attr(
+    test,
+    allow(dead_code, reason = "a test of connector-table includes this file for its definitions")
+)]
+
+use std::time::Duration;
+
+use headwater_connect_data::{
+    ConfigDef, Declaration, ErrorTolerance, Properties, Setting, Validator, choices, settings,
+};
 use headwater_connector_api::Plugin;
 
 pub(crate) const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
@@ -8,83 +17,157 @@ pub(crate) const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 const MAX_TASKS: i64 = 1000;
 
 pub(crate) fn definition(plugin: Plugin, properties: &Properties) -> ConfigDef {
-    match plugin {
-        Plugin::Source(_) => topic_creation(source(shared()), properties),
-        Plugin::Sink(_) => sink(shared()),
+    let specific = match plugin {
+        Plugin::Source(_) => SourceConfig::declaration(properties).config_def(),
+        Plugin::Sink(_) => SinkConfig::declaration().config_def(),
+    };
+    CommonConfig::declaration().config_def().embed("", specific)
+}
+
+settings! {
+    /// The settings without a field are read before the validation, or by converters and transforms.
+    pub(crate) struct CommonConfig {
+        .group("Common");
+        /// The connector's unique name.
+        name: String = string("name").required().checked_by(check_name).display_name("Connector name");
+        .define(string("connector.class").required().display_name("Connector class")
+            .doc("The connector's class name, or its last part."));
+        /// The most tasks that the connector runs.
+        max_tasks: usize = int("tasks.max").default(1).between(1, MAX_TASKS).high().display_name("Tasks max");
+        .define(class("key.converter").low().display_name("Key converter class")
+            .doc("The format of keys in Kafka. By default the worker's."));
+        .define(class("value.converter").low().display_name("Value converter class")
+            .doc("The format of values in Kafka. By default the worker's."));
+        .define(class("header.converter").low().display_name("Header converter class")
+            .doc("The format of header values in Kafka. By default the worker's."));
+        .define(string("config.action.reload").default("restart").validator(Validator::OneOf(&["none", "restart"])).ignored());
+        .define(string("headwater.worker").default("auto").one_of(&["auto", "native", "java"]).low()
+            .display_name("Worker")
+            .doc("Which worker runs a new connector. With auto, the Java worker runs it if a class is not built in."));
+        .ignore(&["tasks.max.enforce", "*.plugin.version"]);
+        .refuse(&["plugin.path"], "it can be set only in the worker's own settings.");
+        .group("Transforms");
+        .define(list("transforms").default("").low().display_name("Transforms")
+            .doc("Aliases of the transforms that are applied to each record, in order."));
+        .group("Predicates");
+        .define(list("predicates").default("").low().display_name("Predicates")
+            .doc("Aliases of the predicates that transforms use."));
+        .group("Error Handling");
+        /// The task fails after an outage of this many milliseconds. With 0 or -1 it retries without a limit.
+        retry_timeout_ms: i64 = long("errors.retry.timeout").default(0).display_name("Retry Timeout for Errors");
+        /// The longest pause between two retries.
+        max_retry_delay: Duration = long("errors.retry.delay.max.ms").default(5000).at_least(0)
+            .display_name("Maximum Delay Between Retries for Errors");
+        /// Whether a bad record fails the task (none) or is skipped (all).
+        tolerance: ErrorTolerance = string("errors.tolerance").default("none").validator(Validator::OneOf(&["none", "all"]))
+            .display_name("Error Tolerance");
+        /// Whether each bad record is logged.
+        logs_errors: bool = boolean("errors.log.enable").default(false).display_name("Log Errors");
+        /// Whether the log also has the record's topic, partition and offset.
+        logs_record_locations: bool = boolean("errors.log.include.messages").default(false)
+            .display_name("Log Error Details");
     }
 }
 
-#[rustfmt::skip]
-fn shared() -> ConfigDef {
-    ConfigDef::new()
-        .group("Common")
-        .define(Setting::string("name").required().validator(Validator::Custom(check_name)).display_name("Connector name").doc("The connector's unique name."))
-        .define(Setting::string("connector.class").required().display_name("Connector class").doc("The connector's class name, or its last part."))
-        .define(Setting::int("tasks.max").default(1).validator(Validator::Between(1, MAX_TASKS)).high().display_name("Tasks max").doc("The most tasks that the connector runs."))
-        .define(Setting::class("key.converter").low().display_name("Key converter class").doc("The format of keys in Kafka. By default the worker's."))
-        .define(Setting::class("value.converter").low().display_name("Value converter class").doc("The format of values in Kafka. By default the worker's."))
-        .define(Setting::class("header.converter").low().display_name("Header converter class").doc("The format of header values in Kafka. By default the worker's."))
-        .define(Setting::string("config.action.reload").default("restart").validator(Validator::OneOf(&["none", "restart"])).ignored())
-        .define(Setting::string("headwater.worker").default("auto").one_of(&["auto", "native", "java"]).low().display_name("Worker").doc("Which worker runs a new connector. With auto, the Java worker runs it if a class is not built in."))
-        .ignore(&["tasks.max.enforce", "*.plugin.version"])
-        .refuse(&["plugin.path"], "it can be set only in the worker's own settings.")
-        .group("Transforms")
-        .define(Setting::list("transforms").default("").low().display_name("Transforms").doc("Aliases of the transforms that are applied to each record, in order."))
-        .group("Predicates")
-        .define(Setting::list("predicates").default("").low().display_name("Predicates").doc("Aliases of the predicates that transforms use."))
-        .group("Error Handling")
-        .define(Setting::long("errors.retry.timeout").default(0).display_name("Retry Timeout for Errors").doc("The task fails after an outage of this many milliseconds. With 0 or -1 it retries without a limit."))
-        .define(Setting::long("errors.retry.delay.max.ms").default(5000).at_least(0).display_name("Maximum Delay Between Retries for Errors").doc("The longest pause between two retries."))
-        .define(Setting::string("errors.tolerance").default("none").validator(Validator::OneOf(&["none", "all"])).display_name("Error Tolerance").doc("Whether a bad record fails the task (none) or is skipped (all)."))
-        .define(Setting::boolean("errors.log.enable").default(false).display_name("Log Errors").doc("Whether each bad record is logged."))
-        .define(Setting::boolean("errors.log.include.messages").default(false).display_name("Log Error Details").doc("Whether the log also has the record's topic, partition and offset."))
-}
-
-#[rustfmt::skip]
-fn source(shared: ConfigDef) -> ConfigDef {
-    shared
-        .group("Exactly Once Support")
-        .define(Setting::string("exactly.once.support").default("requested").one_of(&["requested", "required"]).display_name("Exactly once support").doc("With required, the connector is refused unless it and the worker support exactly once."))
-        .define(Setting::string("transaction.boundary").default("poll").one_of(&["poll", "interval", "connector"]).display_name("Transaction Boundary").doc("Where Kafka transactions end: after batches, after an interval, or where the source's transactions do."))
-        .define(Setting::long("transaction.boundary.interval.ms").at_least(0).low().display_name("Transaction boundary interval").doc("The length of a transaction with the boundary interval. By default offset.flush.interval.ms."))
-        .group("offsets.topic")
-        .define(Setting::string("offsets.storage.topic").validator(Validator::NonEmpty).low().display_name("Offsets topic").doc("A topic for this connector's offsets. A standalone worker ignores it."))
-        .group("Topic Creation")
-        .define(Setting::list("topic.creation.groups").default("").low().display_name("Topic Creation Groups").doc("Aliases of groups of topics that are created with settings of their own."))
-}
-
-#[rustfmt::skip]
-fn topic_creation(mut definition: ConfigDef, properties: &Properties) -> ConfigDef {
-    if !properties.keys().any(|key| key.starts_with("topic.creation.")) {
-        return definition;
+choices! {
+    #[derive(Default)]
+    pub(crate) enum TransactionBoundary {
+        #[default]
+        Poll = "poll",
+        Interval = "interval",
+        Connector = "connector",
     }
-    let groups = properties.get("topic.creation.groups").map_or("", String::as_str).split(',').map(str::trim);
-    for group in groups.filter(|group| !group.is_empty()).chain(["default"]) {
-        let name = |key| format!("topic.creation.{group}.{key}");
-        let count = |setting: Setting| {
-            let setting = setting.validator(Validator::Custom(check_count));
-            if group == "default" { setting.required() } else { setting.low() }
-        };
-        definition = definition
-            .group(format!("Topic Creation: {group}"))
-            .define(Setting::list(name("include")).validator(Validator::Regex).low().doc("Patterns of the group's topics."))
-            .define(Setting::list(name("exclude")).validator(Validator::Regex).low().doc("Patterns of topics that are not in the group."))
-            .define(count(Setting::short(name("replication.factor"))).doc("Of new topics; -1 is the broker's default."))
-            .define(count(Setting::int(name("partitions"))).doc("Of new topics; -1 is the broker's default."));
-    }
-    definition
 }
 
-#[rustfmt::skip]
-fn sink(shared: ConfigDef) -> ConfigDef {
-    shared
-        .group("Common")
-        .define(Setting::list("topics").default("").high().display_name("Topics").doc("The topics to read."))
-        .define(Setting::string("topics.regex").default("").validator(Validator::Regex).high().display_name("Topics regex").doc("A pattern of the topics to read, in place of topics."))
-        .group("Error Handling")
-        .define(Setting::string(DEAD_LETTER_TOPIC).default("").display_name("Dead Letter Queue Topic Name").doc("The topic to which bad records are written."))
-        .define(Setting::short("errors.deadletterqueue.topic.replication.factor").display_name("Dead Letter Queue Topic Replication Factor").doc("Of a new topic. By default 3, or the number of brokers if there are fewer."))
-        .define(Setting::boolean("errors.deadletterqueue.context.headers.enable").default(false).display_name("Enable Error Context Headers").doc("Whether dead letters get __connect.errors headers with their origin and cause."))
+settings! {
+    #[derive(Default)]
+    pub(crate) struct SourceConfig(properties: &Properties) {
+        .group("Exactly Once Support");
+        .define(string("exactly.once.support").default("requested").one_of(&["requested", "required"])
+            .display_name("Exactly once support")
+            .doc("With required, the connector is refused unless it and the worker support exactly once."));
+        /// Where Kafka transactions end: after batches, after an interval, or where the source's transactions do.
+        transaction_boundary: TransactionBoundary = string("transaction.boundary").default("poll")
+            .display_name("Transaction Boundary");
+        /// The length of a transaction with the boundary interval. By default offset.flush.interval.ms.
+        transaction_interval: Option<Duration> = long("transaction.boundary.interval.ms").at_least(0).low()
+            .display_name("Transaction boundary interval");
+        .group("offsets.topic");
+        /// A topic for this connector's offsets. A standalone worker ignores it.
+        offsets_topic: Option<String> = string("offsets.storage.topic").non_empty().low()
+            .display_name("Offsets topic");
+        .group("Topic Creation");
+        .define(list("topic.creation.groups").default("").low().display_name("Topic Creation Groups")
+            .doc("Aliases of groups of topics that are created with settings of their own."));
+        /// The last group is `default`. Empty if the connector leaves topic creation to the brokers.
+        topic_groups: Vec<TopicGroup> = declare_topic_groups(properties);
+    }
+}
+
+settings! {
+    #[derive(Clone)]
+    pub(crate) struct TopicGroup(alias: &str) {
+        .group(format!("Topic Creation: {alias}"));
+        /// Patterns of the group's topics.
+        include: Vec<String> = list("include").validator(Validator::Regex).low();
+        /// Patterns of topics that are not in the group.
+        exclude: Vec<String> = list("exclude").validator(Validator::Regex).low();
+        /// Of new topics; -1 is the broker's default.
+        replication_factor: Option<i16> = count(short("replication.factor"), alias);
+        /// Of new topics; -1 is the broker's default.
+        partitions: Option<i32> = count(int("partitions"), alias);
+        topic_settings: Properties = declare_topic_settings();
+    }
+}
+
+settings! {
+    #[derive(Default)]
+    pub(crate) struct SinkConfig {
+        .group("Common");
+        /// The topics to read.
+        topics: Vec<String> = list("topics").default("").high().display_name("Topics");
+        /// A pattern of the topics to read, in place of topics.
+        topics_regex: Option<String> = string("topics.regex").default("").validator(Validator::Regex).high()
+            .display_name("Topics regex");
+        .group("Error Handling");
+        /// The topic to which bad records are written.
+        dead_letter_topic: Option<String> = string(DEAD_LETTER_TOPIC).default("")
+            .display_name("Dead Letter Queue Topic Name");
+        /// Of a new topic. By default 3, or the number of brokers if there are fewer.
+        dead_letter_replicas: Option<i16> = short("errors.deadletterqueue.topic.replication.factor")
+            .display_name("Dead Letter Queue Topic Replication Factor");
+        /// Whether dead letters get __connect.errors headers with their origin and cause.
+        adds_context_headers: bool = boolean("errors.deadletterqueue.context.headers.enable").default(false)
+            .display_name("Enable Error Context Headers");
+    }
+}
+
+fn declare_topic_groups(properties: &Properties) -> Declaration<Vec<TopicGroup>> {
+    let mut aliases = Vec::new();
+    if properties.keys().any(|key| key.starts_with("topic.creation.")) {
+        let listed = properties.get("topic.creation.groups").map_or("", String::as_str);
+        aliases.extend(listed.split(',').map(str::trim).filter(|it| !it.is_empty()).chain(["default"]));
+    }
+    let declare = |alias: &&str| TopicGroup::declaration(alias).prefixed(format!("topic.creation.{alias}."));
+    let definition = aliases.iter().fold(ConfigDef::new(), |all, it| all.embed("", declare(it).config_def()));
+    let groups = Vec::from_iter(aliases.iter().map(declare));
+    Declaration::new(definition, move |config, _| groups.iter().map(|group| group.read(config)).collect())
+}
+
+/// All other settings with a group's prefix are settings of its topics.
+fn declare_topic_settings() -> Declaration<Properties> {
+    Declaration::new(ConfigDef::new(), |config, prefix| {
+        let mut settings = config.with_prefix(prefix);
+        settings
+            .retain(|name, _| !["include", "exclude", "replication.factor", "partitions"].contains(&&**name));
+        Ok(settings)
+    })
+}
+
+/// A number of partitions or replicas, which only the default group must have.
+fn count(setting: Setting, alias: &str) -> Setting {
+    let setting = setting.checked_by(check_count);
+    if alias == "default" { setting.required() } else { setting.low() }
 }
 
 fn check_name(name: &str) -> Result<(), String> {

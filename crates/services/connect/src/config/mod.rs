@@ -11,6 +11,7 @@ use headwater_connect_data::{Config, ConfigDef, ConnectError, Properties, Result
 use headwater_connector_api::{Context, Plugin};
 
 use crate::settings::WorkerConfig;
+use common::{CommonConfig, SinkConfig, SourceConfig};
 use secrets::Secrets;
 
 /// The kinds of clients, as in `producer.override.acks`.
@@ -19,8 +20,12 @@ pub(crate) const ROLES: [&str; 3] = ["producer", "consumer", "admin"];
 /// The resolved settings of a connector that has passed the validation without IO.
 pub(crate) struct ConnectorConfig {
     pub plugin: Plugin,
-    /// The connector's settings, with defaults for those common to all connectors.
-    pub common: Config,
+    pub common: CommonConfig,
+    /// Empty for a sink.
+    pub source: SourceConfig,
+    /// Empty for a source.
+    pub sink: SinkConfig,
+    all: Config,
     pub secrets: Secrets,
 }
 
@@ -31,11 +36,16 @@ impl ConnectorConfig {
     }
 
     pub(crate) fn name(&self) -> &str {
-        self.common.string("name")
+        &self.common.name
     }
 
     pub(crate) fn properties(&self) -> &Properties {
-        self.common.originals()
+        self.all.originals()
+    }
+
+    /// The client settings that the connector overrides for one of the [`ROLES`].
+    pub(crate) fn overrides(&self, role: &str) -> Properties {
+        self.all.with_prefix(&format!("{role}.override."))
     }
 
     pub(crate) fn context(&self, worker: &WorkerConfig) -> Context {

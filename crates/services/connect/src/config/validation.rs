@@ -8,7 +8,7 @@ use headwater_connect_data::{ConfigDef, ConnectError, Properties, java};
 use headwater_connector_api::{Context, Plugin, Problem, SourceConnector};
 use tokio::time::timeout;
 
-use super::common::{self, DEAD_LETTER_TOPIC};
+use super::common::{self, CommonConfig, DEAD_LETTER_TOPIC, SinkConfig, SourceConfig};
 use super::secrets::Secrets;
 use super::{ConnectorConfig, ROLES, selection, unknown, variables};
 use crate::converters::{self, Part};
@@ -98,8 +98,15 @@ impl Validation {
         if !self.errors().is_empty() {
             return Err(ConnectError::config(self.errors().join("\n")));
         }
-        let common = common::definition(self.plugin, &self.resolved).parse(&self.resolved)?;
-        Ok(ConnectorConfig { plugin: self.plugin, common, secrets: self.secrets })
+        let all = common::definition(self.plugin, &self.resolved).parse(&self.resolved)?;
+        let common = CommonConfig::declaration().read(&all)?;
+        let (source, sink) = match self.plugin {
+            Plugin::Source(_) => {
+                (SourceConfig::declaration(&self.resolved).read(&all)?, SinkConfig::default())
+            }
+            Plugin::Sink(_) => (SourceConfig::default(), SinkConfig::declaration().read(&all)?),
+        };
+        Ok(ConnectorConfig { plugin: self.plugin, common, source, sink, all, secrets: self.secrets })
     }
 
     /// The checks that assume values of the right types.

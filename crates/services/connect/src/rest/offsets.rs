@@ -229,11 +229,11 @@ pub(super) async fn lag(worker: &Worker, stored: &StoredConnector) -> Option<i64
         .ok()
         .filter(|it| matches!(it.plugin, Plugin::Sink(_)))?;
     let (admin, group) = sink_group(worker, &connector).ok()?;
-    let pattern = java::full_match_regex(connector.common.string("topics.regex")).ok()?;
+    let pattern = java::full_match_regex(connector.sink.topics_regex.as_deref().unwrap_or_default()).ok()?;
     let measure = async {
         let mut partitions = Vec::new();
         for topic in admin.list_topics().await.ok()?.into_iter().map(|topic| topic.name) {
-            if pattern.is_match(&topic) || connector.common.list("topics").contains(&topic.as_str()) {
+            if pattern.is_match(&topic) || connector.sink.topics.contains(&topic) {
                 let count = admin.describe_topic(&topic).await.ok()?.partitions.len() as i32;
                 partitions.extend(
                     (0..count).map(|index| TopicPartition {

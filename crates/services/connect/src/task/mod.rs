@@ -18,7 +18,7 @@ mod writer;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connect_data::{ConnectError, ErrorTolerance, Properties, Result};
 use headwater_connector_api::Plugin;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
@@ -195,14 +195,14 @@ impl Attempt<'_> {
     }
 
     fn is_tolerant(&self) -> bool {
-        self.connector.common.string("errors.tolerance") == "all"
+        self.connector.common.tolerance == ErrorTolerance::All
     }
 
     /// Logs a bad record if that is configured. Returns the task's error unless the record is to be skipped.
     fn tolerate(&self, failure: &StageError, record: &str) -> Result<()> {
         let StageError { stage, class, error } = failure;
-        if self.connector.common.boolean("errors.log.enable") {
-            let record = self.connector.common.boolean("errors.log.include.messages").then_some(record);
+        if self.connector.common.logs_errors {
+            let record = self.connector.common.logs_record_locations.then_some(record);
             let error = self.connector.secrets.scrub(error.message());
             tracing::error!(task = %self.task.id, stage, class, record, error, "a record was not accepted");
         }

@@ -4,25 +4,26 @@ use std::collections::HashSet;
 
 use headwater_client::admin::NewTopic;
 use headwater_client::shared::SharedAdmin;
-use headwater_connect_data::{Config, Properties, Result, java};
+use headwater_connect_data::{Result, java};
 
 use crate::clients::ensure_topic;
 use crate::config::ConnectorConfig;
+use crate::config::common::TopicGroup;
 use crate::worker::Worker;
 
 pub(super) struct TopicCreation {
     /// The client that creates topics; `None` leaves topic creation to the brokers.
     admin: Option<SharedAdmin>,
-    common: Config,
+    groups: Vec<TopicGroup>,
     existing: HashSet<String>,
 }
 
 impl TopicCreation {
     pub(super) fn new(worker: &Worker, connector: &ConnectorConfig) -> Result<Self> {
         let is_enabled = worker.config.settings.boolean("topic.creation.enable")
-            && connector.common.external("topic.creation.default.partitions").is_some();
+            && !connector.source.topic_groups.is_empty();
         let admin = is_enabled.then(|| worker.connector_admin(connector)).transpose()?;
-        Ok(Self { admin, common: connector.common.clone(), existing: HashSet::new() })
+        Ok(Self { admin, groups: connector.source.topic_groups.clone(), existing: HashSet::new() })
     }
 
     pub(super) fn is_due(&self, topic: &str) -> bool {
@@ -30,8 +31,10 @@ impl TopicCreation {
     }
 
     pub(super) async fn create(&mut self, topic: &str) -> Result<()> {
-        if let Some(admin) = &self.admin {
-            ensure_topic(admin, new_topic(&self.common, topic)).await?;
+        if let Some(admin) = &self.admin
+            && let Some((default, groups)) = self.groups.split_last()
+        {
+            ensure_topic(admin, new_topic(groups, default, topic)).await?;
             self.existing.insert(topic.to_owned());
         }
         Ok(())
@@ -39,28 +42,46 @@ impl TopicCreation {
 }
 
 /// The first group that matches decides. It inherits only the numbers of partitions and replicas from the default group.
-fn new_topic(common: &Config, topic: &str) -> NewTopic {
-    let matches = |group: &str, list: &str| {
-        let patterns = common.list(&format!("topic.creation.{group}.{list}"));
-        patterns
-            .into_iter()
-            .any(|pattern| java::full_match_regex(pattern).is_ok_and(|regex| regex.is_match(topic)))
+fn new_topic(groups: &[TopicGroup], default: &TopicGroup, topic: &str) -> NewTopic {
+    let matches = |patterns: &[String]| {
+        patterns.iter().any(|it| java::full_match_regex(it).is_ok_and(|regex| regex.is_match(topic)))
     };
-    let mut groups = common.list("topic.creation.groups").into_iter().filter(|group| !group.is_empty());
-    let group =
-        groups.find(|group| matches(group, "include") && !matches(group, "exclude")).unwrap_or("default");
-    let mut settings: Properties = common.with_prefix(&format!("topic.creation.{group}."));
-    let mut take = |name: &str| {
-        settings
-            .remove(name)
-            .unwrap_or_else(|| common.string(&format!("topic.creation.default.{name}")).to_owned())
-    };
-    let [partitions, replicas, ..] =
-        ["partitions", "replication.factor", "include", "exclude"].map(&mut take);
+    let group = groups.iter().find(|it| matches(&it.include) && !matches(&it.exclude)).unwrap_or(default);
     NewTopic {
-        partitions: partitions.trim().parse().ok(),
-        replication_factor: replicas.trim().parse().ok(),
-        configs: settings.into_iter().map(|(key, value)| (key, Some(value))).collect(),
+        partitions: group.partitions.or(default.partitions),
+        replication_factor: group.replication_factor.or(default.replication_factor),
+        configs: group.topic_settings.clone().into_iter().map(|(key, value)| (key, Some(value))).collect(),
         ..NewTopic::new(topic)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_client::config::properties;
+
+    use super::*;
+    use crate::config::common::SourceConfig;
+
+    #[test]
+    fn a_group_inherits_the_counts_but_not_the_topic_settings_of_the_default_group() {
+        let given = properties([
+            ("topic.creation.groups", "keyed"),
+            ("topic.creation.default.partitions", "2"),
+            ("topic.creation.default.replication.factor", "-1"),
+            ("topic.creation.default.retention.ms", "5"),
+            ("topic.creation.keyed.include", "a.*"),
+            ("topic.creation.keyed.exclude", "ab"),
+            ("topic.creation.keyed.partitions", " 7 "),
+            ("topic.creation.keyed.cleanup.policy", "compact"),
+        ]);
+        let config = SourceConfig::declaration(&given).parse(&given).expect("valid settings");
+        let (default, groups) = config.topic_groups.split_last().expect("a default group");
+        for (name, partitions, setting) in
+            [("aa", 7, "cleanup.policy"), ("ab", 2, "retention.ms"), ("b", 2, "retention.ms")]
+        {
+            let topic = new_topic(groups, default, name);
+            assert_eq!((topic.partitions, topic.replication_factor), (Some(partitions), Some(-1)), "{name}");
+            assert_eq!(Vec::from_iter(topic.configs.iter().map(|it| it.0.as_str())), [setting], "{name}");
+        }
     }
 }

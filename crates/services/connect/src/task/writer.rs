@@ -19,6 +19,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::Attempt;
 use crate::clients::{ClientSettings, connect_error, is_fault_of_record};
+use crate::config::common::TransactionBoundary;
 use crate::pipeline::{EncodedRecord, EncodedRecords};
 use crate::store::offsets::ConnectorOffsets;
 
@@ -151,25 +152,24 @@ impl Writer {
 }
 
 fn policy(attempt: &Attempt<'_>) -> Policy {
-    let (worker, common) = (&attempt.task.worker.config, &attempt.connector.common);
+    let worker = &attempt.task.worker.config;
+    let config = &attempt.connector.source;
     let plain = Policy {
         interval: worker.commit_interval(),
         is_eager: false,
         follows_source: false,
         skips_records: false,
     };
-    match common.string("transaction.boundary") {
+    match config.transaction_boundary {
         _ if !worker.is_exactly_once() => Policy { skips_records: attempt.is_tolerant(), ..plain },
-        "interval" => {
-            let own = common
-                .optional_long("transaction.boundary.interval.ms")
-                .map(|ms| Duration::from_millis(ms.unsigned_abs()));
+        TransactionBoundary::Interval => {
+            let own = config.transaction_interval;
             Policy { interval: own.unwrap_or(worker.settings.millis("offset.flush.interval.ms")), ..plain }
         }
         boundary => Policy {
             interval: plain.interval.min(BUSY_INTERVAL),
             is_eager: true,
-            follows_source: boundary == "connector",
+            follows_source: boundary == TransactionBoundary::Connector,
             ..plain
         },
     }

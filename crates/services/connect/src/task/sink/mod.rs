@@ -81,7 +81,8 @@ pub(super) async fn run(
 }
 
 async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
-    let (worker, common) = (&attempt.task.worker, &attempt.connector.common);
+    let worker = &attempt.task.worker;
+    let config = &attempt.connector.sink;
     let mut settings = ClientSettings::new(&worker.base, &worker.config, attempt.connector, "consumer")?;
     settings.set_default("client.id", format!("connector-consumer-{}", attempt.task.id));
     if !settings
@@ -98,11 +99,13 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
         settings.base.consumer().thread(&worker.task_thread).set_all(&settings.overrides).commit_by_hand();
     let mut consumer = builder.build().map_err(connect_error)?;
     consumer.report_discontinuities().await.map_err(connect_error)?;
-    let subscribed = match common.optional_string("topics.regex") {
+    let subscribed = match &config.topics_regex {
         Some(pattern) => consumer.subscribe_pattern(pattern).await,
         None => {
             consumer
-                .subscribe(Vec::from_iter(common.list("topics").into_iter().filter(|it| !it.is_empty())))
+                .subscribe(Vec::from_iter(
+                    config.topics.iter().map(String::as_str).filter(|it| !it.is_empty()),
+                ))
                 .await
         }
     };

@@ -9,7 +9,6 @@ use headwater_connect_data::{ConnectError, Result};
 use headwater_connector_api::reporter::ReporterRecord;
 
 use crate::clients::{ClientSettings, connect_error, ensure_topic};
-use crate::config::common::DEAD_LETTER_TOPIC;
 use crate::pipeline::StageError;
 use crate::task::Attempt;
 
@@ -29,13 +28,10 @@ pub(super) struct Outputs {
 impl Outputs {
     /// Creates the dead-letter queue, if the connector has one.
     pub(super) async fn open(attempt: &Attempt<'_>) -> Result<Self> {
-        let common = &attempt.connector.common;
-        if let Some(topic) = common.optional_string(DEAD_LETTER_TOPIC) {
-            let replicas = common.optional_long("errors.deadletterqueue.topic.replication.factor");
-            create_topic(attempt, topic, 1, |brokers| {
-                replicas.map_or(DEFAULT_REPLICAS.min(brokers), |it| it as i16)
-            })
-            .await?;
+        let config = &attempt.connector.sink;
+        if let Some(topic) = &config.dead_letter_topic {
+            let replicas = |brokers| config.dead_letter_replicas.unwrap_or(DEFAULT_REPLICAS.min(brokers));
+            create_topic(attempt, topic, 1, replicas).await?;
         }
         Ok(Self::default())
     }
@@ -47,7 +43,7 @@ impl Outputs {
         consumed: &ConsumedRecord<'_>,
         failure: &StageError,
     ) -> Result<()> {
-        let Some(topic) = attempt.connector.common.optional_string(DEAD_LETTER_TOPIC) else { return Ok(()) };
+        let Some(topic) = &attempt.connector.sink.dead_letter_topic else { return Ok(()) };
         let original = consumed.to_owned();
         let mut record = Record {
             topic: topic.to_owned(),
@@ -57,7 +53,7 @@ impl Outputs {
             headers: original.headers,
             timestamp: Some(original.timestamp).filter(|timestamp| *timestamp >= 0),
         };
-        if attempt.connector.common.boolean("errors.deadletterqueue.context.headers.enable") {
+        if attempt.connector.sink.adds_context_headers {
             let (exception, message) =
                 (failure.error.java_class(), attempt.connector.secrets.scrub(failure.error.message()));
             for (name, value) in [

@@ -50,14 +50,9 @@ pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result
 }
 
 async fn topics(job: &Job) -> Result<Vec<String>> {
-    let common = &job.connector.common;
-    let Some(pattern) = common.optional_string("topics.regex") else {
-        return Ok(common
-            .list("topics")
-            .into_iter()
-            .filter(|name| !name.is_empty())
-            .map(str::to_owned)
-            .collect());
+    let config = &job.connector.sink;
+    let Some(pattern) = &config.topics_regex else {
+        return Ok(config.topics.iter().filter(|name| !name.is_empty()).cloned().collect());
     };
     let pattern = java::full_match_regex(pattern).map_err(ConnectError::config)?;
     let topics = job.worker.connector_admin(&job.connector)?.list_topics().await.map_err(connect_error)?;
