@@ -78,7 +78,10 @@ fn defaults(worker: &WorkerConfig, connector: &ConnectorConfig, role: &str) -> P
 pub(crate) async fn ensure_topic(admin: &SharedAdmin, topic: NewTopic) -> Result<()> {
     let name = topic.name.clone();
     let outcome = match admin.describe_topic(&name).await {
-        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => admin.create_topic(topic).await,
+        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {
+            tracing::info!(topic = name, "creating a topic");
+            admin.create_topic(topic).await
+        }
         outcome => outcome.map(drop),
     };
     match outcome {
@@ -116,7 +119,7 @@ pub(crate) fn is_fault_of_record(error: &Error) -> bool {
 
 pub(crate) fn connect_error(error: Error) -> ConnectError {
     match error.retriable() || is_producer_obsolete(&error) {
-        true => ConnectError::retriable(format!("{error:#}")),
-        false => ConnectError::fatal(format!("{error:#}")),
+        true => ConnectError::retriable(format!("{error:#}")).with_source(error),
+        false => ConnectError::fatal(format!("{error:#}")).with_source(error),
     }
 }

@@ -8,6 +8,7 @@ use headwater_connector_api::Context;
 use headwater_host::CancellationToken;
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, Id, JoinSet};
+use tracing::Instrument as _;
 
 use crate::leader;
 use crate::settings::Mode;
@@ -157,12 +158,9 @@ impl Herder {
             let context = Context::new(name, 0, self.worker.config.files.clone());
             let status =
                 self.worker.local.insert(Subject::Connector(name.clone()), context, RunState::Unassigned);
-            let job = tokio::spawn(leader::run(
-                Arc::clone(&self.worker),
-                name.clone(),
-                connector.clone(),
-                Arc::clone(&status),
-            ));
+            let run =
+                leader::run(Arc::clone(&self.worker), name.clone(), connector.clone(), Arc::clone(&status));
+            let job = tokio::spawn(run.instrument(tracing::error_span!("leader", connector = %name)));
             self.connectors.insert(
                 name.clone(),
                 LocalConnector {

@@ -111,6 +111,7 @@ impl Task {
                 self.unless_stopped(sleep(delay)).await;
             }
         }
+        tracing::info!("the task has stopped");
         Ok(())
     }
 
@@ -148,6 +149,7 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     /// The connector's `start` has returned.
     fn note_start(&mut self) {
+        tracing::info!("the task has started");
         self.has_started = true;
         if !self.backoff.has_failed_after_start {
             self.note_progress();
@@ -183,9 +185,14 @@ impl Attempt<'_> {
         Ok(())
     }
 
-    /// The current command, which the status then shows.
-    fn obey(&self) -> Command {
+    /// Updates the status from the current command, and returns the command.
+    fn apply_command(&self) -> Command {
         let command = self.task.command();
+        match (self.task.status.state() == RunState::Paused, command) {
+            (false, Command::Pause) => tracing::info!("pausing the task"),
+            (true, Command::Run) => tracing::info!("resuming the task"),
+            _ => {}
+        }
         match command {
             Command::Run => self.task.status.set_state(RunState::Running),
             Command::Pause => self.task.status.set_state(RunState::Paused),

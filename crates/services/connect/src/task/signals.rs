@@ -10,6 +10,7 @@ use headwater_connector_api::{Context, Signal, SignalTopic};
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
+use tracing::Instrument as _;
 
 use super::Attempt;
 use crate::clients::{ClientSettings, connect_error};
@@ -54,12 +55,13 @@ impl Signals {
             topic,
             sender: sender.clone(),
         };
-        tokio::spawn(async move {
+        let read = async move {
             tokio::select! {
                 () = reader.run() => {}
                 () = sender.closed() => {}
             }
-        });
+        };
+        tokio::spawn(read.in_current_span());
         Ok(Self(receiver))
     }
 

@@ -128,7 +128,7 @@ impl Running<'_, '_> {
             while let Ok(event) = self.writer.events.try_recv() {
                 self.handle(event).await?;
             }
-            match self.attempt.obey() {
+            match self.attempt.apply_command() {
                 Command::Stop => return Ok(()),
                 Command::Pause => {
                     self.send(Batch { is_flush: true, ..Batch::default() }).await?;

@@ -139,7 +139,7 @@ impl Running<'_, '_> {
         let interval = self.attempt.task.worker.config.commit_interval();
         let mut next_commit = Instant::now() + interval;
         loop {
-            let command = self.attempt.obey();
+            let command = self.attempt.apply_command();
             match command {
                 Command::Stop => return self.flush(Flush::Final).await,
                 Command::Run if Instant::now() >= self.pace.next_put => self.put().await?,
@@ -159,14 +159,18 @@ impl Running<'_, '_> {
                 ConsumerEvent::Records(batch) if !batch.is_empty() => self.receive(batch).await?,
                 ConsumerEvent::Records(_) if self.is_member && self.is_settled() => self.attempt.note_idle(),
                 ConsumerEvent::Records(_) => {}
-                ConsumerEvent::Assigned(_) => {
+                ConsumerEvent::Assigned(partitions) => {
+                    tracing::info!(count = partitions.len(), "partitions were assigned");
                     self.is_member = true;
                     self.described.clear();
                     if self.is_consumer_paused {
                         self.consumer.pause(&[]).await.map_err(connect_error)?;
                     }
                 }
-                ConsumerEvent::Revoking(partitions) => self.release(&partitions).await?,
+                ConsumerEvent::Revoking(partitions) => {
+                    tracing::info!(count = partitions.len(), "partitions are being revoked");
+                    self.release(&partitions).await?;
+                }
                 ConsumerEvent::Lost(_) => {
                     self.lose_partitions();
                     return Ok(());
