@@ -26,7 +26,7 @@ const MAX_HOPS: usize = 3;
 const FORWARDED: &str = "x-forward";
 
 /// How a write was served.
-pub(crate) enum Written<T> {
+pub(crate) enum WriteOutcome<T> {
     Here(T),
     /// The leader's response.
     Forwarded(Response<Bytes>),
@@ -107,7 +107,7 @@ impl Instance {
         request: &Request<Bytes>,
         mut state: Arc<Registry>,
         decide: impl Fn(&Registry) -> Result<Decision<T>, Error> + Send + Sync + 'static,
-    ) -> Result<Written<T>, Failure> {
+    ) -> Result<WriteOutcome<T>, Failure> {
         let decide = Arc::new(decide);
         let decide_on = |state: &Arc<Registry>| {
             let (decide, state) = (Arc::clone(&decide), Arc::clone(state));
@@ -119,7 +119,7 @@ impl Instance {
             if let Some(response) = self.forward_unless_leader(request, deadline).await? {
                 // The caller's next read here has to see its write.
                 store.refreshed().await;
-                return Ok(Written::Forwarded(response));
+                return Ok(WriteOutcome::Forwarded(response));
             }
             let lock = store.lock().await?;
             let latest = store.snapshot();
@@ -136,7 +136,7 @@ impl Instance {
                 ));
             }
         }
-        Ok(Written::Here(decision.response))
+        Ok(WriteOutcome::Here(decision.response))
     }
 
     /// The leader's response, or `None` once this instance is the leader.

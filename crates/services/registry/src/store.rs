@@ -24,7 +24,7 @@ const LOAD_BATCH_BYTES: usize = 256 << 10;
 const LOAD_QUEUE: usize = 16;
 
 /// The state that is updated for each record of the schemas topic.
-struct Applied {
+struct ReplayState {
     state: RwLock<Arc<Registry>>,
     /// The offset of the last record that was skipped.
     skipped: AtomicI64,
@@ -40,7 +40,7 @@ struct Loader {
 
 impl Loader {
     /// `None` if the thread cannot be started.
-    fn start(applied: Arc<Applied>) -> Option<Self> {
+    fn start(applied: Arc<ReplayState>) -> Option<Self> {
         let (batches, received) = sync_channel::<Vec<ConsumerRecord>>(LOAD_QUEUE);
         let apply_all = move || received.into_iter().flatten().for_each(|record| applied.apply(record));
         let thread = std::thread::Builder::new().name("registry-load".to_owned()).spawn(apply_all).ok()?;
@@ -65,7 +65,7 @@ impl Loader {
     }
 }
 
-impl Applied {
+impl ReplayState {
     fn apply(&self, record: ConsumerRecord) {
         let mut state = self.state.write().unwrap_or_else(PoisonError::into_inner);
         let key = record.key.as_deref().unwrap_or_default();
@@ -83,7 +83,7 @@ impl Applied {
 
 pub(crate) struct Store {
     log: TopicLog,
-    applied: Arc<Applied>,
+    applied: Arc<ReplayState>,
     transactional_id: String,
     /// The writer of the schemas topic, with the time at which it fenced earlier writers.
     writer: Mutex<Option<(ExclusiveWriter, Instant)>>,
@@ -101,7 +101,7 @@ impl Store {
             .text("schema.compatibility.level")
             .and_then(|name| name.parse().ok())
             .unwrap_or_default();
-        let applied = Arc::new(Applied {
+        let applied = Arc::new(ReplayState {
             state: RwLock::new(Arc::new(Registry::new(level))),
             skipped: AtomicI64::new(-1),
         });

@@ -52,7 +52,7 @@ impl FromRequestParts<Proxy> for Call {
 
 /// The proxy's own entry among the clients that a caller shares between services.
 #[derive(Clone)]
-struct Own<T>(T);
+struct ProxyClient<T>(T);
 
 impl Call {
     pub(crate) fn header(&self, name: HeaderName) -> Option<&str> {
@@ -103,7 +103,7 @@ impl Call {
                 (None, Some(authorization)) => builder.authorization(authorization),
                 (None, None) => builder,
             };
-            Ok::<_, Error>(Own(builder.build()?))
+            Ok::<_, Error>(ProxyClient(builder.build()?))
         };
         Ok(self.caller.clients().cached(build)?.0)
     }
@@ -123,7 +123,7 @@ impl Call {
                 .set("request.timeout.ms", 10_000)
                 .set("delivery.timeout.ms", 20_000);
             // The topic's limit applies instead of the client's.
-            builder.set("max.request.size", 16 << 20).build().map(Own)
+            builder.set("max.request.size", 16 << 20).build().map(ProxyClient)
         };
         Ok(clients.cached(build)?.0)
     }

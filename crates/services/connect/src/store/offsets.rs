@@ -13,7 +13,7 @@ use tokio::sync::{Mutex, OnceCell};
 use super::{State, Table, offset_file};
 use crate::clients::connect_error;
 
-struct Stored {
+struct StoredOffset {
     /// The record key as it was written. Java workers and compaction compare keys as bytes, so later offsets must reuse it.
     key: String,
     partition: Fields,
@@ -22,7 +22,7 @@ struct Stored {
 
 /// Source offsets, by connector and canonical source partition.
 #[derive(Default)]
-pub(crate) struct Offsets(BTreeMap<String, BTreeMap<String, Stored>>);
+pub(crate) struct Offsets(BTreeMap<String, BTreeMap<String, StoredOffset>>);
 
 impl State for Offsets {
     fn apply(&mut self, key: &str, value: Option<&[u8]>) -> Option<()> {
@@ -32,7 +32,7 @@ impl State for Offsets {
         match value {
             Some(bytes) => {
                 let offset = Fields::from_json(&serde_json::from_slice(bytes).ok()?)?;
-                stored.insert(partition.canonical(), Stored { key: key.to_owned(), partition, offset })
+                stored.insert(partition.canonical(), StoredOffset { key: key.to_owned(), partition, offset })
             }
             None => stored.remove(&partition.canonical()),
         };

@@ -79,7 +79,7 @@ impl Task {
 
     async fn run(self) -> Result<()> {
         let mut backoff = Backoff::default();
-        let mut pace = sink::Pace::new();
+        let mut throttle = sink::PutThrottle::new();
         while self.command() != Command::Stop {
             // Variables are read again for each attempt, so that a changed password takes effect.
             let connector = ConnectorConfig::read(&self.worker.config, &self.connector_config)?;
@@ -98,7 +98,7 @@ impl Task {
             };
             let outcome = match connector.plugin {
                 Plugin::Source(source) => source::run(&mut attempt, source).await,
-                Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut pace).await,
+                Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut throttle).await,
             };
             if let Err(error) = outcome {
                 backoff.has_failed_after_start |= attempt.has_started;

@@ -50,7 +50,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     let (offsets, mut writer, mut source) = started?;
     writer.set_observer(source.write_observer());
     attempt.note_start();
-    let source = Guarded { task: source, has_failed: false };
+    let source = GuardedTask { task: source, has_failed: false };
     let mut running = Running {
         attempt,
         source,
@@ -69,12 +69,12 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
 }
 
 /// A connector's task, which gets no call but `stop` after an error.
-struct Guarded {
+struct GuardedTask {
     task: Box<dyn SourceTask>,
     has_failed: bool,
 }
 
-impl Guarded {
+impl GuardedTask {
     fn note<T>(&mut self, outcome: Result<T>) -> Result<T> {
         self.has_failed |= outcome.is_err();
         outcome
@@ -109,7 +109,7 @@ impl Guarded {
 
 struct Running<'a, 'b> {
     attempt: &'a mut Attempt<'b>,
-    source: Guarded,
+    source: GuardedTask,
     pipeline: Pipeline,
     topics: TopicCreation,
     writer: Writer,

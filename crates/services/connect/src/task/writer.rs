@@ -107,7 +107,7 @@ impl Writer {
         let (events, event_receiver) = mpsc::unbounded_channel();
         let (ready, is_ready) = oneshot::channel();
         let (observer_sender, observer) = oneshot::channel();
-        let actor = Actor { batches, events: events.clone(), policy, offsets, observer: None };
+        let actor = ProducerLoop { batches, events: events.clone(), policy, offsets, observer: None };
         let spawn = move |runtime: Runtime| async move {
             runtime.clone().spawn_detached("connect-writer", async move {
                 tokio::select! {
@@ -205,7 +205,7 @@ struct Session<'a> {
 }
 
 /// A record that was not written.
-struct Refusal {
+struct RejectedRecord {
     index: usize,
     error: Error,
     /// Whether the producer itself rejected the record. A broker's error also affects other records of the request and transaction.
@@ -218,7 +218,7 @@ impl Session<'_> {
         &mut self,
         bytes: &[u8],
         records: &mut slice::Iter<'_, EncodedRecord>,
-    ) -> Option<Refusal> {
+    ) -> Option<RejectedRecord> {
         let part = |range: &Option<Range<usize>>| range.clone().map(|range| &bytes[range]);
         let mut headers = Vec::new();
         for record in records {
@@ -245,7 +245,11 @@ impl Session<'_> {
             match enqueued {
                 Ok(delivery) => self.deliveries.push_back((record.index, record.source_offset, delivery)),
                 Err(error) => {
-                    return Some(Refusal { index: record.index, is_local: error.code().is_none(), error });
+                    return Some(RejectedRecord {
+                        index: record.index,
+                        is_local: error.code().is_none(),
+                        error,
+                    });
                 }
             }
         }
@@ -253,7 +257,7 @@ impl Session<'_> {
     }
 
     /// Takes acknowledgements up to the first refusal: all of them, or only those that have come.
-    async fn settle(&mut self, waits: bool) -> Option<Refusal> {
+    async fn settle(&mut self, waits: bool) -> Option<RejectedRecord> {
         if let (true, Channel::Plain(producer)) = (waits, &self.channel) {
             producer.flush().await;
         }
@@ -266,7 +270,7 @@ impl Session<'_> {
             let (index, source_offset) = (*index, *source_offset);
             self.deliveries.pop_front();
             match (outcome, source_offset) {
-                (Err(error), _) => return Some(Refusal { index, error, is_local: false }),
+                (Err(error), _) => return Some(RejectedRecord { index, error, is_local: false }),
                 (Ok(place), Some(source_offset)) if place.offset >= 0 => {
                     self.note_written(&place, source_offset)
                 }
@@ -294,13 +298,17 @@ impl Session<'_> {
     }
 
     /// Writes records and waits for them. The error is one that no record is at fault for.
-    async fn try_records(&mut self, bytes: &[u8], records: &[EncodedRecord]) -> Result<Option<Refusal>> {
+    async fn try_records(
+        &mut self,
+        bytes: &[u8],
+        records: &[EncodedRecord],
+    ) -> Result<Option<RejectedRecord>> {
         let refusal = match self.enqueue(bytes, &mut records.iter()).await {
             None => self.settle(true).await,
             refusal => refusal,
         };
         match refusal {
-            Some(Refusal { error, .. })
+            Some(RejectedRecord { error, .. })
                 if !is_fault_of_record(&error) && !error.is(ErrorCode::TopicAuthorizationFailed) =>
             {
                 Err(error)
@@ -317,7 +325,7 @@ impl Session<'_> {
     }
 }
 
-struct Actor {
+struct ProducerLoop {
     batches: mpsc::Receiver<Batch>,
     events: mpsc::UnboundedSender<Event>,
     policy: Policy,
@@ -325,7 +333,7 @@ struct Actor {
     observer: Option<Box<dyn WriteObserver>>,
 }
 
-impl Actor {
+impl ProducerLoop {
     async fn run(
         mut self,
         runtime: &Runtime,
@@ -472,7 +480,7 @@ impl Actor {
     }
 
     /// Returns the error unless the record is at fault and may be skipped.
-    fn skip(&self, Refusal { error, .. }: Refusal) -> Result<()> {
+    fn skip(&self, RejectedRecord { error, .. }: RejectedRecord) -> Result<()> {
         if !self.policy.skips_records || !is_fault_of_record(&error) {
             return Err(error);
         }

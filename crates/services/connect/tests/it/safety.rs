@@ -7,6 +7,7 @@ use headwater_client::messages::create_acls_request::{AclCreation, CreateAclsReq
 use headwater_client::{Admin, Target};
 use headwater_host::AclOperation;
 use headwater_test_broker::TestBroker;
+use headwater_testkit::TempDir;
 use serde_json::json;
 
 use crate::connectors::with;
@@ -14,7 +15,7 @@ use crate::support::{Worker, broker, committed_values, eventually, merged, numbe
 
 #[test]
 fn files_and_variables_must_be_allowed_and_are_not_shown() {
-    let root = std::env::temp_dir().join(format!("headwater-connect-safety-{}", std::process::id()));
+    let root = TempDir::new("connect-safety");
     let files = root.join("connect-files");
     fs::create_dir_all(files.join("log")).unwrap();
     for path in [root.join("outside"), files.join("inside"), files.join("log/segment")] {
@@ -66,7 +67,6 @@ fn files_and_variables_must_be_allowed_and_are_not_shown() {
         );
     }
     assert!(!committed_values(&broker, "_headwater-connect-configs").concat().contains("from-the-file"));
-    fs::remove_dir_all(root).unwrap();
 }
 
 #[test]

@@ -1,15 +1,15 @@
 //! Workers, an HTTP client, and access to topics.
 
-use std::fmt::Debug;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::shared::{ConsumerRecord, SharedAdmin, SharedConsumer, SharedProducer};
 use headwater_client::{PartitionIndex, Record, TopicPartition};
 use headwater_host::{Host, Options, Service};
 use headwater_test_broker::TestBroker;
+pub use headwater_testkit::eventually;
 use serde_json::{Value, json};
 
 use crate::connectors::PLUGINS;
@@ -117,18 +117,6 @@ impl Worker {
 pub fn merged(mut object: Value, more: Value) -> Value {
     object.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
     object
-}
-
-#[track_caller]
-pub fn eventually<T: PartialEq + Debug>(mut observe: impl FnMut() -> T, expected: T) {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    loop {
-        let observed = observe();
-        if observed == expected || Instant::now() > deadline {
-            return assert_eq!(observed, expected);
-        }
-        std::thread::sleep(Duration::from_millis(25));
-    }
 }
 
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {

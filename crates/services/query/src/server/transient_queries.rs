@@ -47,7 +47,7 @@ impl Drop for Registration {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Cost {
+pub(crate) enum QueryKind {
     Push,
     Scan,
     Lookup,
@@ -73,7 +73,7 @@ impl TransientQueries {
         id: &str,
         skipped_records: &Arc<AtomicU64>,
         statement: &str,
-        cost: Cost,
+        kind: QueryKind,
     ) -> Result<Registration> {
         let refusal = |code, what: &str, setting: &str| {
             let limit = call.server.context.settings().size(setting);
@@ -84,13 +84,13 @@ impl TransientQueries {
                 ),
             )
         };
-        let slot = match cost {
-            Cost::Lookup => None,
-            Cost::Push => {
+        let slot = match kind {
+            QueryKind::Lookup => None,
+            QueryKind::Push => {
                 let slot = Arc::clone(&self.push_slots).try_acquire_owned();
                 Some(slot.map_err(|_| refusal(TOO_MANY_PUSH_QUERIES, "push queries", "max.push.queries"))?)
             }
-            Cost::Scan => {
+            QueryKind::Scan => {
                 let slot =
                     tokio::time::timeout(QUEUE_TIMEOUT, Arc::clone(&self.scan_slots).acquire_owned()).await;
                 Some(
@@ -103,7 +103,7 @@ impl TransientQueries {
         let (user, cancel) = (call.caller.name().to_owned(), CancellationToken::new());
         let description = Description {
             statement: statement.to_owned(),
-            is_push: cost == Cost::Push,
+            is_push: kind == QueryKind::Push,
             skipped_records: Arc::clone(skipped_records),
             user,
             cancel: cancel.clone(),

@@ -9,7 +9,7 @@ use headwater_host::platform::json::{error_message, to_sorted};
 use http_body_util::BodyExt as _;
 use serde_json::Value;
 
-use super::{Outcome, Shell, Stop};
+use super::{Outcome, ScriptExit, Shell};
 use crate::api::{Names, Statements};
 
 /// How long to wait for the headers of a response.
@@ -22,14 +22,14 @@ pub(super) struct Connection {
     authorization: Option<HeaderValue>,
 }
 
-fn unreachable(url: &str, error: impl std::fmt::Display) -> Stop {
-    Stop(Outcome::Unreachable, format!("No response from the SQL service at {url}: {error}"))
+fn unreachable(url: &str, error: impl std::fmt::Display) -> ScriptExit {
+    ScriptExit(Outcome::Unreachable, format!("No response from the SQL service at {url}: {error}"))
 }
 
 impl Connection {
-    pub(super) fn new(shell: &Shell) -> Result<Connection, Stop> {
-        let http =
-            Peers::trusting(shell.trust.clone(), TIMEOUT).map_err(|error| Stop(Outcome::Failed, error.0))?;
+    pub(super) fn new(shell: &Shell) -> Result<Connection, ScriptExit> {
+        let http = Peers::trusting(shell.trust.clone(), TIMEOUT)
+            .map_err(|error| ScriptExit(Outcome::Failed, error.0))?;
         Ok(Connection {
             http,
             url: shell.url.trim_end_matches('/').to_owned(),
@@ -37,7 +37,7 @@ impl Connection {
         })
     }
 
-    async fn send(&self, method: Method, path: &str, body: String) -> Result<Body, Stop> {
+    async fn send(&self, method: Method, path: &str, body: String) -> Result<Body, ScriptExit> {
         let url = &self.url;
         let mut request = Request::builder().method(method).uri(format!("{url}{path}"));
         request = request.header(header::CONTENT_TYPE, "application/json");
@@ -58,7 +58,7 @@ impl Connection {
         let document = self.document::<Value>(response.into_body()).await.unwrap_or_default();
         Err(match error_message(&document) {
             Some(message) if status.is_client_error() && !matches!(status.as_u16(), 404 | 405) => {
-                Stop(Outcome::Failed, message)
+                ScriptExit(Outcome::Failed, message)
             }
             Some(message) => unreachable(url, message),
             None => {
@@ -67,18 +67,18 @@ impl Connection {
         })
     }
 
-    async fn document<T: serde::de::DeserializeOwned>(&self, body: Body) -> Result<T, Stop> {
+    async fn document<T: serde::de::DeserializeOwned>(&self, body: Body) -> Result<T, ScriptExit> {
         let bytes = axum::body::to_bytes(body, MAX_DOCUMENT_BYTES)
             .await
             .map_err(|error| unreachable(&self.url, error))?;
         serde_json::from_slice(&bytes).map_err(|error| unreachable(&self.url, error))
     }
 
-    pub(super) async fn names(&self) -> Result<Names, Stop> {
+    pub(super) async fn names(&self) -> Result<Names, ScriptExit> {
         self.document(self.send(Method::GET, "/names", String::new()).await?).await
     }
 
-    pub(super) async fn script(&self, request: &Statements) -> Result<Lines, Stop> {
+    pub(super) async fn script(&self, request: &Statements) -> Result<Lines, ScriptExit> {
         let body = self.send(Method::POST, "/script", to_sorted(request).to_string()).await?;
         Ok(Lines { body, piece: Bytes::new(), line: Vec::new() })
     }
@@ -93,13 +93,16 @@ pub(super) struct Lines {
 
 impl Lines {
     /// The next line that is not empty. Cancelling the call loses nothing.
-    pub(super) async fn next(&mut self) -> Result<Vec<u8>, Stop> {
+    pub(super) async fn next(&mut self) -> Result<Vec<u8>, ScriptExit> {
         loop {
             let end = self.piece.iter().position(|byte| *byte == b'\n');
             self.line.extend_from_slice(&self.piece.split_to(end.map_or(self.piece.len(), |end| end + 1)));
             if end.is_none() {
                 let lost = || {
-                    Stop(Outcome::Unreachable, "The connection to the SQL service ended early.".to_owned())
+                    ScriptExit(
+                        Outcome::Unreachable,
+                        "The connection to the SQL service ended early.".to_owned(),
+                    )
                 };
                 let frame = self.body.frame().await.and_then(Result::ok).ok_or_else(lost)?;
                 self.piece = frame.into_data().unwrap_or_default();

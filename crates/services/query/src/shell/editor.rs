@@ -42,19 +42,19 @@ pub(super) fn remember(editor: &mut Editor, text: &str, history: Option<&Path>) 
 
 /// A command that the SQL shell handles without the server.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Local<'a> {
+pub(super) enum LocalCommand<'a> {
     Exit,
     Help,
     RunScript(&'a str),
 }
 
-pub(super) fn local_command(text: &str) -> Option<Local<'_>> {
+pub(super) fn local_command(text: &str) -> Option<LocalCommand<'_>> {
     let text = text.trim().trim_end_matches(';').trim_end();
     let (words, file) = text.split_once('\'').unwrap_or((text, ""));
     match &words.to_lowercase().split_whitespace().collect::<Vec<_>>()[..] {
-        ["exit" | "quit" | "\\q"] => Some(Local::Exit),
-        ["help" | "?"] => Some(Local::Help),
-        ["run", "script"] => file.strip_suffix('\'').map(Local::RunScript),
+        ["exit" | "quit" | "\\q"] => Some(LocalCommand::Exit),
+        ["help" | "?"] => Some(LocalCommand::Help),
+        ["run", "script"] => file.strip_suffix('\'').map(LocalCommand::RunScript),
         _ => None,
     }
 }
@@ -166,7 +166,7 @@ mod tests {
         for text in ["a", "a ';", "a -- ;", "a /* ; */", "a; b", "a; /*", "a; 'b'", "`;`"] {
             assert!(!is_complete(text), "{text}");
         }
-        assert_eq!(local_command(" Run  SCRIPT 'a b.sql';"), Some(Local::RunScript("a b.sql")));
+        assert_eq!(local_command(" Run  SCRIPT 'a b.sql';"), Some(LocalCommand::RunScript("a b.sql")));
     }
 
     #[test]

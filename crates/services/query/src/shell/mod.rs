@@ -60,14 +60,14 @@ pub enum Outcome {
 }
 
 /// What ends a script early, with the message for standard error.
-struct Stop(Outcome, String);
+struct ScriptExit(Outcome, String);
 
-impl From<io::Error> for Stop {
-    fn from(error: io::Error) -> Stop {
+impl From<io::Error> for ScriptExit {
+    fn from(error: io::Error) -> ScriptExit {
         match error.kind() {
             // A broken pipe is not a failure: a reader such as `head` has read all it needs.
-            io::ErrorKind::BrokenPipe => Stop(Outcome::Succeeded, String::new()),
-            _ => Stop(Outcome::Failed, format!("Cannot write the output: {error}")),
+            io::ErrorKind::BrokenPipe => ScriptExit(Outcome::Succeeded, String::new()),
+            _ => ScriptExit(Outcome::Failed, format!("Cannot write the output: {error}")),
         }
     }
 }
@@ -82,7 +82,7 @@ struct Session<'a> {
 impl Shell {
     /// Runs a script, or without one reads statements from the terminal.
     pub fn run(&self, script: Option<&str>) -> Outcome {
-        let started = || -> Result<Outcome, Stop> {
+        let started = || -> Result<Outcome, ScriptExit> {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             let request = Statements {
                 session_variables: Some(to_object(self.variables.clone())),
@@ -102,7 +102,7 @@ fn to_object(pairs: impl IntoIterator<Item = (String, String)>) -> Map<String, V
     pairs.into_iter().map(|(name, value)| (name, value.into())).collect()
 }
 
-fn report(Stop(outcome, message): Stop) -> Outcome {
+fn report(ScriptExit(outcome, message): ScriptExit) -> Outcome {
     if !message.is_empty() {
         eprintln!("{}", table::printable_lines(&message));
     }
@@ -110,9 +110,9 @@ fn report(Stop(outcome, message): Stop) -> Outcome {
 }
 
 impl Session<'_> {
-    fn interact(&mut self, runtime: &tokio::runtime::Runtime) -> Result<Outcome, Stop> {
+    fn interact(&mut self, runtime: &tokio::runtime::Runtime) -> Result<Outcome, ScriptExit> {
         let names = runtime.block_on(self.connection.names())?;
-        let no_terminal = |error| Stop(Outcome::Failed, format!("Cannot use the terminal: {error}"));
+        let no_terminal = |error| ScriptExit(Outcome::Failed, format!("Cannot use the terminal: {error}"));
         let history = self.shell.history_file.as_deref();
         let mut editor = editor::open(names, history).map_err(no_terminal)?;
         writeln!(io::stdout(), "Connected to {}\n{GREETING}", self.shell.url)?;
@@ -125,12 +125,12 @@ impl Session<'_> {
             };
             editor::remember(&mut editor, &text, history);
             let script = match editor::local_command(&text) {
-                Some(editor::Local::Exit) => return Ok(Outcome::Succeeded),
-                Some(editor::Local::Help) => {
+                Some(editor::LocalCommand::Exit) => return Ok(Outcome::Succeeded),
+                Some(editor::LocalCommand::Help) => {
                     writeln!(io::stdout(), "{HELP}")?;
                     continue;
                 }
-                Some(editor::Local::RunScript(file)) => (self.shell.read_script)(file),
+                Some(editor::LocalCommand::RunScript(file)) => (self.shell.read_script)(file),
                 None if text.trim().is_empty() => continue,
                 None => Ok(text),
             };
@@ -152,13 +152,13 @@ impl Session<'_> {
         let mut output = Output::new(self.shell.format, (self.shell.columns)());
         let outcome = tokio::select! {
             outcome = self.follow(script, &mut output) => outcome,
-            Ok(()) = tokio::signal::ctrl_c() => Err(Stop(Outcome::Interrupted, "\nThe query was stopped.".to_owned())),
+            Ok(()) = tokio::signal::ctrl_c() => Err(ScriptExit(Outcome::Interrupted, "\nThe query was stopped.".to_owned())),
         };
-        let flushed = output.flush().map_err(Stop::from);
+        let flushed = output.flush().map_err(ScriptExit::from);
         outcome.and(flushed).map_or_else(report, |()| Outcome::Succeeded)
     }
 
-    async fn follow(&mut self, script: &str, output: &mut Output) -> Result<(), Stop> {
+    async fn follow(&mut self, script: &str, output: &mut Output) -> Result<(), ScriptExit> {
         script.clone_into(&mut self.request.sql);
         let mut lines = self.connection.script(&self.request).await?;
         loop {
@@ -171,7 +171,10 @@ impl Session<'_> {
                 continue;
             };
             let unexpected = |error| {
-                Stop(Outcome::Unreachable, format!("The response is not that of the SQL service: {error}"))
+                ScriptExit(
+                    Outcome::Unreachable,
+                    format!("The response is not that of the SQL service: {error}"),
+                )
             };
             let line = line?;
             if line.starts_with(b"[") {
@@ -188,7 +191,7 @@ impl Session<'_> {
                     self.request.properties = Some(to_object(state.properties));
                     self.request.session_variables = Some(to_object(state.session_variables));
                 }
-                ScriptEvent::Error { message, .. } => return Err(Stop(Outcome::Failed, message)),
+                ScriptEvent::Error { message, .. } => return Err(ScriptExit(Outcome::Failed, message)),
                 ScriptEvent::Done(_) => return Ok(()),
             }
         }

@@ -26,7 +26,7 @@ use crate::mutex::lock;
 use crate::offsets::{self, Range};
 use crate::properties::Properties;
 use crate::server::Call;
-use crate::server::transient_queries::{Cost, Registration};
+use crate::server::transient_queries::{QueryKind, Registration};
 use crate::unusable::Policy;
 use history::{History, Read};
 pub(crate) use output::{Layout, Output};
@@ -72,23 +72,23 @@ impl Query {
             call.require(AclOperation::Read, &input.source.topic).await?;
         }
         lock(&host.diagnostics).policy = Policy::of(properties);
-        let (work, cost) = if select.is_push {
-            (Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)), Cost::Push)
+        let (work, kind) = if select.is_push {
+            (Work::Push(Box::new(Push::new(call, state, select, &host, properties).await?)), QueryKind::Push)
         } else {
             lock(&host.diagnostics).warns_of_nonstandard_results = true;
             let mut reads = Vec::new();
             for input in &select.inputs {
                 reads.push(Read::choose(call, state, input, &host).await?);
             }
-            let cost = if reads.iter().all(|read| matches!(read, Read::Found(_))) {
-                Cost::Lookup
+            let kind = if reads.iter().all(|read| matches!(read, Read::Found(_))) {
+                QueryKind::Lookup
             } else {
-                Cost::Scan
+                QueryKind::Scan
             };
-            (Work::History(Box::new(History { select, reads, survey })), cost)
+            (Work::History(Box::new(History { select, reads, survey })), kind)
         };
         let registration =
-            call.server.transient.admit(call, &host.query_id, &host.skipped_records, text, cost).await?;
+            call.server.transient.admit(call, &host.query_id, &host.skipped_records, text, kind).await?;
         Ok(Query { registration, host, work })
     }
 
@@ -113,7 +113,7 @@ impl Query {
         let registration = call
             .server
             .transient
-            .admit(call, &host.query_id, &host.skipped_records, text, Cost::Push)
+            .admit(call, &host.query_id, &host.skipped_records, text, QueryKind::Push)
             .await?;
         Ok(Query { registration, host, work: Work::Print { ranges, interval: interval.max(1), limit } })
     }

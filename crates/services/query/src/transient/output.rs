@@ -39,9 +39,9 @@ pub(crate) enum Layout {
     Script,
 }
 
-struct Pieces(mpsc::Receiver<Vec<u8>>);
+struct BodyChunks(mpsc::Receiver<Vec<u8>>);
 
-impl futures_core::Stream for Pieces {
+impl futures_core::Stream for BodyChunks {
     type Item = Result<Vec<u8>, Infallible>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
@@ -88,7 +88,7 @@ impl Output {
             warnings: Vec::new(),
             last_write: Instant::now(),
         };
-        (output, (headers, Body::from_stream(Pieces(receiver))).into_response())
+        (output, (headers, Body::from_stream(BodyChunks(receiver))).into_response())
     }
 
     pub(crate) fn until_closed(&self) -> impl Future<Output = ()> + use<> {

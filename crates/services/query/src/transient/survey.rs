@@ -19,7 +19,7 @@ use crate::failure::{Failure, Result};
 use crate::mutex::lock;
 use crate::offsets::{self, Range};
 use crate::server::Call;
-use crate::server::transient_queries::Cost;
+use crate::server::transient_queries::QueryKind;
 
 /// A mistake in a statement is reported after this time, even if its topics have not been read to their end.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -76,7 +76,7 @@ impl Survey {
 
     /// Plans the statement. Also returns the JSON topics that it has sampled.
     pub(super) fn plan(&self, call: &Call, host: &Arc<QueryHost>) -> (Result<Box<Select>>, BTreeSet<String>) {
-        let topics = Surveyed { call, examples: &self.examples, sampled: Mutex::default() };
+        let topics = SurveyedTopics { call, examples: &self.examples, sampled: Mutex::default() };
         let planner = Planner {
             catalog: &self.catalog,
             topics: &topics,
@@ -113,7 +113,7 @@ impl Survey {
             let Ok(_registration) = call
                 .server
                 .transient
-                .admit(call, &host.query_id, &host.skipped_records, text, Cost::Scan)
+                .admit(call, &host.query_id, &host.skipped_records, text, QueryKind::Scan)
                 .await
             else {
                 return planned;
@@ -127,13 +127,13 @@ impl Survey {
     }
 }
 
-struct Surveyed<'a> {
+struct SurveyedTopics<'a> {
     call: &'a Call,
     examples: &'a BTreeMap<String, Vec<RawRecord>>,
     sampled: Mutex<BTreeSet<String>>,
 }
 
-impl Topics for Surveyed<'_> {
+impl Topics for SurveyedTopics<'_> {
     fn describe(&self, topic: &str) -> std::result::Result<Option<TopicInfo>, String> {
         self.call.describe(topic)
     }

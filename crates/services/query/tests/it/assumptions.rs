@@ -30,10 +30,16 @@ fn keys_of_another_partitioner_are_found_and_joined() {
     it.await_rows("SELECT COUNT(*) FROM later;", "[30]");
     let keys: Vec<_> = (0..30).map(|n| format!("'k{n}'")).collect();
     let scanned = || it.server.metric("headwater_sql_key_lookups_total{route=\"scanned\"}");
-    eventually(("[30]".to_owned(), 0), || {
-        let before = scanned();
-        (it.rows(&format!("SELECT COUNT(*) FROM u WHERE id IN ({});", keys.join(", "))), scanned() - before)
-    });
+    eventually(
+        || {
+            let before = scanned();
+            (
+                it.rows(&format!("SELECT COUNT(*) FROM u WHERE id IN ({});", keys.join(", "))),
+                scanned() - before,
+            )
+        },
+        ("[30]".to_owned(), 0),
+    );
 }
 
 #[test]
@@ -85,7 +91,7 @@ fn a_start_without_the_offsets_of_a_recreated_source_is_reported() {
     it.pause();
     let admin = admin(&it.broker);
     let group = it.query("T")["consumerGroupId"].clone();
-    eventually(true, || block_on(admin.delete_group(group.as_str().unwrap())).is_ok());
+    eventually(|| block_on(admin.delete_group(group.as_str().unwrap())).is_ok(), true);
     block_on(admin.delete_topic("s")).unwrap();
     block_on(admin.create_topic(NewTopic { partitions: Some(1), ..NewTopic::new("s") })).unwrap();
     it.produce(ones(5));
@@ -116,13 +122,13 @@ fn lost_offsets_are_an_error() {
     it.pause();
     for sink in ["T", "O"] {
         let group = it.query(sink)["consumerGroupId"].clone();
-        eventually(true, || block_on(admin(&it.broker).delete_group(group.as_str().unwrap())).is_ok());
+        eventually(|| block_on(admin(&it.broker).delete_group(group.as_str().unwrap())).is_ok(), true);
     }
     it.run("RESUME ALL;");
     it.await_error("T", "no committed offset");
     it.await_error("O", "no committed offset");
     assert_eq!(it.rows("SELECT n FROM t;"), "[10]");
     for query in ["SELECT n FROM t;", "SELECT n FROM t WHERE k = 'a';"] {
-        eventually(true, || it.server.client().post("/query", query).text().contains("T is not running"));
+        eventually(|| it.server.client().post("/query", query).text().contains("T is not running"), true);
     }
 }

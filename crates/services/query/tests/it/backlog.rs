@@ -22,7 +22,7 @@ fn only_a_record_that_is_late_in_its_source_partition_is_dropped() {
         "{VIEWS} CREATE TABLE t AS SELECT page, COUNT(*) n FROM s WINDOW TUMBLING (SIZE 1 MINUTE, GRACE PERIOD 1 MINUTE) GROUP BY page;"
     ));
     it.await_rows("SELECT SUM(n) FROM t;", "[300]");
-    eventually(1, || it.query("T")["skippedRecords"].clone());
+    eventually(|| it.query("T")["skippedRecords"].clone(), 1);
     it.await_rows("SELECT COUNT(*) > 0 FROM KSQL_PROCESSING_LOG WHERE message->recordProcessingError->errorMessage LIKE '%offset 100 of s-1%';", "[true]");
 
     it.pause();

@@ -20,33 +20,34 @@ fn a_query_starts_at_its_statement_survives_bad_records_and_restarts_and_leaves_
         "{ORDERS} INSERT INTO orders VALUES ('tea', 1000); {SALES} INSERT INTO orders VALUES ('tea', 1);"
     ));
     produce(&broker, [Record::new("orders", "{broken").with_key("tea"), order("tea", 2)]);
-    eventually("[3]", || server.client().rows(TEA));
-    eventually(true, || topics(&broker).contains(&"default_ksql_processing_log".to_owned()));
+    eventually(|| server.client().rows(TEA), "[3]");
+    eventually(|| topics(&broker).contains(&"default_ksql_processing_log".to_owned()), true);
     let log = "SELECT logger FROM default_ksql_processing_log LIMIT 1;";
-    eventually(true, || server.client().post("/query-stream", log).text().contains("processing.CTAS_SALES_"));
+    eventually(|| server.client().post("/query-stream", log).text().contains("processing.CTAS_SALES_"), true);
     drop(server);
 
     produce(&broker, [order("tea", 4)]);
     let server = Server::open(&options(&broker));
     // No request has reached the service.
-    eventually(true, || server.client().send("GET", "/metrics", String::new()).text().contains("SALES"));
+    eventually(|| server.client().send("GET", "/metrics", String::new()).text().contains("SALES"), true);
     let client = server.client();
-    eventually("[7]", || client.rows(TEA));
+    eventually(|| client.rows(TEA), "[7]");
     let lag = || client.run("SHOW QUERIES;")[0]["queries"][0]["lag"].clone();
-    eventually(0, lag);
+    eventually(lag, 0);
 
     client.run("PAUSE ALL;");
-    eventually(false, || client.send("GET", "/metrics", String::new()).text().contains("SALES"));
+    eventually(|| client.send("GET", "/metrics", String::new()).text().contains("SALES"), false);
     produce(&broker, [order("tea", 8)]);
     assert_eq!((client.rows(TEA).as_str(), lag()), ("[7]", 1.into()));
     client.run("RESUME ALL;");
-    eventually("[15]", || client.rows(TEA));
+    eventually(|| client.rows(TEA), "[15]");
 
     client.refused("DROP STREAM orders;", 40001, "SALES");
     client.run("DROP TABLE sales DELETE TOPIC;");
-    eventually(["_headwater-sql-default_-catalog", "default_ksql_processing_log", "orders"], || {
-        topics(&broker)
-    });
+    eventually(
+        || topics(&broker),
+        ["_headwater-sql-default_-catalog", "default_ksql_processing_log", "orders"],
+    );
     assert_eq!(block_on(admin(&broker).list_groups()).unwrap(), []);
 }
 
@@ -75,12 +76,15 @@ fn two_servers_share_the_catalog_and_the_keys_and_one_takes_over() {
     let items = ["a", "b", "c", "d", "e", "f", "g", "h"];
     produce(&broker, items.map(|item| order(item, 1)));
     let all = format!("SELECT total FROM sales WHERE item IN ('{}');", items.join("', '"));
-    eventually((["[1]"; 8].join(" "), true, true), || {
-        let before = (lookups(&first, "local"), lookups(&first, "forwarded"), lookups(&first, "scanned"));
-        let rows = first.client().rows(&all);
-        let is_routed = lookups(&first, "forwarded") > before.1 && lookups(&first, "scanned") == before.2;
-        (rows, lookups(&first, "local") > before.0, is_routed)
-    });
+    eventually(
+        || {
+            let before = (lookups(&first, "local"), lookups(&first, "forwarded"), lookups(&first, "scanned"));
+            let rows = first.client().rows(&all);
+            let is_routed = lookups(&first, "forwarded") > before.1 && lookups(&first, "scanned") == before.2;
+            (rows, lookups(&first, "local") > before.0, is_routed)
+        },
+        (["[1]"; 8].join(" "), true, true),
+    );
     assert_eq!(
         first.client().rows("SELECT SUM(total) FROM sales;"),
         "[8]",
@@ -88,7 +92,7 @@ fn two_servers_share_the_catalog_and_the_keys_and_one_takes_over() {
     );
     drop(second);
     produce(&broker, items.map(|item| order(item, 1)));
-    eventually(["[2]"; 8].join(" "), || first.client().rows(&all));
+    eventually(|| first.client().rows(&all), ["[2]"; 8].join(" "));
 }
 
 #[test]
@@ -106,15 +110,19 @@ fn windows_avro_and_a_replaced_query() {
     let first = recent_ms();
     let second = first + 60_000;
     produce(&broker, [first, first + 1, second].map(|at| order("tea", 1).with_timestamp(at)));
-    eventually(format!("[{first},2] [{second},1]"), || {
-        client.rows("SELECT WINDOWSTART, n FROM minutes WHERE item = 'tea';")
-    });
+    eventually(
+        || client.rows("SELECT WINDOWSTART, n FROM minutes WHERE item = 'tea';"),
+        format!("[{first},2] [{second},1]"),
+    );
     client.run(&minutes("count > -5"));
-    eventually(true, || {
-        produce(&broker, [order("tea", -1).with_timestamp(second)]);
-        client.rows(&format!("SELECT n > 1 FROM minutes WHERE item = 'tea' AND WINDOWSTART = {second};"))
-            == "[true]"
-    });
+    eventually(
+        || {
+            produce(&broker, [order("tea", -1).with_timestamp(second)]);
+            client.rows(&format!("SELECT n > 1 FROM minutes WHERE item = 'tea' AND WINDOWSTART = {second};"))
+                == "[true]"
+        },
+        true,
+    );
     assert_eq!(
         client.rows(&format!("SELECT n FROM minutes WHERE WINDOWSTART = {first};")),
         "[2]",

@@ -77,7 +77,7 @@ fn print_and_push_queries_report_deleted_records() {
         "{print}"
     );
     assert!(strict.contains("deleted") && !strict.contains(r#"{"v":2}"#), "{strict}");
-    eventually(json!(1), || it.run("SHOW QUERIES;")[0]["queries"][0]["skippedRecords"].clone());
+    eventually(|| it.run("SHOW QUERIES;")[0]["queries"][0]["skippedRecords"].clone(), json!(1));
 }
 
 #[test]

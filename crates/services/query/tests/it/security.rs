@@ -75,7 +75,7 @@ fn a_statement_needs_its_users_rights_on_all_its_topics() {
     };
     ann.run(&(totals("ann_own") + &totals("ann_other")));
     admin.run("INSERT INTO orders VALUES ('tea', 2);");
-    eventually("[2]", || ann.rows("SELECT total FROM ann_own WHERE item = 'tea';"));
+    eventually(|| ann.rows("SELECT total FROM ann_own WHERE item = 'tea';"), "[2]");
     assert_eq!(admin.run("SHOW QUERIES;")[0]["queries"][0]["createdBy"], "ann");
     assert_eq!(bob.rows("SELECT count FROM orders;"), "[2]");
 

@@ -1,6 +1,6 @@
 //! Servers, and a client of their resources.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::body::{Body, Bytes};
 use axum::http::Request;
@@ -13,11 +13,12 @@ use headwater_registry::REGISTRY;
 use headwater_serdes::block_on;
 use headwater_test_broker::{Builder, TestBroker};
 use headwater_testkit::TempDir;
+pub use headwater_testkit::eventually;
 use http_body_util::BodyExt as _;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 pub fn broker() -> Builder {
     TestBroker::builder()
@@ -48,20 +49,6 @@ pub fn produce(broker: &TestBroker, records: impl IntoIterator<Item = Record>) {
     let deliveries: Vec<_> =
         records.into_iter().map(|record| block_on(producer.enqueue(record)).unwrap()).collect();
     deliveries.into_iter().for_each(|delivery| drop(block_on(delivery).unwrap()));
-}
-
-#[track_caller]
-pub fn eventually<T: PartialEq<U> + std::fmt::Debug, U: std::fmt::Debug>(
-    expected: U,
-    mut observe: impl FnMut() -> T,
-) {
-    let start = Instant::now();
-    while let seen = observe()
-        && seen != expected
-    {
-        assert!(start.elapsed() < PATIENCE, "{seen:?} is not {expected:?}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }
 
 /// A host with the SQL service and a registry, and empty local state.
@@ -122,7 +109,7 @@ impl<'a> Client<'a> {
         let request = Request::builder().method(method).uri(format!("{}{path}", self.server.host.url()));
         let request =
             self.headers.iter().fold(request, |request, (name, value)| request.header(*name, value));
-        let http = Peers::trusting(Default::default(), PATIENCE).unwrap();
+        let http = Peers::trusting(Default::default(), TIMEOUT).unwrap();
         let response =
             self.server.runtime.block_on(http.stream(request.body(Bytes::from(body)).unwrap())).unwrap();
         Reply {
@@ -172,7 +159,7 @@ impl Reply<'_> {
         while !self.unread.contains(&b'\n') {
             let frame = self
                 .runtime
-                .block_on(async { tokio::time::timeout(PATIENCE, self.body.frame()).await.unwrap() });
+                .block_on(async { tokio::time::timeout(TIMEOUT, self.body.frame()).await.unwrap() });
             let Some(frame) = frame else { break };
             self.unread.extend(frame.unwrap().into_data().unwrap());
         }
@@ -234,7 +221,7 @@ impl Fixture {
 
     #[track_caller]
     pub fn await_rows(&self, query: &str, expected: &str) {
-        eventually(expected, || self.rows(query));
+        eventually(|| self.rows(query), expected);
     }
 
     pub fn produce(&self, records: impl IntoIterator<Item = Record>) {
@@ -255,17 +242,20 @@ impl Fixture {
 
     #[track_caller]
     pub fn await_error(&self, sink: &str, part: &str) {
-        eventually(part, || {
-            let errors = self.query(sink)["queryErrors"].to_string();
-            if errors.contains(part) { part.to_owned() } else { errors }
-        });
+        eventually(
+            || {
+                let errors = self.query(sink)["queryErrors"].to_string();
+                if errors.contains(part) { part.to_owned() } else { errors }
+            },
+            part,
+        );
     }
 
     /// Pauses all queries and waits until they have stopped.
     pub fn pause(&self) {
         self.run("PAUSE ALL;");
         let metrics = || self.server.client().send("GET", "/metrics", String::new()).text();
-        eventually(false, || metrics().contains("headwater_sql_query_failed{"));
+        eventually(|| metrics().contains("headwater_sql_query_failed{"), false);
     }
 }
 

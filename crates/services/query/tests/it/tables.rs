@@ -103,5 +103,5 @@ fn a_scan_has_the_windows_that_an_existing_topic_keeps_and_warns_if_its_retentio
     };
     assert!(!warns());
     keep_days("T", 90);
-    eventually(true, warns);
+    eventually(warns, true);
 }

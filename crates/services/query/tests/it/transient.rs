@@ -89,7 +89,7 @@ fn a_push_query_follows_new_records_until_it_is_closed_or_its_client_leaves() {
     let reply = client.post("/query", query);
     assert_eq!((reply.status, server.metric(RUNNING)), (200, 1));
     drop(reply);
-    eventually(0, || server.metric(RUNNING));
+    eventually(|| server.metric(RUNNING), 0);
 }
 
 #[test]
@@ -104,11 +104,14 @@ fn memory_is_limited_and_a_reader_that_does_not_read_holds_its_query_back() {
     let mut reply = client.post("/query-stream", &format!("{wide};"));
     let header: Value = serde_json::from_str(&reply.line().unwrap()).unwrap();
     let processed = || server.metric("headwater_sql_processing_errors_total");
-    eventually(true, || {
-        let before = processed();
-        std::thread::sleep(std::time::Duration::from_millis(300));
-        before > 0 && processed() == before
-    });
+    eventually(
+        || {
+            let before = processed();
+            std::thread::sleep(std::time::Duration::from_millis(300));
+            before > 0 && processed() == before
+        },
+        true,
+    );
     assert!(processed() < 2_000, "{} rows are buffered", processed());
     client.run(&format!("TERMINATE {};", header["queryId"].as_str().unwrap()));
     assert!(reply.text().lines().last().unwrap().contains("The query was terminated."));

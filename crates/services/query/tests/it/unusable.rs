@@ -29,7 +29,7 @@ fn records_that_the_broker_would_refuse_are_skipped_and_counted() {
     it.await_rows("SELECT v FROM o;", r#"[""] ["z"]"#);
     it.await_rows("SELECT n, ARRAY_LENGTH(vs) FROM lists;", "[2,2]");
     it.await_rows("SELECT n FROM counts;", "[3]");
-    eventually([3, 3, 2], || ["O", "LISTS", "COUNTS"].map(|sink| it.query(sink)["skippedRecords"].clone()));
+    eventually(|| ["O", "LISTS", "COUNTS"].map(|sink| it.query(sink)["skippedRecords"].clone()), [3, 3, 2]);
 }
 
 #[test]
@@ -40,7 +40,7 @@ fn an_overflow_fails_until_the_query_is_told_to_skip() {
     it.run(&format!("CREATE STREAM s (k INT, p DECIMAL(4, 2), big BIGINT) WITH (kafka_topic='s', value_format='JSON'); {sum}"));
     it.await_error("T", "offset 1 of s-0");
     // The unprocessed records are in the repartition topic.
-    eventually(true, || it.query("T")["lag"].as_i64().is_some_and(|lag| lag > 0));
+    eventually(|| it.query("T")["lag"].as_i64().is_some_and(|lag| lag > 0), true);
     assert!(it.rows("SELECT SUM(big) FROM s;").contains("overflows"));
     assert!(it.rows("SELECT k, SUM(p) FROM s GROUP BY k EMIT CHANGES;").contains("overflows"));
     it.run(&format!("SET 'ksql.errors.policy' = 'skip'; {sum}"));

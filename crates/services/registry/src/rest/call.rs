@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 
 use super::{RESPONSE_TYPES, Reply};
 use crate::failure::Failure;
-use crate::instance::{Instance, Written};
+use crate::instance::{Instance, WriteOutcome};
 
 type Pairs = Vec<(String, String)>;
 
@@ -177,8 +177,8 @@ impl Call {
         respond: impl AsyncFnOnce(T) -> Reply,
     ) -> Reply {
         match self.instance.write(&self.request, state, decide).await? {
-            Written::Here(response) => respond(response).await,
-            Written::Forwarded(response) => Ok(response.map(Body::from)),
+            WriteOutcome::Here(response) => respond(response).await,
+            WriteOutcome::Forwarded(response) => Ok(response.map(Body::from)),
         }
     }
 

@@ -22,7 +22,7 @@ pub(super) struct Backlog {
 }
 
 /// A consumed record that has left the backlog.
-pub(super) struct Taken<'a> {
+pub(super) struct DequeuedRecord<'a> {
     pub consumed: ConsumedRecord<'a>,
     /// The record's index in the `put`; `None` if a transform has dropped it or its conversion has failed.
     pub index: Option<usize>,
@@ -77,16 +77,17 @@ impl Backlog {
     }
 
     /// Removes the first `count` records, and all that was consumed before the next one.
-    pub(super) fn take(&mut self, count: usize) -> Vec<Taken<'_>> {
+    pub(super) fn take(&mut self, count: usize) -> Vec<DequeuedRecord<'_>> {
         let mut origins = self.origins[self.next_record..].iter().enumerate().peekable();
         self.next_record += count;
         let end = self.origins.get(self.next_record).copied().unwrap_or(self.batch.len());
         let start = std::mem::replace(&mut self.next_consumed, end);
-        let taken = self.batch.records().enumerate().take(end).skip(start).map(|(origin, consumed)| Taken {
-            consumed,
-            index: origins.next_if(|(_, it)| **it == origin).map(|(index, _)| index),
-            failure: self.failures.remove(&origin),
-        });
+        let taken =
+            self.batch.records().enumerate().take(end).skip(start).map(|(origin, consumed)| DequeuedRecord {
+                consumed,
+                index: origins.next_if(|(_, it)| **it == origin).map(|(index, _)| index),
+                failure: self.failures.remove(&origin),
+            });
         taken.collect()
     }
 }

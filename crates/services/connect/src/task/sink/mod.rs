@@ -31,7 +31,7 @@ use crate::pipeline::Pipeline;
 use backlog::Backlog;
 use outputs::Outputs;
 use progress::Progress;
-pub(super) use put::Pace;
+pub(super) use put::PutThrottle;
 
 /// How long a poll waits for records before commands and commits get their turn.
 const POLL_TIMEOUT: Duration = Duration::from_millis(500);
@@ -39,12 +39,12 @@ const POLL_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) async fn run(
     attempt: &mut Attempt<'_>,
     connector: &dyn SinkConnector,
-    pace: &mut Pace,
+    throttle: &mut PutThrottle,
 ) -> Result<()> {
     let task = attempt.task;
     let pipeline = Pipeline::new(&task.worker.config, attempt.connector)?;
     let start = async {
-        sleep_until(pace.next_put).await;
+        sleep_until(throttle.next_put).await;
         // The sink starts before the consumer, so the task stays out of the group while the destination is down.
         let sink = connector.start(&attempt.properties, task.status.context.clone()).await?;
         Ok::<_, ConnectError>((sink, Outputs::open(attempt).await?, subscribe(attempt).await?))
@@ -54,7 +54,7 @@ pub(super) async fn run(
     attempt.note_start();
     let mut running = Running {
         attempt,
-        pace,
+        throttle,
         sink,
         pipeline,
         outputs,
@@ -69,7 +69,8 @@ pub(super) async fn run(
         discontinued: Vec::new(),
     };
     let outcome = running.consume_until_stopped().await;
-    running.pace.buffered_at_failure = running.pace.buffered_at_failure.max(running.progress.buffered());
+    running.throttle.buffered_at_failure =
+        running.throttle.buffered_at_failure.max(running.progress.buffered());
     // As in Kafka, a task that fails on its first record leaves no offsets.
     if running.has_written || outcome.as_ref().err().is_none_or(ConnectError::is_retriable) {
         running.commit().await;
@@ -114,7 +115,7 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
 
 struct Running<'a, 'b> {
     attempt: &'a mut Attempt<'b>,
-    pace: &'a mut Pace,
+    throttle: &'a mut PutThrottle,
     sink: Box<dyn SinkTask>,
     pipeline: Pipeline,
     outputs: Outputs,
@@ -142,7 +143,7 @@ impl Running<'_, '_> {
             let command = self.attempt.apply_command();
             match command {
                 Command::Stop => return self.flush(Flush::Final).await,
-                Command::Run if Instant::now() >= self.pace.next_put => self.put().await?,
+                Command::Run if Instant::now() >= self.throttle.next_put => self.put().await?,
                 _ => {}
             }
             if self.backlogs.is_empty() && !self.discontinued.is_empty() {
@@ -193,7 +194,7 @@ impl Running<'_, '_> {
             _ => {}
         }
         let timeout = match command == Command::Run && !self.backlogs.is_empty() {
-            true => self.pace.next_put.saturating_duration_since(Instant::now()).min(POLL_TIMEOUT),
+            true => self.throttle.next_put.saturating_duration_since(Instant::now()).min(POLL_TIMEOUT),
             false => POLL_TIMEOUT,
         };
         let polled = self.consumer.poll_event(timeout).await;
@@ -263,7 +264,7 @@ impl Running<'_, '_> {
         if !self.progress.is_all_durable() {
             // More buffered records would not show that a flush works again.
             let durable =
-                self.sink.flush(flush).await.inspect_err(|_| self.pace.buffered_at_failure = i64::MAX)?;
+                self.sink.flush(flush).await.inspect_err(|_| self.throttle.buffered_at_failure = i64::MAX)?;
             self.note_durable(durable);
         }
         if self.is_settled() && !self.is_revoking {
@@ -277,8 +278,8 @@ impl Running<'_, '_> {
         let has_moved = self.progress.apply(durable);
         self.has_written |= has_moved;
         let is_retrying = self.attempt.task.status.context.retrying().is_some();
-        if has_moved || !is_retrying && self.progress.buffered() > self.pace.buffered_at_failure {
-            self.pace.buffered_at_failure = 0;
+        if has_moved || !is_retrying && self.progress.buffered() > self.throttle.buffered_at_failure {
+            self.throttle.buffered_at_failure = 0;
             self.attempt.note_progress();
         }
     }

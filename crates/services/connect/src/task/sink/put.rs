@@ -15,7 +15,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 use super::Running;
-use super::backlog::{Backlog, Taken};
+use super::backlog::{Backlog, DequeuedRecord};
 use crate::clients::connect_error;
 use crate::pipeline::StageError;
 use crate::task::Command;
@@ -26,14 +26,14 @@ const BUDGET: Duration = Duration::from_millis(500);
 const MAX_PUT_TIME: Duration = Duration::from_secs(10);
 
 /// The state of a sink task that outlasts an attempt.
-pub(in crate::task) struct Pace {
+pub(in crate::task) struct PutThrottle {
     pub(super) next_put: Instant,
     max_records: usize,
     /// An outage is over when a record becomes durable, or when the sink has buffered more offsets than it had at the failure.
     pub(super) buffered_at_failure: i64,
 }
 
-impl Pace {
+impl PutThrottle {
     pub(in crate::task) fn new() -> Self {
         Self { next_put: Instant::now(), max_records: usize::MAX, buffered_at_failure: 0 }
     }
@@ -48,14 +48,14 @@ impl Pace {
 }
 
 #[derive(Debug)]
-struct Host {
+struct WorkerPutHost {
     command: watch::Receiver<Command>,
     /// The sink's requests for end offsets. The task serves them with its consumer, which has the right cluster and credentials.
     end_offset_requests: mpsc::Sender<(TopicPartition, oneshot::Sender<Result<i64>>)>,
 }
 
 #[async_trait]
-impl PutHost for Host {
+impl PutHost for WorkerPutHost {
     fn is_interrupted(&self) -> bool {
         *self.command.borrow() != Command::Run
     }
@@ -79,7 +79,7 @@ impl Running<'_, '_> {
     /// Puts the start of the backlog, if there is one.
     pub(super) async fn put(&mut self) -> Result<()> {
         let Some(mut backlog) = self.backlogs.pop_front() else { return Ok(()) };
-        let offered = backlog.records().len().min(self.pace.max_records);
+        let offered = backlog.records().len().min(self.throttle.max_records);
         let (put, outcome) = self.call_sink(&backlog.records()[..offered]).await;
         let (count, durable) = match &outcome {
             Ok(durable) if !put.is_deferred() => (offered, durable.clone()),
@@ -100,7 +100,8 @@ impl Running<'_, '_> {
 
     async fn call_sink(&mut self, records: &[SinkRecord]) -> (PutContext, Result<Durable>) {
         let (end_offset_requests, mut requests) = mpsc::channel(1);
-        let host = Arc::new(Host { command: self.attempt.task.command.clone(), end_offset_requests });
+        let host =
+            Arc::new(WorkerPutHost { command: self.attempt.task.command.clone(), end_offset_requests });
         let mut put = PutContext::new(self.attempt.is_tolerant()).with_budget(BUDGET).with_host(host);
         if records.is_empty() {
             return (put, Ok(Durable::Unchanged));
@@ -116,15 +117,20 @@ impl Running<'_, '_> {
             }
         };
         drop(writing);
-        self.pace.next_put = put.retry_at().unwrap_or(started);
+        self.throttle.next_put = put.retry_at().unwrap_or(started);
         if outcome.is_ok() && !put.is_deferred() && put.acknowledged() == 0 {
-            self.pace.note_put(records.len(), started.elapsed());
+            self.throttle.note_put(records.len(), started.elapsed());
         }
         (put, outcome)
     }
 
     /// Writes the dead letters and reporter records of what the sink has accepted, and only then moves the positions.
-    async fn settle(&mut self, mut taken: Vec<Taken<'_>>, put: &PutContext, durable: Durable) -> Result<()> {
+    async fn settle(
+        &mut self,
+        mut taken: Vec<DequeuedRecord<'_>>,
+        put: &PutContext,
+        durable: Durable,
+    ) -> Result<()> {
         let bad = BTreeMap::from_iter(put.iter());
         let mut reports = BTreeMap::<usize, Vec<&ReporterRecord>>::new();
         for (index, record) in put.reporter_records() {
@@ -132,7 +138,7 @@ impl Running<'_, '_> {
         }
         let mut verdict = Ok(());
         let mut settled = 0;
-        for Taken { consumed, index, failure } in &mut taken {
+        for DequeuedRecord { consumed, index, failure } in &mut taken {
             for record in index.and_then(|index| reports.remove(&index)).unwrap_or_default() {
                 self.outputs.send_report(self.attempt, consumed, record).await?;
             }
@@ -145,11 +151,12 @@ impl Running<'_, '_> {
             settled += 1;
         }
         self.outputs.flush().await?;
-        let is_same_run = |Taken { consumed: left, .. }: &Taken<'_>,
-                           Taken { consumed: right, .. }: &Taken<'_>| {
-            (left.partition, left.leader_epoch(), left.topic)
-                == (right.partition, right.leader_epoch(), right.topic)
-        };
+        let is_same_run =
+            |DequeuedRecord { consumed: left, .. }: &DequeuedRecord<'_>,
+             DequeuedRecord { consumed: right, .. }: &DequeuedRecord<'_>| {
+                (left.partition, left.leader_epoch(), left.topic)
+                    == (right.partition, right.leader_epoch(), right.topic)
+            };
         for run in taken[..settled].chunk_by(is_same_run) {
             self.progress.note_processed(&run[run.len() - 1].consumed);
         }
@@ -191,11 +198,11 @@ mod tests {
 
     #[test]
     fn a_slow_sink_gets_fewer_records_until_it_is_fast_again() {
-        let mut pace = Pace::new();
+        let mut throttle = PutThrottle::new();
         for (count, seconds, expected) in [(2000, 400, 50), (50, 9, 50), (3, 0, 50), (50, 1, 100), (1, 60, 1)]
         {
-            pace.note_put(count, Duration::from_secs(seconds));
-            assert_eq!(pace.max_records, expected);
+            throttle.note_put(count, Duration::from_secs(seconds));
+            assert_eq!(throttle.max_records, expected);
         }
     }
 }

@@ -143,7 +143,7 @@ impl Comparison {
         let report = report.clone();
         on_disk(move || {
             self.runs.add(self.entries)?;
-            let mut tally = Tally { names: self.names, ..Tally::default() };
+            let mut tally = ComparisonResults { names: self.names, ..ComparisonResults::default() };
             let mut entries = self.runs.merge::<Entry>()?.take_while(|_| !report.is_closed()).peekable();
             let mut state = KeyState::default();
             while let Some(entry) = entries.next().transpose()? {
@@ -185,7 +185,7 @@ impl Comparison {
 }
 
 #[derive(Default)]
-struct Tally {
+struct ComparisonResults {
     names: Vec<Arc<str>>,
     counts: BTreeMap<usize, Counts>,
     omissions: BTreeMap<(usize, Omission), u64>,
@@ -194,7 +194,7 @@ struct Tally {
     key_bytes: usize,
 }
 
-impl Tally {
+impl ComparisonResults {
     fn add(&mut self, name: usize, key: String, state: &KeyState, destination: Destination) {
         let counts = self.counts.entry(name).or_default();
         let mut omit = |omission| *self.omissions.entry((name, omission)).or_default() += 1;
