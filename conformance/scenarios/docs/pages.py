@@ -51,8 +51,6 @@ CHANGING = [
     (r"(CONTROLLER://127\.0\.0\.1:)\d+", r"\1PORT"),
     (r"\b(took_ms=|crc: )\d+", r"\1N"),
     (r"(?m)^\d{4}-\d\d-\d\dT[\d:.]+Z +", ""),
-    # A query logs this if a schema lookup takes more than 50 ms, which depends on the machine's load.
-    (r"(?m)^WARN .*cannot deserialize a record yet; retrying .*The registry has not sent the schema \d+ yet.*\n", ""),
     # Kafka's advice, which its consumer prints each time.
     (r"(?m)^The consumer rebalance protocol \(KIP-848\).*\n", ""),
 ]

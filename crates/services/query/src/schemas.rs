@@ -1,6 +1,7 @@
 //! The compiled schemas of one query.
 
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -27,6 +28,8 @@ type Response = headwater_serdes::Result<Compiled>;
 pub(crate) struct Schemas {
     compiled: Mutex<HashMap<Key, Compiled>>,
     pending: Mutex<HashMap<Key, mpsc::Receiver<Response>>>,
+    /// Whether the last lookup failed. Only the first of consecutive failures is logged.
+    is_failing: AtomicBool,
 }
 
 async fn look_up(registry: RegistryClient, (subject, id): Key) -> Response {
@@ -60,6 +63,12 @@ impl Schemas {
                 Failure::unavailable(format!("The registry has not sent the schema {id} yet."))
             })?,
         };
+        let failure = response.as_ref().err().filter(|error| !error.is_bad_data());
+        let was_failing = self.is_failing.swap(failure.is_some(), Ordering::Relaxed);
+        // The error of a blocking lookup goes to the query's caller.
+        if let Some(error) = failure.filter(|_| background.is_some() && !was_failing) {
+            tracing::warn!(subject, %id, %error, "cannot look up a schema; retrying");
+        }
         match response {
             Ok(compiled) => {
                 insert_bounded(&self.compiled, key, compiled.clone());

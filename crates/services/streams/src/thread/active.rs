@@ -6,8 +6,8 @@ use std::time::Duration;
 use headwater_client::admin::CommittedOffset;
 use headwater_client::consumer::{Discontinuity, DiscontinuityKind, LogPosition, Offsets};
 use headwater_client::{Consumer, TopicPartition, Uuid};
+use headwater_runtime::exempt;
 use headwater_runtime::sync::lock;
-use headwater_runtime::{Tick, exempt};
 use headwater_topology::{
     BadRecord, Cause, Environment, Error as TaskError, InputRecord, OutputRecord, Store, Task, TaskConfig,
     TaskMetrics, UnusableRecord, Watermark, WatermarkKind,
@@ -15,6 +15,7 @@ use headwater_topology::{
 
 use super::opening::TaskInput;
 use super::output::{Deliveries, Output};
+use super::schema_wait::SchemaWait;
 use super::unusable;
 use crate::config::BadRecords;
 use crate::error::{Error, ErrorKind, Result};
@@ -31,7 +32,6 @@ const TURN_OUTPUT_BYTES: usize = 1 << 20;
 const MAX_STEP_RECORDS: usize = 256;
 /// An input that has buffered this much is not polled, however few records it holds.
 const BUFFERED_BYTES: usize = 1 << 20;
-const UNAVAILABLE_BACKOFF: Duration = Duration::from_secs(1);
 
 struct Input {
     partition: TopicPartition,
@@ -64,8 +64,7 @@ pub(super) struct ActiveTask {
     has_run: bool,
     /// Unusable records that were found outside the topology and are not handled yet.
     unusable: Vec<UnusableRecord>,
-    /// Processing is suspended until then, because a format could not get its schema.
-    retry_at: Tick,
+    schema_wait: SchemaWait,
     /// The record that fails the application. The commit stops before it.
     pub(super) failed_at: Option<Box<BadRecord>>,
     reported: TaskMetrics,
@@ -144,7 +143,7 @@ impl ActiveTask {
             store_count,
             deliveries: Deliveries::default(),
             has_uncommitted_output: false,
-            retry_at: Tick::default(),
+            schema_wait: SchemaWait::default(),
             failed_at: None,
         })
     }
@@ -296,21 +295,23 @@ impl ActiveTask {
         let (mut has_consumed, began) = (false, instance.runtime.now());
         // The steps double, so that slow user code is noticed early and fast code rarely reads the clock.
         let mut step = 1;
-        while began >= self.retry_at
+        while began >= self.schema_wait.retry_at
             && (self.has_buffered_records() || self.task.has_due_watermark())
             && self.failed_at.is_none()
         {
             match guarded(self.id, || Ok(self.task.process(environment, step)))? {
                 Ok(0) => break,
-                Ok(_) => {}
+                Ok(_) => self.schema_wait.note_progress(),
                 Err(TaskError::BadRecord(record)) => {
+                    self.schema_wait.note_progress();
                     instance.metrics().bad_records += 1;
                     self.unusable.push(UnusableRecord { cause: Cause::Unreadable, record: *record });
                     self.handle_unusable(instance, output).await?;
                 }
                 Err(TaskError::Unavailable(reason)) => {
-                    tracing::warn!(task = %self.id, reason, "cannot deserialize a record yet; retrying");
-                    self.retry_at = began + UNAVAILABLE_BACKOFF;
+                    if self.schema_wait.note_failure(began, instance.runtime.now()) {
+                        tracing::warn!(task = %self.id, reason, "cannot deserialize a record yet; retrying");
+                    }
                 }
                 Err(error) => return Err(Error::from(error).context(format_args!("task {}", self.id))),
             }

@@ -7,6 +7,7 @@
 mod active;
 mod opening;
 mod output;
+mod schema_wait;
 mod unusable;
 mod watermarks;
 mod worker;
