@@ -9,9 +9,6 @@ use headwater_connect_data::{ConnectError, Properties, Result};
 use crate::config::ConnectorConfig;
 use crate::settings::WorkerConfig;
 
-/// The kinds of clients, as in `producer.override.acks`.
-pub(crate) const ROLES: [&str; 3] = ["producer", "consumer", "admin"];
-
 /// The configuration from which a client of a connector is built, and the settings to lay over it.
 pub(crate) struct ClientSettings {
     pub base: BaseConfig,
@@ -26,7 +23,7 @@ impl ClientSettings {
         role: &str,
     ) -> Result<Self> {
         let mut overrides = defaults(worker, connector, role);
-        let own = connector.common.with_prefix(&format!("{role}.override."));
+        let own = connector.overrides(role);
         // The worker's credentials must not go to a cluster that a REST caller names.
         let base = match own.get("bootstrap.servers").filter(|_| worker.is_restricted()) {
             Some(servers) => {
@@ -81,7 +78,10 @@ fn defaults(worker: &WorkerConfig, connector: &ConnectorConfig, role: &str) -> P
 pub(crate) async fn ensure_topic(admin: &SharedAdmin, topic: NewTopic) -> Result<()> {
     let name = topic.name.clone();
     let outcome = match admin.describe_topic(&name).await {
-        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => admin.create_topic(topic).await,
+        Err(error) if error.is(ErrorCode::UnknownTopicOrPartition) => {
+            tracing::info!(topic = name, "creating a topic");
+            admin.create_topic(topic).await
+        }
         outcome => outcome.map(drop),
     };
     match outcome {
@@ -119,7 +119,7 @@ pub(crate) fn is_fault_of_record(error: &Error) -> bool {
 
 pub(crate) fn connect_error(error: Error) -> ConnectError {
     match error.retriable() || is_producer_obsolete(&error) {
-        true => ConnectError::retriable(format!("{error:#}")),
-        false => ConnectError::fatal(format!("{error:#}")),
+        true => ConnectError::retriable(format!("{error:#}")).with_source(error),
+        false => ConnectError::fatal(format!("{error:#}")).with_source(error),
     }
 }

@@ -8,12 +8,11 @@ use headwater_connect_data::{ConfigDef, ConnectError, Properties, java};
 use headwater_connector_api::{Context, Plugin, Problem, SourceConnector};
 use tokio::time::timeout;
 
-use super::common::{self, DEAD_LETTER_TOPIC};
+use super::common::{self, CommonConfig, DEAD_LETTER_TOPIC, SinkConfig, SourceConfig};
 use super::secrets::Secrets;
-use super::{ConnectorConfig, unknown, variables};
-use crate::clients::ROLES;
+use super::{ConnectorConfig, ROLES, selection, unknown, variables};
+use crate::converters::{self, Part};
 use crate::settings::WorkerConfig;
-use crate::task::converters::{self, Part};
 
 /// How long the check against the external system may take.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(15);
@@ -63,8 +62,8 @@ impl Validation {
             Plugin::Sink(_) => check_topics(&resolved, &mut found),
         }
         check_overrides(worker, &resolved, &mut found);
-        found.extend(crate::java::check_selection(&resolved));
-        found.extend(crate::task::signals::cluster_warning(&resolved));
+        found.extend(selection::check(&resolved));
+        found.extend(signal_cluster_warning(&resolved));
         found.extend(unknown::problems(plugin, &definition, &resolved));
         // A value whose variable is not resolved has only that problem.
         found.retain(|it| problems.iter().all(|known| known.setting != it.setting));
@@ -99,8 +98,15 @@ impl Validation {
         if !self.errors().is_empty() {
             return Err(ConnectError::config(self.errors().join("\n")));
         }
-        let common = common::definition(self.plugin, &self.resolved).parse(&self.resolved)?;
-        Ok(ConnectorConfig { plugin: self.plugin, common, secrets: self.secrets })
+        let all = common::definition(self.plugin, &self.resolved).parse(&self.resolved)?;
+        let common = CommonConfig::declaration().read(&all)?;
+        let (source, sink) = match self.plugin {
+            Plugin::Source(_) => {
+                (SourceConfig::declaration(&self.resolved).read(&all)?, SinkConfig::default())
+            }
+            Plugin::Sink(_) => (SourceConfig::default(), SinkConfig::declaration().read(&all)?),
+        };
+        Ok(ConnectorConfig { plugin: self.plugin, common, source, sink, all, secrets: self.secrets })
     }
 
     /// The checks that assume values of the right types.
@@ -166,6 +172,15 @@ fn check_exactly_once(
                        Please reconfigure it to use a different transaction boundary definition.";
         found.push(Problem::error("transaction.boundary", message));
     }
+}
+
+/// The warning for a configuration that names a cluster for its signals.
+fn signal_cluster_warning(properties: &Properties) -> Option<Problem> {
+    const SERVERS: &str = "signal.kafka.bootstrap.servers";
+    let message = format!(
+        "{SERVERS} and signal.consumer.* are ignored: signals are read from the worker's cluster, with consumer.override.*."
+    );
+    properties.contains_key(SERVERS).then(|| Problem::warning(SERVERS, message))
 }
 
 fn check_topics(properties: &Properties, found: &mut Vec<Problem>) {

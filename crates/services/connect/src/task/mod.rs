@@ -4,14 +4,11 @@
 //! | --- | --- |
 //! | `source.rs` | polls a source and stores its offsets; `writer.rs` produces on a client thread, in transactions or not |
 //! | `sink/` | consumes for a sink, commits what is durable, and writes dead letters |
-//! | `pipeline.rs` | transforms and converters, which `converters.rs` finds |
 //! | `signals.rs` | reads a source's signal topic |
 //! | `verification/` | compares a connector's tables with its topics, and repairs a source's topics |
 //! | `topic_creation.rs` | `topic.creation.*` |
 
-pub(crate) mod converters;
-mod pipeline;
-pub(crate) mod signals;
+mod signals;
 mod sink;
 mod source;
 mod topic_creation;
@@ -21,19 +18,19 @@ mod writer;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_connect_data::{ConnectError, Properties, Result};
+use headwater_connect_data::{ConnectError, ErrorTolerance, Properties, Result};
 use headwater_connector_api::Plugin;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::Instrument as _;
 
 use crate::config::ConnectorConfig;
+use crate::pipeline::StageError;
 use crate::retry::Backoff;
 use crate::status::LiveStatus;
 use crate::store::TaskId;
 use crate::store::statuses::RunState;
 use crate::worker::Worker;
-use pipeline::StageError;
 
 /// How long a connector's `stop` may take.
 const STOP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -82,7 +79,7 @@ impl Task {
 
     async fn run(self) -> Result<()> {
         let mut backoff = Backoff::default();
-        let mut pace = sink::Pace::new();
+        let mut throttle = sink::PutThrottle::new();
         while self.command() != Command::Stop {
             // Variables are read again for each attempt, so that a changed password takes effect.
             let connector = ConnectorConfig::read(&self.worker.config, &self.connector_config)?;
@@ -101,7 +98,7 @@ impl Task {
             };
             let outcome = match connector.plugin {
                 Plugin::Source(source) => source::run(&mut attempt, source).await,
-                Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut pace).await,
+                Plugin::Sink(sink) => sink::run(&mut attempt, sink, &mut throttle).await,
             };
             if let Err(error) = outcome {
                 backoff.has_failed_after_start |= attempt.has_started;
@@ -114,6 +111,7 @@ impl Task {
                 self.unless_stopped(sleep(delay)).await;
             }
         }
+        tracing::info!("the task has stopped");
         Ok(())
     }
 
@@ -151,6 +149,7 @@ struct Attempt<'a> {
 impl Attempt<'_> {
     /// The connector's `start` has returned.
     fn note_start(&mut self) {
+        tracing::info!("the task has started");
         self.has_started = true;
         if !self.backoff.has_failed_after_start {
             self.note_progress();
@@ -186,9 +185,14 @@ impl Attempt<'_> {
         Ok(())
     }
 
-    /// The current command, which the status then shows.
-    fn obey(&self) -> Command {
+    /// Updates the status from the current command, and returns the command.
+    fn apply_command(&self) -> Command {
         let command = self.task.command();
+        match (self.task.status.state() == RunState::Paused, command) {
+            (false, Command::Pause) => tracing::info!("pausing the task"),
+            (true, Command::Run) => tracing::info!("resuming the task"),
+            _ => {}
+        }
         match command {
             Command::Run => self.task.status.set_state(RunState::Running),
             Command::Pause => self.task.status.set_state(RunState::Paused),
@@ -198,14 +202,14 @@ impl Attempt<'_> {
     }
 
     fn is_tolerant(&self) -> bool {
-        self.connector.common.string("errors.tolerance") == "all"
+        self.connector.common.tolerance == ErrorTolerance::All
     }
 
     /// Logs a bad record if that is configured. Returns the task's error unless the record is to be skipped.
     fn tolerate(&self, failure: &StageError, record: &str) -> Result<()> {
         let StageError { stage, class, error } = failure;
-        if self.connector.common.boolean("errors.log.enable") {
-            let record = self.connector.common.boolean("errors.log.include.messages").then_some(record);
+        if self.connector.common.logs_errors {
+            let record = self.connector.common.logs_record_locations.then_some(record);
             let error = self.connector.secrets.scrub(error.message());
             tracing::error!(task = %self.task.id, stage, class, record, error, "a record was not accepted");
         }

@@ -10,13 +10,13 @@ use headwater_connector_api::{
 };
 use tokio::time::{Instant, sleep, timeout};
 
-use super::pipeline::{EncodedRecords, Pipeline, StageError};
 use super::signals::Signals;
 use super::topic_creation::TopicCreation;
-use super::verification::BarrierRequest;
 use super::writer::{Batch, Event, Writer};
 use super::{Attempt, Command, stop_in_time, stop_requested};
 use crate::clients::connect_error;
+use crate::pipeline::{EncodedRecords, Pipeline, StageError};
+use crate::status::barrier::BarrierRequest;
 use crate::store::offsets::ConnectorOffsets;
 
 const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(1);
@@ -50,7 +50,7 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
     let (offsets, mut writer, mut source) = started?;
     writer.set_observer(source.write_observer());
     attempt.note_start();
-    let source = Guarded { task: source, has_failed: false };
+    let source = GuardedTask { task: source, has_failed: false };
     let mut running = Running {
         attempt,
         source,
@@ -69,12 +69,12 @@ pub(super) async fn run(attempt: &mut Attempt<'_>, connector: &dyn SourceConnect
 }
 
 /// A connector's task, which gets no call but `stop` after an error.
-struct Guarded {
+struct GuardedTask {
     task: Box<dyn SourceTask>,
     has_failed: bool,
 }
 
-impl Guarded {
+impl GuardedTask {
     fn note<T>(&mut self, outcome: Result<T>) -> Result<T> {
         self.has_failed |= outcome.is_err();
         outcome
@@ -109,7 +109,7 @@ impl Guarded {
 
 struct Running<'a, 'b> {
     attempt: &'a mut Attempt<'b>,
-    source: Guarded,
+    source: GuardedTask,
     pipeline: Pipeline,
     topics: TopicCreation,
     writer: Writer,
@@ -128,7 +128,7 @@ impl Running<'_, '_> {
             while let Ok(event) = self.writer.events.try_recv() {
                 self.handle(event).await?;
             }
-            match self.attempt.obey() {
+            match self.attempt.apply_command() {
                 Command::Stop => return Ok(()),
                 Command::Pause => {
                     self.send(Batch { is_flush: true, ..Batch::default() }).await?;

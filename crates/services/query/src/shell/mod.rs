@@ -12,9 +12,9 @@ use std::time::Duration;
 use axum::http::HeaderValue;
 use headwater_client::config::Properties;
 use rustyline::error::ReadlineError;
-use serde_json::{Value, json};
+use serde_json::{Map, Value};
 
-use crate::api::ScriptEvent;
+use crate::api::{ScriptEvent, Statements};
 use connection::Connection;
 pub use output::Format;
 use output::Output;
@@ -60,14 +60,14 @@ pub enum Outcome {
 }
 
 /// What ends a script early, with the message for standard error.
-struct Stop(Outcome, String);
+struct ScriptExit(Outcome, String);
 
-impl From<io::Error> for Stop {
-    fn from(error: io::Error) -> Stop {
+impl From<io::Error> for ScriptExit {
+    fn from(error: io::Error) -> ScriptExit {
         match error.kind() {
             // A broken pipe is not a failure: a reader such as `head` has read all it needs.
-            io::ErrorKind::BrokenPipe => Stop(Outcome::Succeeded, String::new()),
-            _ => Stop(Outcome::Failed, format!("Cannot write the output: {error}")),
+            io::ErrorKind::BrokenPipe => ScriptExit(Outcome::Succeeded, String::new()),
+            _ => ScriptExit(Outcome::Failed, format!("Cannot write the output: {error}")),
         }
     }
 }
@@ -75,19 +75,20 @@ impl From<io::Error> for Stop {
 struct Session<'a> {
     shell: &'a Shell,
     connection: Connection,
-    /// The properties and variables that the next request carries.
-    state: Value,
+    /// The next request, with the session's properties and variables.
+    request: Statements,
 }
 
 impl Shell {
     /// Runs a script, or without one reads statements from the terminal.
     pub fn run(&self, script: Option<&str>) -> Outcome {
-        let started = || -> Result<Outcome, Stop> {
+        let started = || -> Result<Outcome, ScriptExit> {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            let variables: serde_json::Map<_, _> =
-                self.variables.iter().map(|(name, value)| (name.clone(), json!(value))).collect();
-            let state = json!({"sessionVariables": variables});
-            let mut session = Session { shell: self, connection: Connection::new(self)?, state };
+            let request = Statements {
+                session_variables: Some(to_object(self.variables.clone())),
+                ..Statements::default()
+            };
+            let mut session = Session { shell: self, connection: Connection::new(self)?, request };
             match script {
                 Some(script) => Ok(runtime.block_on(session.execute(script))),
                 None => session.interact(&runtime),
@@ -97,7 +98,11 @@ impl Shell {
     }
 }
 
-fn report(Stop(outcome, message): Stop) -> Outcome {
+fn to_object(pairs: impl IntoIterator<Item = (String, String)>) -> Map<String, Value> {
+    pairs.into_iter().map(|(name, value)| (name, value.into())).collect()
+}
+
+fn report(ScriptExit(outcome, message): ScriptExit) -> Outcome {
     if !message.is_empty() {
         eprintln!("{}", table::printable_lines(&message));
     }
@@ -105,9 +110,9 @@ fn report(Stop(outcome, message): Stop) -> Outcome {
 }
 
 impl Session<'_> {
-    fn interact(&mut self, runtime: &tokio::runtime::Runtime) -> Result<Outcome, Stop> {
+    fn interact(&mut self, runtime: &tokio::runtime::Runtime) -> Result<Outcome, ScriptExit> {
         let names = runtime.block_on(self.connection.names())?;
-        let no_terminal = |error| Stop(Outcome::Failed, format!("Cannot use the terminal: {error}"));
+        let no_terminal = |error| ScriptExit(Outcome::Failed, format!("Cannot use the terminal: {error}"));
         let history = self.shell.history_file.as_deref();
         let mut editor = editor::open(names, history).map_err(no_terminal)?;
         writeln!(io::stdout(), "Connected to {}\n{GREETING}", self.shell.url)?;
@@ -120,12 +125,12 @@ impl Session<'_> {
             };
             editor::remember(&mut editor, &text, history);
             let script = match editor::local_command(&text) {
-                Some(editor::Local::Exit) => return Ok(Outcome::Succeeded),
-                Some(editor::Local::Help) => {
+                Some(editor::LocalCommand::Exit) => return Ok(Outcome::Succeeded),
+                Some(editor::LocalCommand::Help) => {
                     writeln!(io::stdout(), "{HELP}")?;
                     continue;
                 }
-                Some(editor::Local::RunScript(file)) => (self.shell.read_script)(file),
+                Some(editor::LocalCommand::RunScript(file)) => (self.shell.read_script)(file),
                 None if text.trim().is_empty() => continue,
                 None => Ok(text),
             };
@@ -147,16 +152,15 @@ impl Session<'_> {
         let mut output = Output::new(self.shell.format, (self.shell.columns)());
         let outcome = tokio::select! {
             outcome = self.follow(script, &mut output) => outcome,
-            Ok(()) = tokio::signal::ctrl_c() => Err(Stop(Outcome::Interrupted, "\nThe query was stopped.".to_owned())),
+            Ok(()) = tokio::signal::ctrl_c() => Err(ScriptExit(Outcome::Interrupted, "\nThe query was stopped.".to_owned())),
         };
-        let flushed = output.flush().map_err(Stop::from);
+        let flushed = output.flush().map_err(ScriptExit::from);
         outcome.and(flushed).map_or_else(report, |()| Outcome::Succeeded)
     }
 
-    async fn follow(&mut self, script: &str, output: &mut Output) -> Result<(), Stop> {
-        let mut request = self.state.clone();
-        request["sql"] = json!(script);
-        let mut lines = self.connection.script(&request).await?;
+    async fn follow(&mut self, script: &str, output: &mut Output) -> Result<(), ScriptExit> {
+        script.clone_into(&mut self.request.sql);
+        let mut lines = self.connection.script(&self.request).await?;
         loop {
             let line = match output.has_live_rows() {
                 true => tokio::time::timeout(LIVE_DELAY, lines.next()).await,
@@ -167,7 +171,10 @@ impl Session<'_> {
                 continue;
             };
             let unexpected = |error| {
-                Stop(Outcome::Unreachable, format!("The response is not that of the SQL service: {error}"))
+                ScriptExit(
+                    Outcome::Unreachable,
+                    format!("The response is not that of the SQL service: {error}"),
+                )
             };
             let line = line?;
             if line.starts_with(b"[") {
@@ -180,8 +187,11 @@ impl Session<'_> {
                 ScriptEvent::Tombstone(cells) => output.row(cells, true)?,
                 ScriptEvent::Progress { read, total } => output.progress(read, total),
                 ScriptEvent::End(_) => output.end()?,
-                ScriptEvent::Session(state) => self.state = state,
-                ScriptEvent::Error { message, .. } => return Err(Stop(Outcome::Failed, message)),
+                ScriptEvent::Session(state) => {
+                    self.request.properties = Some(to_object(state.properties));
+                    self.request.session_variables = Some(to_object(state.session_variables));
+                }
+                ScriptEvent::Error { message, .. } => return Err(ScriptExit(Outcome::Failed, message)),
                 ScriptEvent::Done(_) => return Ok(()),
             }
         }

@@ -11,16 +11,17 @@ use headwater_sql::ast::Statement;
 use headwater_sql::{
     Catalog, Change, Host as _, PROCESSING_LOG, PersistentQuery, Planned, Prepared, SourceKind,
 };
-use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use super::{Execution, warning};
+use super::{Execution, quoted_message, warning};
 use crate::catalog::{Entry, State};
 use crate::engine::{random, registry_access};
 use crate::failure::{Failure, Result};
-use crate::server::path_segment;
-use crate::unusable::{check_dead_letter_topic, dead_letter_topic};
-use crate::{cleanup, persistent, processing_log};
+use crate::ksql::entity::Entity;
+use crate::ksql::{CommandStatus, SUCCESS};
+use crate::server::{Call, path_segment};
+use crate::unusable::dead_letter_topic;
+use crate::{cleanup, offsets, persistent, processing_log};
 
 /// How often a statement is planned while commands of other servers come first.
 const MAX_ATTEMPTS: usize = 20;
@@ -58,8 +59,19 @@ async fn await_topic(admin: &SharedAdmin, topic: &str) {
     }
 }
 
+/// The topic has to exist, so that the services' principal creates none for a user.
+async fn check_dead_letter_topic(call: &Call, query: &PersistentQuery) -> Result<()> {
+    let Some(topic) = dead_letter_topic(&query.properties) else { return Ok(()) };
+    if query.plan.sources().into_iter().chain(&query.plan.sink).any(|source| source.topic == topic) {
+        return Err(Failure::statement(format!(
+            "The dead-letter topic {topic} cannot be a source or the sink of the query."
+        )));
+    }
+    offsets::partitions(&call.caller.clients().admin()?, topic).await.map(drop)
+}
+
 impl Execution<'_> {
-    pub(super) async fn change(&self) -> Result<Value> {
+    pub(super) async fn change(&self) -> Result<Entity> {
         self.call.require_writable()?;
         let log = self.call.server.catalog().await?;
         let turn = log.turn.lock().await;
@@ -107,10 +119,12 @@ impl Execution<'_> {
             if let Some(topic) = &prepared.delete_topic {
                 self.delete_topic(topic, &state, &after).await?;
             }
-            let status = json!({"status": "SUCCESS", "message": entry.message, "queryId": prepared.command.query().map(|it| &it.id)});
-            return Ok(
-                json!({"@type": "currentStatus", "commandId": entry.command_id, "commandStatus": status, "commandSequenceNumber": entry.sequence}),
-            );
+            let query_id = Some(prepared.command.query().map(|it| it.id.clone()));
+            return Ok(Entity::CurrentStatus {
+                command_id: entry.command_id,
+                command_status: CommandStatus { message: entry.message, query_id, status: SUCCESS },
+                command_sequence_number: entry.sequence,
+            });
         }
         Err(Failure::unavailable("Other servers keep changing the catalog. Try again."))
     }
@@ -258,7 +272,7 @@ impl Execution<'_> {
                         status,
                         format!(
                             "The topic was deleted, but not the subject {topic}-{part}: {}",
-                            body["message"]
+                            quoted_message(&body)
                         ),
                     ));
                 }

@@ -11,14 +11,15 @@ use headwater_sql::{
 use headwater_streams::topology::RawRecord;
 use tokio::task::block_in_place;
 
-use super::active::Cost;
-use super::offsets::{self, Range};
 use super::scan::Scan;
 use super::{Output, length};
 use crate::catalog::State;
 use crate::engine::QueryHost;
 use crate::failure::{Failure, Result};
-use crate::server::{Call, lock};
+use crate::mutex::lock;
+use crate::offsets::{self, Range};
+use crate::server::Call;
+use crate::server::transient_queries::QueryKind;
 
 /// A mistake in a statement is reported after this time, even if its topics have not been read to their end.
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(10);
@@ -75,7 +76,7 @@ impl Survey {
 
     /// Plans the statement. Also returns the JSON topics that it has sampled.
     pub(super) fn plan(&self, call: &Call, host: &Arc<QueryHost>) -> (Result<Box<Select>>, BTreeSet<String>) {
-        let topics = Surveyed { call, examples: &self.examples, sampled: Mutex::default() };
+        let topics = SurveyedTopics { call, examples: &self.examples, sampled: Mutex::default() };
         let planner = Planner {
             catalog: &self.catalog,
             topics: &topics,
@@ -109,7 +110,12 @@ impl Survey {
             else {
                 return planned;
             };
-            let Ok(_ticket) = call.server.transient.admit(call, host, text, Cost::Scan).await else {
+            let Ok(_registration) = call
+                .server
+                .transient
+                .admit(call, &host.query_id, &host.skipped_records, text, QueryKind::Scan)
+                .await
+            else {
                 return planned;
             };
             let ranges = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
@@ -121,13 +127,13 @@ impl Survey {
     }
 }
 
-struct Surveyed<'a> {
+struct SurveyedTopics<'a> {
     call: &'a Call,
     examples: &'a BTreeMap<String, Vec<RawRecord>>,
     sampled: Mutex<BTreeSet<String>>,
 }
 
-impl Topics for Surveyed<'_> {
+impl Topics for SurveyedTopics<'_> {
     fn describe(&self, topic: &str) -> std::result::Result<Option<TopicInfo>, String> {
         self.call.describe(topic)
     }

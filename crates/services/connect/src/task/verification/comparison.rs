@@ -7,10 +7,10 @@ use std::{io, mem};
 
 use headwater_connect_data::{ConnectError, Result, Value};
 use headwater_connector_api::tables::{Effect, TableRow};
+use headwater_host::platform::verification::{Counts, Difference, Kind, Report};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
-use super::report::{Counts, Difference, Kind, Report};
 use super::sorter::Runs;
 
 /// The size of the entries that are buffered in memory before they are sorted to disk.
@@ -139,11 +139,11 @@ impl Comparison {
         destination: Destination,
         report: &watch::Sender<Report>,
     ) -> Result<Keys> {
-        report.send_modify(|report| report.step = "comparing");
+        report.send_modify(|report| report.step = "comparing".to_owned());
         let report = report.clone();
         on_disk(move || {
             self.runs.add(self.entries)?;
-            let mut tally = Tally { names: self.names, ..Tally::default() };
+            let mut tally = ComparisonResults { names: self.names, ..ComparisonResults::default() };
             let mut entries = self.runs.merge::<Entry>()?.take_while(|_| !report.is_closed()).peekable();
             let mut state = KeyState::default();
             while let Some(entry) = entries.next().transpose()? {
@@ -185,7 +185,7 @@ impl Comparison {
 }
 
 #[derive(Default)]
-struct Tally {
+struct ComparisonResults {
     names: Vec<Arc<str>>,
     counts: BTreeMap<usize, Counts>,
     omissions: BTreeMap<(usize, Omission), u64>,
@@ -194,7 +194,7 @@ struct Tally {
     key_bytes: usize,
 }
 
-impl Tally {
+impl ComparisonResults {
     fn add(&mut self, name: usize, key: String, state: &KeyState, destination: Destination) {
         let counts = self.counts.entry(name).or_default();
         let mut omit = |omission| *self.omissions.entry((name, omission)).or_default() += 1;
