@@ -41,7 +41,8 @@ pub(crate) fn is_enabled(config: &WorkerConfig) -> bool {
 
 /// The Java worker's counterpart of our group, config topic, status topic or offsets file.
 pub(super) fn own_name(config: &WorkerConfig, setting: &str) -> String {
-    format!("{}-java", config.text(setting))
+    let configured = config.settings.with_prefix("java.worker.").remove(setting);
+    configured.unwrap_or_else(|| format!("{}-java", config.text(setting)))
 }
 
 /// Kafka's jars. As in Kafka's scripts, the file connectors are left out: they would read and write any file.
@@ -130,6 +131,14 @@ mod tests {
 
     use super::*;
     use crate::settings::ROWS;
+
+    #[test]
+    fn the_java_workers_connectors_are_read_from_its_configured_topic() {
+        let given = properties([("java.worker.config.storage.topic", "renamed")]);
+        let config =
+            WorkerConfig::new(Mode::Service, Settings::parse(ROWS, "", &given).expect("settings"), &[], None);
+        assert_eq!(own_name(&config, "config.storage.topic"), "renamed");
+    }
 
     #[test]
     fn the_java_worker_shares_offsets_and_credentials_and_nothing_else() {
