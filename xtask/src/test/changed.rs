@@ -161,7 +161,9 @@ fn reads(suite: &Suite, file: &str) -> bool {
         }
         ["conformance", ..] => suite.run.contains("conformance/") || suite.name == "reference",
         // The browser suites use the committed assets, which are in a crate.
-        ["web", ..] => suite.run.starts_with("web/") || suite.name == "unit" && file.ends_with("/types.ts"),
+        ["web", ..] => {
+            suite.run.starts_with("web/") || suite.name == "unit" && file.starts_with("web/src/lib/api/")
+        }
         ["bench", _, ..] => names(2) || suite.name == "lint-others",
         ["packaging" | "examples", ..] => {
             matches!(suite.name, "first-hour" | "examples" | "stack" | "chart" | "docs" | "lint-others")
