@@ -21,8 +21,7 @@ const MECHANISMS: &[Mechanism] = &[
     Mechanism {
         // The days of 400 Gregorian years.
         is_in: |line| line.code.contains("146_097") || line.code.contains("146097"),
-        // Connect's calendar is Julian before 1582.
-        homes: &["crates/types/java/", "crates/core/connect-data/src/java/calendar.rs"],
+        homes: &["crates/types/java/"],
         advice: "use the calendar of headwater_java, or jiff",
     },
     Mechanism {
@@ -32,7 +31,8 @@ const MECHANISMS: &[Mechanism] = &[
     },
     Mechanism {
         is_in: |line| !line.text.trim_start().starts_with("//") && formats_percent_escape(line.text),
-        homes: &[],
+        // Hive leaves non-ASCII characters unescaped, which that crate cannot do.
+        homes: &["crates/connectors/connector-s3/src/key.rs"],
         advice: "use the crate percent-encoding",
     },
     Mechanism {
@@ -44,7 +44,7 @@ const MECHANISMS: &[Mechanism] = &[
     Mechanism {
         is_in: |line| implements_error(line.product),
         // A derived `source` would return the `Arc` around the cause.
-        homes: &["crates/shell/client/src/error.rs"],
+        homes: &["crates/shell/client/src/error.rs", "crates/core/connect-data/src/error.rs"],
         advice: "derive thiserror::Error",
     },
 ];

@@ -60,9 +60,8 @@ async fn the_source_passes_the_suite() {
 
 #[test]
 fn client_settings_cannot_name_files_outside_the_allowed_directory() {
-    let context =
-        Context::new("c", 0, FileAccess::within(std::env::temp_dir().join("headwater-mirror-allowed")));
-    let outside = std::env::temp_dir().join("headwater-mirror-outside").display().to_string();
+    let context = Context::new("c", 0, FileAccess::within("/headwater-mirror-allowed"));
+    let outside = "/headwater-mirror-outside".to_owned();
     assert_eq!(MirrorSource.validate(&settings("a:1"), &context), []);
     for (name, value, expected) in [
         ("source.cluster.ssl.truststore.location", outside.clone(), "is not allowed"),

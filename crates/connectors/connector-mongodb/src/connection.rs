@@ -239,7 +239,7 @@ mod tests {
 
     fn refusal(uri: &str) -> Option<String> {
         let config = ConnectionConfig::declaration(uri).parse(&[].into()).expect("the defaults are valid");
-        let context = Context::new("test", 0, FileAccess::within(std::env::temp_dir().join("allowed")));
+        let context = Context::new("test", 0, FileAccess::within("/allowed"));
         config.deployment(&context).err().map(|problem| problem.message)
     }
 

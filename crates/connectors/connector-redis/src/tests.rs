@@ -13,7 +13,7 @@ fn properties(pairs: &[(&str, &str)]) -> Properties {
 }
 
 fn settings(pairs: &[(&str, &str)]) -> Result<Settings, String> {
-    let context = Context::new("test", 0, FileAccess::within(std::env::temp_dir().join("allowed")));
+    let context = Context::new("test", 0, FileAccess::within("/allowed"));
     Settings::parse(&properties(pairs), &context).map_err(|problem| problem.message)
 }
 

@@ -6,7 +6,7 @@ use crate::BinlogConnector;
 
 fn problems(class: BinlogConnector, settings: &[(&str, &str)]) -> Vec<String> {
     let (properties, context) =
-        (properties("shop", settings), Context::new("test", 0, FileAccess::within(std::env::temp_dir())));
+        (properties("shop", settings), Context::new("test", 0, FileAccess::within("/allowed")));
     let defined = class.config_def().validate(&properties).into_iter().map(|problem| problem.name);
     defined.chain(class.validate(&properties, &context).into_iter().map(|problem| problem.setting)).collect()
 }

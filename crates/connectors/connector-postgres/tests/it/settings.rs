@@ -6,7 +6,7 @@ use crate::database::properties;
 
 fn problems(settings: &[(&str, &str)]) -> Vec<String> {
     let (properties, context) =
-        (properties(settings), Context::new("test", 0, FileAccess::within(std::env::temp_dir())));
+        (properties(settings), Context::new("test", 0, FileAccess::within("/allowed")));
     let defined =
         PostgresConnector.config_def().validate(&properties).into_iter().map(|problem| problem.name);
     defined
