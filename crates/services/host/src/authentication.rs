@@ -98,7 +98,7 @@ impl Authenticator {
         if let Some(caller) = self.cache.get(&key) {
             return Ok(caller);
         }
-        let presented = header.to_str().ok().and_then(Presented::parse);
+        let presented = header.to_str().ok().and_then(HeaderCredentials::parse);
         let presented = presented
             .ok_or_else(|| unauthorized("The Authorization header is not valid Basic or Bearer."))?;
         let _permit = self.checks.acquire().await;
@@ -106,10 +106,10 @@ impl Authenticator {
             return Ok(caller);
         }
         let (caller, lifetime) = match presented {
-            Presented::Basic { user, password } => {
+            HeaderCredentials::Basic { user, password } => {
                 (self.check_password(&user, &password).await?, self.cache_time)
             }
-            Presented::Bearer(token) => self.check_token(token).await?,
+            HeaderCredentials::Bearer(token) => self.check_token(token).await?,
         };
         self.cache.insert(key, caller.clone(), lifetime);
         Ok(caller)
@@ -186,12 +186,12 @@ fn unavailable(error: &headwater_client::Error) -> HttpError {
 
 /// The content of an `Authorization` header (RFC 7617, RFC 6750).
 #[cfg_attr(test, derive(Debug, PartialEq))]
-enum Presented<'a> {
+enum HeaderCredentials<'a> {
     Basic { user: String, password: String },
     Bearer(&'a str),
 }
 
-impl<'a> Presented<'a> {
+impl<'a> HeaderCredentials<'a> {
     fn parse(header: &'a str) -> Option<Self> {
         let (scheme, value) = header.split_once(' ')?;
         if scheme.eq_ignore_ascii_case("bearer") {
@@ -211,9 +211,9 @@ impl<'a> Presented<'a> {
 
 /// The user name in a Basic `Authorization` header.
 pub(crate) fn claimed_user(header: &HeaderValue) -> Option<String> {
-    match Presented::parse(header.to_str().ok()?)? {
-        Presented::Basic { user, .. } => Some(user),
-        Presented::Bearer(_) => None,
+    match HeaderCredentials::parse(header.to_str().ok()?)? {
+        HeaderCredentials::Basic { user, .. } => Some(user),
+        HeaderCredentials::Bearer(_) => None,
     }
 }
 
@@ -237,15 +237,15 @@ mod tests {
     #[test]
     fn headers_are_parsed_as_clients_send_them() {
         let basic = |user: &str, password: &str| {
-            Some(Presented::Basic { user: user.into(), password: password.into() })
+            Some(HeaderCredentials::Basic { user: user.into(), password: password.into() })
         };
-        assert_eq!(Presented::parse("Basic YTpiOmM="), basic("a", "b:c"));
-        assert_eq!(Presented::parse("basic  YTpiOmM"), basic("a", "b:c"));
-        assert_eq!(Presented::parse("Basic YTrDpA=="), basic("a", "ä"));
-        assert_eq!(Presented::parse("Basic YTrk"), basic("a", "ä"));
-        assert_eq!(Presented::parse("BEARER a.b.c"), Some(Presented::Bearer("a.b.c")));
+        assert_eq!(HeaderCredentials::parse("Basic YTpiOmM="), basic("a", "b:c"));
+        assert_eq!(HeaderCredentials::parse("basic  YTpiOmM"), basic("a", "b:c"));
+        assert_eq!(HeaderCredentials::parse("Basic YTrDpA=="), basic("a", "ä"));
+        assert_eq!(HeaderCredentials::parse("Basic YTrk"), basic("a", "ä"));
+        assert_eq!(HeaderCredentials::parse("BEARER a.b.c"), Some(HeaderCredentials::Bearer("a.b.c")));
         for invalid in ["", "Basic", "Basic YQ==", "Basic !", "Digest YTpi"] {
-            assert_eq!(Presented::parse(invalid), None, "{invalid}");
+            assert_eq!(HeaderCredentials::parse(invalid), None, "{invalid}");
         }
     }
 

@@ -12,11 +12,11 @@ use axum::http::request::Parts;
 use headwater_base::AclOperation;
 use headwater_client::Target;
 use headwater_client::messages::describe_cluster_request::DescribeClusterRequest;
-use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
+use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_macros::boxed;
 
 use crate::audit::{Auditor, Event};
-use crate::clients::Clients;
+use crate::clients::{Clients, metadata_request};
 use crate::error::HttpError;
 
 /// A resource of Kafka's ACLs for which the broker reports authorized operations.
@@ -166,16 +166,6 @@ impl<S: Sync> FromRequestParts<S> for Caller {
         let missing =
             || HttpError::new(StatusCode::INTERNAL_SERVER_ERROR, "The request did not pass the host.");
         parts.extensions.get::<Self>().cloned().ok_or_else(missing)
-    }
-}
-
-/// A metadata request for these topics that creates none of them.
-pub(crate) fn metadata_request<'a>(names: impl Iterator<Item = &'a str>) -> MetadataRequest {
-    let topic = |name: &str| MetadataRequestTopic { name: Some(name.to_owned()), ..Default::default() };
-    MetadataRequest {
-        topics: Some(names.map(topic).collect()),
-        allow_auto_topic_creation: false,
-        ..Default::default()
     }
 }
 

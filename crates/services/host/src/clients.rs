@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use headwater_client::shared::{BaseConfig, ClientThread, Credentials, SharedAdmin};
 use headwater_client::{Error, ErrorKind, Result};
 
@@ -82,5 +83,15 @@ impl Clients {
     /// The system refuses a thread, or the client's properties are invalid.
     pub fn admin(&self) -> Result<SharedAdmin> {
         self.cached(|| self.config()?.admin().client_id(&format!("headwater-{}", self.name)).build())
+    }
+}
+
+/// A metadata request for these topics that creates none of them.
+pub(crate) fn metadata_request<'a>(names: impl Iterator<Item = &'a str>) -> MetadataRequest {
+    let topic = |name: &str| MetadataRequestTopic { name: Some(name.to_owned()), ..Default::default() };
+    MetadataRequest {
+        topics: Some(names.map(topic).collect()),
+        allow_auto_topic_creation: false,
+        ..Default::default()
     }
 }

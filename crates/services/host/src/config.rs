@@ -6,7 +6,8 @@ use headwater_client::config::{Properties, properties};
 use serde::{Deserialize, Serialize};
 
 use crate::error::StartError;
-use crate::http::guards::is_loopback;
+use crate::loopback::is_loopback;
+use crate::oidc::Registration;
 use crate::service::Service;
 use crate::settings::{Settings, is_in_family};
 
@@ -130,7 +131,7 @@ impl Config {
         let advertised = address(&host, "advertised.listener")?;
         let config = Self { options: options.clone(), host, services, alone, listener, advertised };
         config.check_exposure()?;
-        crate::oidc::Registration::read(&config)?;
+        config.oidc_registration()?;
         Ok(config)
     }
 
@@ -162,6 +163,11 @@ impl Config {
     pub(crate) fn authenticates(&self) -> bool {
         let protocol = self.options.client.get("security.protocol");
         protocol.is_some_and(|protocol| protocol.trim().to_ascii_uppercase().starts_with("SASL"))
+    }
+
+    /// `None` if single sign-on is not configured.
+    pub(crate) fn oidc_registration(&self) -> Result<Option<Registration>, StartError> {
+        Registration::read(&self.host, self.authenticates())
     }
 
     /// Whether the listeners use TLS.

@@ -20,11 +20,11 @@ use crate::caller::Caller;
 use crate::clients::Clients;
 use crate::error::HttpError;
 use crate::metrics::Metrics;
-use crate::oidc::RelyingParty;
 use crate::peers::Peers;
 use crate::reports::{self, Reporters};
 use crate::sessions::{SessionCredentials, Sessions};
 use crate::settings::Settings;
+use crate::sign_on::{RelyingParty, SignOn};
 use crate::state_directory;
 use crate::tasks::{TaskResult, Tasks};
 
@@ -157,6 +157,13 @@ impl Context {
         let caller = authenticator.authenticate(Some(&authorization)).await?;
         let cookie = self.common.sessions.start(caller.name(), SessionCredentials::Header(authorization));
         Ok((caller, cookie))
+    }
+
+    /// The single sign-on API; `None` unless `headwater.services.oidc.*` is set.
+    #[must_use]
+    pub fn sign_on(&self) -> Option<SignOn<'_>> {
+        let common = &self.common;
+        Some(SignOn::new(common.relying_party.as_ref()?, common.authenticator.as_ref()?, &common.sessions))
     }
 
     /// Ends the session of a request with these headers. Returns the value of `Set-Cookie`.

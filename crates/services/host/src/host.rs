@@ -12,8 +12,7 @@ use tokio::sync::OnceCell;
 use crate::audit::AuditLog;
 use crate::authentication::{Authenticator, basic_authorization};
 use crate::base_path;
-use crate::caller::metadata_request;
-use crate::clients::Clients;
+use crate::clients::{Clients, metadata_request};
 use crate::config::{Config, Options};
 use crate::context::{Common, Context, StoredWork};
 use crate::error::StartError;
@@ -23,12 +22,12 @@ use crate::http::request::Handler;
 use crate::http::routes::{Mount, Routes};
 use crate::listener::{Listeners, usual_ports};
 use crate::metrics::Metrics;
-use crate::oidc::RelyingParty;
 use crate::peers::Peers;
 use crate::reports::Reporters;
 use crate::service::Service;
 use crate::sessions::Sessions;
 use crate::settings::Settings;
+use crate::sign_on::RelyingParty;
 use crate::tasks::Tasks;
 use crate::tls::ServerTls;
 
@@ -51,17 +50,23 @@ pub struct Host {
 }
 
 /// The parts of a configuration that come from files.
-struct Loaded {
+struct LoadedFiles {
     base: BaseConfig,
     tls: Option<ServerTls>,
     peers: Peers,
+    relying_party: Option<RelyingParty>,
 }
 
-impl Loaded {
-    fn of(config: &Config) -> Result<Self, StartError> {
+impl LoadedFiles {
+    fn load(config: &Config, port: u16) -> Result<Self, StartError> {
         let base = BaseConfig::from_properties(&config.options.client);
         let base = base.map_err(|error| StartError::about("the services' client properties", error))?;
-        Ok(Self { base, tls: ServerTls::load(config)?, peers: Peers::new(config)? })
+        Ok(Self {
+            base,
+            tls: ServerTls::load(&config.host)?,
+            peers: Peers::new(&config.host, &config.options.client, config.encrypts())?,
+            relying_party: config.oidc_registration()?.map(|it| RelyingParty::new(it, port)).transpose()?,
+        })
     }
 }
 
@@ -71,8 +76,7 @@ impl Config {
     /// # Errors
     /// A configured file cannot be used; the error says which and why.
     pub fn check_files(&self) -> Result<(), StartError> {
-        RelyingParty::new(self, 0)?;
-        Loaded::of(self).map(drop)
+        LoadedFiles::load(self, 0).map(drop)
     }
 }
 
@@ -91,8 +95,7 @@ impl Host {
     /// # Errors
     /// Invalid client properties, an unusable key store, or the system refuses threads.
     pub fn start(config: &Config, listeners: Listeners) -> Result<Self, StartError> {
-        let Loaded { base, tls, peers } = Loaded::of(config)?;
-        let relying_party = RelyingParty::new(config, listeners.port())?;
+        let LoadedFiles { base, tls, peers, relying_party } = LoadedFiles::load(config, listeners.port())?;
         let uses_https = config.encrypts() || relying_party.as_ref().is_some_and(RelyingParty::is_encrypted);
         let runtime = new_runtime().map_err(|error| StartError::about("the services' threads", error))?;
         let handle = runtime.handle().clone();
@@ -124,7 +127,7 @@ impl Host {
             stored_work: Mutex::new(Some(Vec::new())),
         });
         if let Some(audit) = common.audit.clone() {
-            audit.start(&common, Clients::new(&base, "audit"));
+            audit.start(&common.metrics, &common.tasks, Clients::new(&base, "audit"));
         }
         let server = Server::new(&config.host, Handler::new(config, Arc::clone(&common)), tls);
         common.metrics.add_collector(Box::new(server.collector()));

@@ -12,8 +12,8 @@ use headwater_macros::boxed;
 use tokio_rustls::TlsConnector;
 
 use crate::clients::Lazy;
-use crate::config::Config;
 use crate::error::{HttpError, StartError};
+use crate::settings::Settings;
 use crate::tls;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -30,13 +30,17 @@ pub struct Peers {
 }
 
 impl Peers {
-    pub(crate) fn new(config: &Config) -> Result<Self, StartError> {
+    pub(crate) fn new(
+        settings: &Settings,
+        client: &Properties,
+        requires_tls: bool,
+    ) -> Result<Self, StartError> {
         Ok(Self {
-            trust_store: tls::peer_trust_store(config)?,
-            trust_properties: tls::peer_trust_properties(config),
+            trust_store: tls::peer_trust_store(settings, client)?,
+            trust_properties: tls::peer_trust_properties(settings, client),
             connector: Lazy::new(),
-            timeout: config.host.millis("request.timeout.ms"),
-            requires_tls: config.encrypts(),
+            timeout: settings.millis("request.timeout.ms"),
+            requires_tls,
         })
     }
 

@@ -5,13 +5,14 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
 use headwater_base::config::stores::{Store, key_store, trust_store};
+use headwater_client::config::Properties;
 use headwater_tls::{
     Acceptor, Authorities, ClientTerms, Connector, Identity, MAX_STORE_BYTES, Protocols, Unusable,
 };
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-use crate::config::Config;
 use crate::error::StartError;
+use crate::settings::Settings;
 
 fn read(path: &Path) -> std::io::Result<Vec<u8>> {
     headwater_runtime::read_file(path, MAX_STORE_BYTES)
@@ -25,10 +26,10 @@ pub(crate) struct ServerTls {
 
 impl ServerTls {
     /// Loads the listeners' TLS configuration; `None` without a key store.
-    pub(crate) fn load(config: &Config) -> Result<Option<Self>, StartError> {
+    pub(crate) fn load(settings: &Settings) -> Result<Option<Self>, StartError> {
         let failed = |message| StartError::about("headwater.services.ssl.keystore", message);
         let store =
-            key_store(&|key| config.host.text(key).map(str::to_owned)).map_err(|error| failed(error.0))?;
+            key_store(&|key| settings.text(key).map(str::to_owned)).map_err(|error| failed(error.0))?;
         let Some(store) = store else { return Ok(None) };
         let current = (modified(&store), acceptor(&store).map_err(|error| failed(error.0))?);
         Ok(Some(Self { store, current: Mutex::new(current) }))
@@ -63,21 +64,24 @@ fn acceptor(store: &Store) -> Result<TlsAcceptor, Unusable> {
 }
 
 /// The CAs of other instances: the host's trust store, else that of the Kafka clients. `None` means the system's.
-pub(crate) fn peer_trust_store(config: &Config) -> Result<Option<Store>, StartError> {
-    let own = trust_store(&|key| config.host.text(key).map(str::to_owned));
+pub(crate) fn peer_trust_store(
+    settings: &Settings,
+    client: &Properties,
+) -> Result<Option<Store>, StartError> {
+    let own = trust_store(&|key| settings.text(key).map(str::to_owned));
     match own.map_err(|error| StartError::about("headwater.services.ssl.truststore", error))? {
         Some(store) => Ok(Some(store)),
-        None => Ok(trust_store(&|key| config.options.client.get(key).map(|text| text.trim().to_owned()))?),
+        None => Ok(trust_store(&|key| client.get(key).map(|text| text.trim().to_owned()))?),
     }
 }
 
 /// The properties from which [`peer_trust_store`] comes.
-pub(crate) fn peer_trust_properties(config: &Config) -> headwater_client::config::Properties {
+pub(crate) fn peer_trust_properties(settings: &Settings, client: &Properties) -> Properties {
     let keys = ["location", "certificates", "type", "password"].map(|key| format!("ssl.truststore.{key}"));
-    let has_own = keys[..2].iter().any(|key| config.host.text(key).is_some_and(|text| !text.is_empty()));
+    let has_own = keys[..2].iter().any(|key| settings.text(key).is_some_and(|text| !text.is_empty()));
     let value = |key: &str| match has_own {
-        true => config.host.text(key).map(str::to_owned),
-        false => config.options.client.get(key).cloned(),
+        true => settings.text(key).map(str::to_owned),
+        false => client.get(key).cloned(),
     };
     keys.into_iter().filter_map(|key| value(&key).map(|value| (key, value))).collect()
 }

@@ -19,7 +19,6 @@ use headwater_runtime::sync::lock;
 use percent_encoding::percent_decode_str;
 use tokio::sync::Notify;
 
-use crate::caller::Caller;
 use crate::settings::Settings;
 
 /// Whether a request, with its path below the service's prefix, is not an administrative change.
@@ -122,7 +121,8 @@ pub fn change(action: &str, status: StatusCode) -> Event {
 
 /// An authenticated request in progress. It is recorded when it is dropped, so also after a timeout or a panic.
 pub(crate) struct AuditedRequest {
-    caller: Caller,
+    auditor: Auditor,
+    user: String,
     method: Method,
     path: String,
     is_change: bool,
@@ -132,14 +132,16 @@ pub(crate) struct AuditedRequest {
 }
 
 impl AuditedRequest {
-    pub(crate) fn begin(request: &axum::extract::Request) -> Option<Self> {
-        let (log, service, _) = request.extensions().get::<Auditor>()?.0.as_ref()?;
+    pub(crate) fn begin(request: &axum::extract::Request, user: &str) -> Option<Self> {
+        let auditor = request.extensions().get::<Auditor>()?;
+        let (log, service, _) = auditor.0.as_ref()?;
         let method = request.method();
         let path = request.uri().path();
         let is_exempt =
             || lock(&log.exemptions).get(service).is_some_and(|is_exempt| is_exempt(method, path));
         Some(Self {
-            caller: request.extensions().get::<Caller>()?.clone(),
+            auditor: auditor.clone(),
+            user: user.to_owned(),
             method: method.clone(),
             path: decoded(path),
             is_change: !method.is_safe() && !is_exempt(),
@@ -169,6 +171,6 @@ impl Drop for AuditedRequest {
             StatusCode::FORBIDDEN => Event::new(Category::Denial, Outcome::Denied, self.method.as_str()),
             _ => return,
         };
-        self.caller.audit(event.resource(&self.path).detail(&self.created));
+        self.auditor.record(Some(&self.user), event.resource(&self.path).detail(&self.created));
     }
 }

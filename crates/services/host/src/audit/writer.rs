@@ -8,9 +8,9 @@ use headwater_client::{Error, ErrorCode, Record, Result, Target};
 use headwater_runtime::sync::lock;
 
 use super::AuditLog;
-use crate::caller::metadata_request;
-use crate::clients::Clients;
-use crate::context::Common;
+use crate::clients::{Clients, metadata_request};
+use crate::metrics::Metrics;
+use crate::tasks::Tasks;
 
 /// The pause between two rounds of writes.
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -20,11 +20,11 @@ const WARNING_INTERVAL: Duration = Duration::from_secs(60);
 const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 
 impl AuditLog {
-    pub(crate) fn start(self: Arc<Self>, common: &Common, clients: Clients) {
+    pub(crate) fn start(self: Arc<Self>, metrics: &Metrics, tasks: &Tasks, clients: Clients) {
         let log = Arc::clone(&self);
-        common.metrics.add_collector(Box::new(move |text| log.write_metrics(text)));
-        let token = common.tasks.token();
-        common.tasks.spawn("host/audit".to_owned(), async move {
+        metrics.add_collector(Box::new(move |text| log.write_metrics(text)));
+        let token = tasks.token();
+        tasks.spawn("host/audit".to_owned(), async move {
             token.run_until_cancelled(self.run(&clients)).await;
             lock(&self.buffer).advance(u64::MAX);
             // After a failure or a timeout, the events are still in the buffer.

@@ -8,18 +8,10 @@ use axum::http::uri::Authority;
 use axum::http::{HeaderMap, Method, StatusCode, header};
 
 use crate::error::HttpError;
+use crate::loopback::is_loopback;
 
 /// The content types that a page can send to another site without a CORS preflight request.
 const FORM_TYPES: [&str; 3] = ["application/x-www-form-urlencoded", "multipart/form-data", "text/plain"];
-
-/// Whether a host name or address means this machine only.
-pub(crate) fn is_loopback(host: &str) -> bool {
-    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
-    address.map_or_else(
-        |_| host.eq_ignore_ascii_case("localhost"),
-        |address| address.to_canonical().is_loopback(),
-    )
-}
 
 /// Checks the `Host` header of a request to a loopback address. `allowed` has host names without ports.
 pub(super) fn check_host(headers: &HeaderMap, allowed: &[String]) -> Result<(), HttpError> {

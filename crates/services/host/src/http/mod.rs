@@ -3,7 +3,7 @@
 mod body;
 pub(crate) mod builtin;
 pub(crate) mod connections;
-pub(crate) mod guards;
+mod guards;
 pub(crate) mod request;
 mod revocation;
 pub(crate) mod routes;

@@ -212,7 +212,8 @@ impl Handler {
             let message = "Too many requests are in progress (headwater.services.max.connections).";
             HttpError::new(StatusCode::SERVICE_UNAVAILABLE, message)
         })?;
-        let audited = AuditedRequest::begin(&request);
+        let caller = request.extensions().get::<Caller>();
+        let audited = caller.and_then(|caller| AuditedRequest::begin(&request, caller.name()));
         let response = mount.router.clone().oneshot(request);
         let task = self.tracker.spawn(async move {
             let _held = (permit, reservation);

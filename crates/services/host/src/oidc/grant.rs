@@ -80,7 +80,7 @@ pub(crate) struct Grant {
 
 impl Grant {
     /// Fails unless a broker accepts the token.
-    pub(super) async fn new(
+    pub(crate) async fn new(
         provider: Arc<Provider>,
         tokens: Tokens,
         authenticator: &Authenticator,

@@ -30,7 +30,7 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b
 
 /// The discovery document.
 #[derive(Deserialize)]
-pub(super) struct Metadata {
+pub(crate) struct Metadata {
     issuer: String,
     pub authorization_endpoint: String,
     token_endpoint: String,
@@ -39,7 +39,7 @@ pub(super) struct Metadata {
 }
 
 #[derive(Deserialize)]
-pub(super) struct Tokens {
+pub(crate) struct Tokens {
     pub access_token: Option<String>,
     pub id_token: Option<String>,
     pub refresh_token: Option<String>,
@@ -47,7 +47,7 @@ pub(super) struct Tokens {
 
 type Discovery = Result<Arc<Metadata>, HttpError>;
 
-pub(super) struct Provider {
+pub(crate) struct Provider {
     pub registration: Registration,
     http: Peers,
     /// The cached OIDC discovery document, with its expiry.
@@ -163,13 +163,13 @@ fn failed(purpose: &str, cause: impl std::fmt::Display) -> HttpError {
 }
 
 /// An error code of RFC 6749, and no other text.
-pub(super) fn error_code(text: &str) -> &str {
+pub(crate) fn error_code(text: &str) -> &str {
     let is_code = text.len() <= 64 && text.bytes().all(|it| it.is_ascii_lowercase() || it == b'_');
     if is_code { text } else { "unknown error" }
 }
 
 /// URL-encodes fields for a form body or a query string.
-pub(super) fn form(fields: &[(&str, &str)]) -> String {
+pub(crate) fn form(fields: &[(&str, &str)]) -> String {
     let pairs = fields.iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, RESERVED)));
     Vec::from_iter(pairs).join("&")
 }

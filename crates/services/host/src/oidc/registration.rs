@@ -2,35 +2,35 @@
 
 use axum::http::Uri;
 
-use crate::config::Config;
 use crate::error::StartError;
-use crate::http::guards::is_loopback;
+use crate::loopback::is_loopback;
+use crate::settings::Settings;
 
 const PREFIX: &str = "headwater.services.oidc.";
 
 /// The OIDC client registration. It contains a secret, so it has no `Debug`.
 pub(crate) struct Registration {
-    pub(super) issuer: String,
+    pub(crate) issuer: String,
     /// The console's URL, without a trailing slash. Redirects are built from it, never from a request's `Host`.
-    pub(super) console_url: String,
-    pub(super) console_host: String,
-    pub(super) client_id: String,
+    pub(crate) console_url: String,
+    pub(crate) console_host: String,
+    pub(crate) client_id: String,
     pub(super) client_secret: Option<String>,
-    pub(super) scope: String,
+    pub(crate) scope: String,
     pub(super) uses_id_token: bool,
     pub(super) ca_location: Option<String>,
 }
 
 impl Registration {
     /// `None` if single sign-on is not configured.
-    pub(crate) fn read(config: &Config) -> Result<Option<Self>, StartError> {
+    pub(crate) fn read(settings: &Settings, authenticates: bool) -> Result<Option<Self>, StartError> {
         let optional = |name: &str| {
-            config.host.text(&format!("oidc.{name}")).filter(|it| !it.is_empty()).map(str::to_owned)
+            settings.text(&format!("oidc.{name}")).filter(|it| !it.is_empty()).map(str::to_owned)
         };
         if ["issuer.url", "console.url", "client.id"].iter().all(|name| optional(name).is_none()) {
             return Ok(None);
         }
-        if !config.authenticates() {
+        if !authenticates {
             return Err(StartError(format!(
                 "{PREFIX}*: single sign-on needs a cluster with SASL, such as one of `start --secure`."
             )));
@@ -48,7 +48,7 @@ impl Registration {
             }
         };
         let (console_url, console_host) = url("console.url")?;
-        let scopes = config.host.list("oidc.scopes").iter().flat_map(|it| it.split_whitespace());
+        let scopes = settings.list("oidc.scopes").iter().flat_map(|it| it.split_whitespace());
         Ok(Some(Self {
             issuer: url("issuer.url")?.0,
             console_url: console_url.trim_end_matches('/').to_owned(),
@@ -62,7 +62,7 @@ impl Registration {
         }))
     }
 
-    pub(super) fn redirect_uri(&self) -> String {
+    pub(crate) fn redirect_uri(&self) -> String {
         format!("{}/api/session/oidc/callback", self.console_url)
     }
 }

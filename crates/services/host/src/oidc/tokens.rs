@@ -10,7 +10,7 @@ use crate::authentication::unauthorized;
 use crate::error::HttpError;
 
 /// Checks that the provider has issued an ID token to this client, for the sign-in with this nonce (OpenID Connect Core, 3.1.3.7).
-pub(super) fn check_id_token(
+pub(crate) fn check_id_token(
     token: &str,
     keys: &KeySet,
     registration: &Registration,
