@@ -24,7 +24,6 @@ const WITH_CYCLES: &[(&str, usize)] = &[
     ("crates/core/sql", 45),
     ("crates/core/topology", 35),
     ("crates/services/connect", 54),
-    ("crates/services/console", 19),
     ("crates/services/query", 40),
     ("crates/services/streams", 2),
     ("crates/shell/runtime", 27),

@@ -105,6 +105,7 @@ pub(super) const ROWS: &[Row] = &[
             "serdes",
             "redrive",
             "operations",
+            "runtime",
         ],
         others: &[
             "axum",

@@ -1,7 +1,6 @@
 //! The built pages, embedded in the binary. `web/` has their sources.
 
 use std::collections::HashMap;
-use std::io::Write as _;
 use std::sync::{Arc, LazyLock, Mutex};
 
 use axum::body::Bytes;
@@ -9,13 +8,13 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Method, StatusCode, Uri, header};
 use axum::response::{IntoResponse as _, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use flate2::Compression;
-use flate2::write::GzEncoder;
+use headwater_runtime::sync::lock;
 use sha2::{Digest as _, Sha256};
 
 use crate::api::ApiError;
-use crate::console::{Console, lock};
+use crate::console::Console;
 use crate::error::Result;
+use crate::files::gzip;
 
 #[derive(rust_embed::Embed)]
 #[folder = "assets"]
@@ -92,11 +91,6 @@ fn with_base_path(page: &str, base: &str) -> String {
     let moved =
         page.replace("\"/", &format!("\"{base}/")).replace("base: \"\"", &format!("base: \"{base}\""));
     moved.replace(&script_hash(page), &script_hash(&moved))
-}
-
-pub(crate) fn gzip(bytes: &[u8]) -> Vec<u8> {
-    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-    encoder.write_all(bytes).and_then(|()| encoder.finish()).expect("writing to memory cannot fail")
 }
 
 fn content_type(name: &str) -> &'static str {

@@ -1,7 +1,6 @@
 //! The state that all requests share, and what a handler knows of its request.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -11,6 +10,7 @@ use headwater_host::{Caller, Context};
 
 use crate::api::{ApiError, ErrorKind};
 use crate::connect::ExternalConnect;
+use crate::dead_letters::LetterCounts;
 use crate::error::Result;
 use crate::history::History;
 use crate::kafka::Kafka;
@@ -18,7 +18,6 @@ use crate::lag::NextRecords;
 use crate::metrics::{Metrics, MetricsEndpoint};
 use crate::records::{Budget, Timelines};
 use crate::registry::{Registries, Registry};
-use crate::report::LetterCounts;
 
 const MAX_EXAMINATIONS: usize = 2;
 
@@ -28,10 +27,10 @@ pub(crate) struct Console {
     pub(crate) registries: Registries,
     pub(crate) external_connect: Option<Arc<ExternalConnect>>,
     pub(crate) letter_counts: LetterCounts,
-    pub(crate) metrics: Metrics,
-    pub(crate) history: History,
+    pub(crate) metrics: Arc<Metrics>,
+    pub(crate) history: Arc<History>,
     pub(crate) timelines: Timelines,
-    pub(crate) next_records: NextRecords,
+    pub(crate) next_records: Arc<NextRecords>,
     /// Bounds the doctor's examinations that sample records at the same time.
     pub(crate) examinations: tokio::sync::Semaphore,
     /// Held while the file of saved searches is read and rewritten.
@@ -40,21 +39,25 @@ pub(crate) struct Console {
 
 impl Console {
     pub(crate) fn new(context: Context, local_nodes: fn(&str) -> Vec<MetricsEndpoint>) -> Arc<Self> {
+        let metrics = Arc::new(Metrics::new(&context, local_nodes));
+        let next_records = Arc::default();
+        let history =
+            Arc::new(History::new(context.clone(), Arc::clone(&metrics), Arc::clone(&next_records)));
         let console = Arc::new(Self {
             budget: Budget::new(context.settings()),
             registries: Registries::new(&context),
             external_connect: ExternalConnect::new(&context).map(Arc::new),
             letter_counts: LetterCounts::default(),
-            metrics: Metrics::new(&context, local_nodes),
-            history: History::new(context.settings()),
+            metrics,
+            history,
             timelines: Timelines::default(),
-            next_records: NextRecords::default(),
+            next_records,
             examinations: tokio::sync::Semaphore::new(MAX_EXAMINATIONS),
             saved_searches: tokio::sync::Mutex::default(),
             context,
         });
         let resumed = Arc::clone(&console);
-        tokio::task::spawn_blocking(move || resumed.context.has_state().then(|| History::start(&resumed)));
+        tokio::task::spawn_blocking(move || resumed.context.has_state().then(|| resumed.history.start()));
         console
     }
 
@@ -100,29 +103,11 @@ impl FromRequestParts<Arc<Console>> for Call {
 
     async fn from_request_parts(parts: &mut Parts, console: &Arc<Console>) -> Result<Self> {
         let caller = Caller::from_request_parts(parts, console).await?;
-        History::start(console);
+        console.history.start();
         // Credentials that the host did not check, such as those for a reverse proxy, are not passed on.
         let authorization =
             parts.headers.get(header::AUTHORIZATION).filter(|_| caller.is_authenticated()).cloned();
         let kafka = Kafka::new(caller.clients().admin()?, caller.name());
         Ok(Self { console: Arc::clone(console), caller, kafka, authorization })
     }
-}
-
-pub(crate) fn now_ms() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as i64
-}
-
-/// The console's locks guard caches and samples, which stay usable after a panic.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// Replaces a file of the state directory, so that a crash leaves the old content or the new.
-pub(crate) fn replace_file(path: &std::path::Path, content: &[u8]) -> std::io::Result<()> {
-    let temporary = path.with_extension("new");
-    let mut file = std::fs::File::create(&temporary)?;
-    std::io::Write::write_all(&mut file, content)?;
-    file.sync_all()?;
-    std::fs::rename(temporary, path)
 }

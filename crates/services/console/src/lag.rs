@@ -7,9 +7,9 @@ use headwater_base::{AclOperation, Resource};
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::messages::list_groups_response::ListedGroup;
 use headwater_client::{Admin, TopicPartition, Uuid};
+use headwater_runtime::sync::lock;
 
 use crate::api::ApiError;
-use crate::console::lock;
 use crate::error::Result;
 use crate::kafka::{Kafka, TopicMetadata, concurrently, name_of, offset_in, only, partition, within_timeout};
 use crate::records::{Chunk, Source};

@@ -20,9 +20,12 @@
 
 pub mod api;
 mod assets;
+mod clock;
 mod connect;
 mod console;
+mod dead_letters;
 mod error;
+mod files;
 mod history;
 mod kafka;
 mod lag;

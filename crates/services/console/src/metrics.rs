@@ -8,9 +8,9 @@ use axum::body::Bytes;
 use axum::http::{Request, header};
 use headwater_health::Samples;
 use headwater_host::Context;
+use headwater_runtime::sync::lock;
 
 use crate::api::Rebalance;
-use crate::console::lock;
 use crate::kafka::concurrently;
 
 const TIMEOUT: Duration = Duration::from_secs(5);

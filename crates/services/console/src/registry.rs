@@ -8,11 +8,11 @@ use axum::body::Bytes;
 use axum::http::{HeaderValue, Method, Request, Response, header};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_host::Context;
+use headwater_runtime::sync::lock;
 use headwater_schema::{JsonOptions, RecordCodec, SchemaId};
 use headwater_serdes::RegistryClient;
 
 use crate::api::{ApiError, ErrorKind};
-use crate::console::lock;
 use crate::error::Result;
 
 /// A client caches schemas, so this is how long a caller who lost a permission can still see them.

@@ -16,9 +16,9 @@ const MAX_QUEUED: usize = 2;
 /// An error breaks the connection, so that the receiver cannot take a part for the whole.
 pub(crate) type Sender = mpsc::Sender<io::Result<Vec<u8>>>;
 
-struct Pieces(mpsc::Receiver<io::Result<Vec<u8>>>);
+struct ChannelBody(mpsc::Receiver<io::Result<Vec<u8>>>);
 
-impl futures_core::Stream for Pieces {
+impl futures_core::Stream for ChannelBody {
     type Item = io::Result<Vec<u8>>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
@@ -30,7 +30,7 @@ pub(crate) fn response(content_type: &'static str) -> (Sender, Response) {
     let (sender, receiver) = mpsc::channel(MAX_QUEUED);
     // The second header keeps nginx from buffering the stream.
     let headers = [(header::CONTENT_TYPE.as_str(), content_type), ("x-accel-buffering", "no")];
-    (sender, (headers, Body::from_stream(Pieces(receiver))).into_response())
+    (sender, (headers, Body::from_stream(ChannelBody(receiver))).into_response())
 }
 
 pub(crate) const JSON_LINES: &str = "application/x-ndjson";

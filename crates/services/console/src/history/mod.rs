@@ -10,13 +10,15 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use headwater_client::TopicPartition;
-use headwater_host::Settings;
+use headwater_host::Context;
+use headwater_runtime::sync::lock;
 
 use crate::api::{Chart, GroupPartition, GroupSummary, HistoryQuery, Int64};
-use crate::console::{Console, lock, now_ms};
+use crate::clock::now_ms;
 use crate::error::Result;
 use crate::kafka::Kafka;
-use crate::lag::GroupState;
+use crate::lag::{GroupState, NextRecords};
+use crate::metrics::Metrics;
 use pace::Track;
 pub(crate) use store::Scope;
 use store::Store;
@@ -24,6 +26,9 @@ use store::Store;
 const DEFAULT_RANGE_MS: i64 = 3_600_000;
 
 pub(crate) struct History {
+    context: Context,
+    metrics: Arc<Metrics>,
+    next_records: Arc<NextRecords>,
     interval: Duration,
     stuck_ms: i64,
     is_started: AtomicBool,
@@ -31,7 +36,7 @@ pub(crate) struct History {
     recent: Mutex<Recent>,
 }
 
-/// What only the last samples say.
+/// Values that are derived from the latest samples and are not stored.
 #[derive(Default)]
 struct Recent {
     /// Records per second by topic.
@@ -52,20 +57,24 @@ pub(crate) struct GroupSample {
 }
 
 impl History {
-    pub(crate) fn new(settings: &Settings) -> Self {
+    pub(crate) fn new(context: Context, metrics: Arc<Metrics>, next_records: Arc<NextRecords>) -> Self {
+        let settings = context.settings();
         Self {
             interval: settings.millis("history.interval.ms"),
             stuck_ms: settings.integer("group.stuck.ms"),
             is_started: AtomicBool::new(false),
             store: Mutex::default(),
             recent: Mutex::default(),
+            context,
+            metrics,
+            next_records,
         }
     }
 
     /// Starts the sampler, unless it runs or is turned off.
-    pub(crate) fn start(console: &Arc<Console>) {
-        if !console.history.interval.is_zero() && !console.history.is_started.swap(true, Ordering::Relaxed) {
-            console.context.spawn("sampler", |stop| sampler::run(Arc::clone(console), stop));
+    pub(crate) fn start(self: &Arc<Self>) {
+        if !self.interval.is_zero() && !self.is_started.swap(true, Ordering::Relaxed) {
+            self.context.spawn("sampler", |stop| sampler::run(Arc::clone(self), stop));
         }
     }
 
@@ -87,12 +96,11 @@ impl History {
     }
 
     /// Samples the groups if a sample is due and the sampler does not run. So reports need no background work.
-    pub(crate) async fn sample_on_demand(console: &Console, kafka: &Kafka) -> Result<()> {
-        let history = &console.history;
-        let is_due = history.groups().taken.is_none_or(|taken| taken.elapsed() >= history.interval);
-        if is_due && !history.interval.is_zero() && !history.is_started.load(Ordering::Relaxed) {
+    pub(crate) async fn sample_on_demand(&self, kafka: &Kafka) -> Result<()> {
+        let is_due = self.groups().taken.is_none_or(|taken| taken.elapsed() >= self.interval);
+        if is_due && !self.interval.is_zero() && !self.is_started.load(Ordering::Relaxed) {
             let now = now_ms();
-            sampler::sample_groups(console, kafka, now..=now).await?;
+            sampler::sample_groups(self, kafka, now..=now).await?;
         }
         Ok(())
     }

@@ -10,11 +10,13 @@ use headwater_client::TopicPartition;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_host::{CancellationToken, TaskResult};
+use headwater_runtime::sync::lock;
 use tokio::task::spawn_blocking;
 
-use super::{GroupSample, Scope, Store};
-use crate::console::{Console, lock, now_ms, replace_file};
+use super::{GroupSample, History, Scope, Store};
+use crate::clock::now_ms;
 use crate::error::Result;
+use crate::files::replace_file;
 use crate::kafka::{Kafka, is_internal, name_of, offset_in, partition_sizes, partitions_of};
 use crate::lag;
 
@@ -28,19 +30,19 @@ const MAX_TRACKS: usize = 100_000;
 const CLUSTER: (Scope, &str) = (Scope::Cluster, "");
 
 struct Sampler {
-    console: Arc<Console>,
+    history: Arc<History>,
     /// The path of the history file; `None` until the file has been read.
     path: Option<PathBuf>,
     /// The time and the end offsets of the last sample, if it succeeded.
     last: Option<(i64, HashMap<TopicPartition, i64>)>,
 }
 
-pub(super) async fn run(console: Arc<Console>, stop: CancellationToken) -> TaskResult {
-    let mut sampler = Sampler { console, path: None, last: None };
+pub(super) async fn run(history: Arc<History>, stop: CancellationToken) -> TaskResult {
+    let mut sampler = Sampler { history, path: None, last: None };
     let work = async {
         let mut saved = Instant::now();
         loop {
-            let (started, interval) = (Instant::now(), sampler.console.history.interval);
+            let (started, interval) = (Instant::now(), sampler.history.interval);
             if let Err(error) = sampler.sample().await {
                 tracing::debug!(error = error.message, "the console cannot sample the cluster");
             }
@@ -60,11 +62,11 @@ pub(super) async fn run(console: Arc<Console>, stop: CancellationToken) -> TaskR
 impl Sampler {
     /// Without a state directory the history stays in memory.
     async fn load(&mut self) {
-        let Ok(directory) = self.console.context.state_directory().await else { return };
-        let (path, console) = (directory.join(FILE), Arc::clone(&self.console));
+        let Ok(directory) = self.history.context.state_directory().await else { return };
+        let (path, history) = (directory.join(FILE), Arc::clone(&self.history));
         let read = move || {
             match std::fs::read(&path).ok().map(|file| Store::decode(&file, now_ms())) {
-                Some(Some(store)) => *lock(&console.history.store) = store,
+                Some(Some(store)) => *lock(&history.store) = store,
                 Some(None) => {
                     tracing::warn!(file = %path.display(), "the console's history is unreadable and starts anew")
                 }
@@ -76,9 +78,9 @@ impl Sampler {
     }
 
     async fn save(&self) {
-        let (Some(path), console) = (self.path.clone(), Arc::clone(&self.console)) else { return };
+        let (Some(path), history) = (self.path.clone(), Arc::clone(&self.history)) else { return };
         let write = move || {
-            let store = lock(&console.history.store).clone();
+            let store = lock(&history.store).clone();
             replace_file(&path, &store.encode())
         };
         if let Ok(Err(error)) = spawn_blocking(write).await {
@@ -88,7 +90,7 @@ impl Sampler {
 
     async fn sample(&mut self) -> Result<()> {
         let last = self.last.take();
-        let kafka = Kafka::new(self.console.context.clients().admin()?, "");
+        let kafka = Kafka::new(self.history.context.clients().admin()?, "");
         let metadata = kafka.metadata(None).await?;
         if self.path.is_none() {
             self.load().await;
@@ -98,7 +100,7 @@ impl Sampler {
         let ends = self.sample_topics(&kafka, &metadata, since..=now, &old_ends).await;
         self.last = Some((now, ends));
         self.sample_nodes(&metadata, since..=now).await;
-        sample_groups(&self.console, &kafka, since..=now).await
+        sample_groups(&self.history, &kafka, since..=now).await
     }
 
     async fn sample_topics(
@@ -113,7 +115,7 @@ impl Sampler {
             kafka.log_directories(metadata.brokers.iter().map(|it| it.node_id).collect(), None).await;
         let (sizes, seconds) =
             (partition_sizes(&directories), (times.end() - times.start()) as f64 / 1_000.0);
-        let (history, mut rates) = (&self.console.history, HashMap::new());
+        let (history, mut rates) = (&self.history, HashMap::new());
         let mut store = lock(&history.store);
         let names: HashSet<_> = metadata.topics.iter().map(name_of).collect();
         store.retain(Scope::Topic, |name| names.contains(name));
@@ -153,13 +155,13 @@ impl Sampler {
 
     /// A figure of the cluster needs those of all its brokers. Its latency is that of the slowest.
     async fn sample_nodes(&self, metadata: &MetadataResponse, times: RangeInclusive<i64>) {
-        let nodes = self.console.metrics.scrape(metadata.cluster_id.as_deref().unwrap_or_default()).await;
+        let nodes = self.history.metrics.scrape(metadata.cluster_id.as_deref().unwrap_or_default()).await;
         let Some(brokers) =
             metadata.brokers.iter().map(|it| nodes.get(&it.node_id)).collect::<Option<Vec<_>>>()
         else {
             return;
         };
-        let mut store = lock(&self.console.history.store);
+        let mut store = lock(&self.history.store);
         for (index, (traffic, latency)) in
             [("bytes_in", "produce_p50_ms"), ("bytes_out", "produce_p99_ms")].into_iter().enumerate()
         {
@@ -174,13 +176,12 @@ impl Sampler {
 }
 
 pub(super) async fn sample_groups(
-    console: &Console,
+    history: &History,
     kafka: &Kafka,
     times: RangeInclusive<i64>,
 ) -> Result<()> {
     let mut groups = lag::describe(kafka, lag::list(kafka).await?).await;
-    console.next_records.measure(kafka, &mut groups).await?;
-    let history = &console.history;
+    history.next_records.measure(kafka, &mut groups).await?;
     let now = now_ms();
     let mut room = MAX_TRACKS;
     let mut sample = GroupSample { taken: Some(Instant::now()), ..GroupSample::default() };

@@ -85,7 +85,7 @@ impl Store {
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
-        crate::assets::gzip(&serde_json::to_vec(self).expect("the keys are strings"))
+        crate::files::gzip(&serde_json::to_vec(self).expect("the keys are strings"))
     }
 
     /// Records a value that held from `times.start()` to `times.end()`. A topic's series begins with its first value above zero,
@@ -240,7 +240,7 @@ mod tests {
 
     #[test]
     fn a_file_of_version_1_opens() {
-        let file = crate::assets::gzip(include_bytes!("../../testdata/history-1.json"));
+        let file = crate::files::gzip(include_bytes!("../../testdata/history-1.json"));
         assert_eq!(
             values(&Store::decode(&file, NOW).expect("valid"), NOW, 30_000),
             [Some(4.0), None, Some(2.5)]

@@ -1,4 +1,6 @@
-//! From what a user typed to bytes.
+//! Encodes the keys, values and headers of the produce form.
+
+use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, RecordCodec, RecordError, SchemaId};
@@ -6,11 +8,15 @@ use serde_json::Value as Json;
 
 use super::format::{AsJson, check_json, msgpack_key, read_msgpack};
 use crate::api::{ApiError, Input};
-use crate::console::Call;
 use crate::error::Result;
+use crate::registry::Registry;
 
 /// `topic_subject` gives the context of a schema id, unless the input names a subject.
-pub(crate) async fn encode(call: &Call, topic_subject: &str, input: &Input) -> Result<Option<Vec<u8>>> {
+pub(crate) async fn encode(
+    registry: impl FnOnce() -> Result<Arc<Registry>>,
+    topic_subject: &str,
+    input: &Input,
+) -> Result<Option<Vec<u8>>> {
     let bytes = match input {
         Input::Null => return Ok(None),
         Input::Text { text } => Ok(text.clone().into_bytes()),
@@ -22,7 +28,7 @@ pub(crate) async fn encode(call: &Call, topic_subject: &str, input: &Input) -> R
         Input::Msgpack { text, original } => to_msgpack(text, original.as_deref()),
         Input::Schema { id, text, subject, original } => {
             let id = SchemaId::Id(*id);
-            let codec = call.registry()?.codec(subject.as_deref().unwrap_or(topic_subject), id).await?;
+            let codec = registry()?.codec(subject.as_deref().unwrap_or(topic_subject), id).await?;
             let original = original.as_deref().map(from_base64).transpose().map_err(ApiError::invalid)?;
             with_schema(&codec, id, text, original.as_deref()).map_err(|error| error.to_string())
         }

@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex};
 
 use headwater_client::Uuid;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
+use headwater_runtime::sync::lock;
 
 use crate::api::{Timeline, TimelineQuery};
-use crate::console::lock;
 use crate::kafka::{Kafka, Offsets, TopicMetadata, concurrently, offset_in};
 
 const DEFAULT_BUCKETS: usize = 100;

@@ -8,7 +8,7 @@ use headwater_health::words::{duration, things};
 use headwater_host::platform::{JobState, Problem, ProblemKind, RecordLocation, Report, SubjectKind};
 
 use crate::api::{GroupSummary, Pace};
-use crate::console::now_ms;
+use crate::clock::now_ms;
 use crate::error::Result;
 use crate::kafka::Kafka;
 

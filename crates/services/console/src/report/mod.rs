@@ -1,6 +1,5 @@
 //! The console's part of `/platform`: groups that do not keep up, and dead letters that wait.
 
-mod dead_letters;
 mod groups;
 
 use std::collections::BTreeMap;
@@ -9,10 +8,9 @@ use std::sync::Arc;
 use headwater_host::platform::{Owned, ServiceReport, Subject, SubjectKind};
 
 use crate::console::Console;
+use crate::dead_letters;
 use crate::error::Result;
-use crate::history::History;
 use crate::kafka::Kafka;
-pub(crate) use dead_letters::LetterCounts;
 
 /// The internal topics that no service of the host owns.
 const OTHER_OWNERS: [(&str, &str); 5] = [
@@ -30,10 +28,10 @@ pub(crate) async fn collect(console: Arc<Console>) -> ServiceReport {
     report
 }
 
-async fn add_problems(console: &Arc<Console>, report: &mut ServiceReport) -> Result<()> {
+async fn add_problems(console: &Console, report: &mut ServiceReport) -> Result<()> {
     let kafka = Kafka::new(console.context.clients().admin()?, "");
     let (others, sampled) =
-        tokio::join!(console.context.other_reports(), History::sample_on_demand(console, &kafka));
+        tokio::join!(console.context.other_reports(), console.history.sample_on_demand(&kafka));
     sampled?;
     let sample = console.history.groups();
     let shares = groups::share_settings(&kafka, &sample.summaries).await?;
@@ -51,7 +49,8 @@ async fn add_problems(console: &Arc<Console>, report: &mut ServiceReport) -> Res
     for (topic, writer) in of_jobs.chain(of_groups) {
         writers.entry(topic).or_default().push(writer);
     }
-    report.dead_letters = dead_letters::list(console, &kafka, writers).await?;
+    report.dead_letters =
+        dead_letters::list(&console.letter_counts, console.context.clients(), &kafka, writers).await?;
     let unhandled = report.dead_letters.iter().filter(|it| !sample.consumed_topics.contains(&it.topic));
     report.problems.extend(unhandled.filter_map(dead_letters::problem));
     Ok(())

@@ -10,7 +10,8 @@ use headwater_operations::doctor::{self, Examination};
 use headwater_operations::{Error, Result as Outcome};
 
 use crate::api::{ApiError, ErrorKind, Finding, FindingsQuery};
-use crate::console::{Call, now_ms};
+use crate::clock::now_ms;
+use crate::console::Call;
 use crate::error::Result;
 
 /// The shortest observation time that detects growing lag.

@@ -15,7 +15,8 @@ use headwater_serdes::{Part, topic_subject};
 
 use super::records::sources;
 use crate::api::*;
-use crate::console::{Call, now_ms};
+use crate::clock::now_ms;
+use crate::console::Call;
 use crate::error::Result;
 use crate::kafka::{TopicMetadata, name_of};
 use crate::records::import::{Import, Imported};
@@ -40,8 +41,9 @@ fn partition_of(topic: &TopicMetadata, chosen: Option<i32>, key: Option<&[u8]>) 
 async fn encode_headers(call: &Call, record: &NewRecord) -> Result<Vec<(String, Option<Vec<u8>>)>> {
     let mut headers = Vec::new();
     for header in record.headers.as_deref().unwrap_or_default() {
-        let value =
-            encode(call, "", &header.value).await.map_err(about(&format!("Header {}", header.name)))?;
+        let value = encode(|| call.registry(), "", &header.value)
+            .await
+            .map_err(about(&format!("Header {}", header.name)))?;
         headers.push((header.name.clone(), value));
     }
     Ok(headers)
@@ -57,11 +59,11 @@ pub(super) async fn check(
     Json(record): Json<NewRecord>,
 ) -> Result<Json<RecordCheck>> {
     let topic = call.kafka.topic(&name).await?;
-    let key = encode(&call, &topic_subject(&name, Part::Key), &record.key).await;
+    let key = encode(|| call.registry(), &topic_subject(&name, Part::Key), &record.key).await;
     Ok(Json(RecordCheck {
         partition: partition_of(&topic, record.partition, key.as_ref().ok().and_then(Option::as_deref))?,
         key_error: key.err().map(|error| error.message),
-        value_error: encode(&call, &topic_subject(&name, Part::Value), &record.value)
+        value_error: encode(|| call.registry(), &topic_subject(&name, Part::Value), &record.value)
             .await
             .err()
             .map(|error| error.message),
@@ -76,8 +78,12 @@ pub(super) async fn produce(
 ) -> Result<Json<Produced>> {
     let record = Record {
         partition: new.partition,
-        key: encode(&call, &topic_subject(&name, Part::Key), &new.key).await.map_err(about("Key"))?,
-        value: encode(&call, &topic_subject(&name, Part::Value), &new.value).await.map_err(about("Value"))?,
+        key: encode(|| call.registry(), &topic_subject(&name, Part::Key), &new.key)
+            .await
+            .map_err(about("Key"))?,
+        value: encode(|| call.registry(), &topic_subject(&name, Part::Value), &new.value)
+            .await
+            .map_err(about("Value"))?,
         headers: encode_headers(&call, &new).await?,
         ..Record::default()
     };

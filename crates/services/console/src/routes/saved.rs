@@ -12,8 +12,9 @@ use tokio::task::spawn_blocking;
 
 use super::DONE;
 use crate::api::{ApiError, SavedSearch, SavedSearchId};
-use crate::console::{Call, replace_file};
+use crate::console::Call;
 use crate::error::Result;
+use crate::files::replace_file;
 
 const FILE: &str = "saved-searches.json";
 const MAX_SEARCHES: usize = 500;

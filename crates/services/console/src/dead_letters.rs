@@ -5,17 +5,19 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use headwater_client::Uuid;
 use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_health::words::{duration, things};
+use headwater_host::Clients;
 use headwater_host::platform::{DeadLetterTopic, Problem, ProblemKind, Subject, SubjectKind};
 use headwater_redrive::{Cause, LEDGER_TOPIC, Options};
+use headwater_runtime::sync::lock;
 use tokio::runtime::Handle;
 
-use crate::console::{Console, lock, now_ms};
+use crate::clock::now_ms;
 use crate::error::Result;
 use crate::kafka::{
     Kafka, Offsets, TopicMetadata, is_internal, name_of, offset_in, partitions_of, within_timeout,
@@ -71,8 +73,9 @@ fn has_dead_letter_name(topic: &str) -> bool {
 }
 
 /// The topics that have `writers`, or a usual name of a dead-letter topic.
-pub(super) async fn list(
-    console: &Arc<Console>,
+pub(crate) async fn list(
+    cache: &LetterCounts,
+    clients: &Clients,
     kafka: &Kafka,
     mut writers: BTreeMap<String, Vec<Subject>>,
 ) -> Result<Vec<DeadLetterTopic>> {
@@ -81,8 +84,8 @@ pub(super) async fn list(
     topics.retain(|it| {
         writers.contains_key(name_of(it)) || !is_internal(it) && has_dead_letter_name(name_of(it))
     });
-    update_counts(console, kafka, &topics, &ledger).await;
-    let counts = lock(&console.letter_counts.0);
+    update_counts(cache, clients, kafka, &topics, &ledger).await;
+    let counts = lock(&cache.0);
     let describe = |topic: &TopicMetadata| {
         let count = counts.get(&topic.topic_id);
         let preview = count.and_then(|count| count.preview.as_ref());
@@ -101,7 +104,8 @@ pub(super) async fn list(
 
 /// Reads the outdated topics, those with the oldest counts first.
 async fn update_counts(
-    console: &Arc<Console>,
+    cache: &LetterCounts,
+    clients: &Clients,
     kafka: &Kafka,
     topics: &[TopicMetadata],
     ledger: &[TopicMetadata],
@@ -117,7 +121,7 @@ async fn update_counts(
     let ledger_end = ledger.first().and_then(|topic| sum(&ledger_ends, topic)).unwrap_or(0);
     let mut outdated = Vec::new();
     {
-        let mut counts = lock(&console.letter_counts.0);
+        let mut counts = lock(&cache.0);
         *counts = topics.iter().filter_map(|topic| counts.remove_entry(&topic.topic_id)).collect();
         for topic in topics {
             let Some((start, end)) = sum(&starts, topic).zip(sum(&ends, topic)) else { continue };
@@ -133,19 +137,19 @@ async fn update_counts(
     for (_, topic, position) in outdated {
         let preview = match position.start == position.end {
             true => Ok(headwater_redrive::Report { is_complete: true, ..Default::default() }),
-            false if started.elapsed() < READ_TIME => preview(console, name_of(topic).to_owned()).await,
+            false if started.elapsed() < READ_TIME => preview(clients, name_of(topic).to_owned()).await,
             false => continue,
         };
         let preview = preview.inspect_err(|error| {
             tracing::warn!(topic = name_of(topic), error = error.message, "cannot count dead letters")
         });
-        lock(&console.letter_counts.0)
+        lock(&cache.0)
             .insert(topic.topic_id, Count { position, taken: Instant::now(), preview: preview.ok() });
     }
 }
 
-async fn preview(console: &Console, topic: String) -> Result<headwater_redrive::Report> {
-    let clients = console.context.clients().config()?;
+async fn preview(clients: &Clients, topic: String) -> Result<headwater_redrive::Report> {
+    let clients = clients.config()?;
     let read = move || {
         let mut first_read = None;
         let on_progress = |progress: headwater_redrive::Progress| {
@@ -165,7 +169,7 @@ async fn preview(console: &Console, topic: String) -> Result<headwater_redrive::
     tokio::task::spawn_blocking(read).await?
 }
 
-pub(super) fn problem(letters: &DeadLetterTopic) -> Option<Problem> {
+pub(crate) fn problem(letters: &DeadLetterTopic) -> Option<Problem> {
     let count = things(letters.waiting.filter(|count| *count > 0)?, "waiting dead letter");
     let bound = if letters.is_lower_bound { "at least " } else { "" };
     let detail = match letters.newest_ms.filter(|_| !letters.is_lower_bound) {
