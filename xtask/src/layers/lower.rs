@@ -64,7 +64,7 @@ pub(super) const ROWS: &[Row] = &[
         others: &["base64", "hashbrown", "murmur3", "rustc-hash", "serde", "serde_json"],
     },
     // Expressions are CEL; `matches` is a regular expression.
-    Row { folder: "crates/core/filter", ours: &[], others: &["cel", "regex", "serde_json"] },
+    Row { folder: "crates/core/filter", ours: &[], others: &["cel", "regex", "serde_json", "thiserror"] },
     // Descriptors of Protobuf come in base64, a GUID is an MD5, and `patternProperties` are regular expressions.
     Row {
         folder: "crates/core/schema",
@@ -75,7 +75,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/core/import",
         ours: &["schema"],
-        others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json", "sha2"],
+        others: &["base64", "csv-core", "encoding_rs", "serde", "serde_json", "sha2", "thiserror"],
     },
     // The records of `_schemas` are JSON.
     Row { folder: "crates/core/subjects", ours: &["schema"], others: &["imbl", "serde", "serde_json"] },

@@ -41,6 +41,7 @@ pub(super) const ROWS: &[Row] = &[
             "serde",
             "serde_json",
             "sha2",
+            "thiserror",
             "tokio",
             "tokio-rustls",
             "tokio-util",
@@ -86,7 +87,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/services/demo",
         ours: &["client", "listener", "serdes"],
-        others: &["serde_json", "tokio"],
+        others: &["serde_json", "thiserror", "tokio"],
     },
     // The pages are embedded and sent compressed. `rmpv` decodes MessagePack values.
     Row {
@@ -404,12 +405,13 @@ pub(super) const ROWS: &[Row] = &[
             "clap",
             "clap_complete",
             "clap_mangen",
-            "serde",
-            "serde_json",
-            "tracing",
-            "tracing-subscriber",
             "mimalloc",
             "rcgen",
+            "serde",
+            "serde_json",
+            "thiserror",
+            "tracing",
+            "tracing-subscriber",
         ],
     },
     // Checks the history of any cluster, using our client.

@@ -26,7 +26,6 @@ mod expression;
 mod tests;
 mod words;
 
-use std::fmt;
 use std::ops::Range;
 
 use expression::Expression;
@@ -71,20 +70,13 @@ pub struct Record<'a> {
 }
 
 /// An error in the text of a filter.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct FilterError {
     pub message: String,
     /// The character range of the error in the filter's text.
     pub span: Range<usize>,
 }
-
-impl fmt::Display for FilterError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for FilterError {}
 
 /// The expression could exceed the cost limit on this record, and was not evaluated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,6 +1,5 @@
 //! A consumer group with dead letters: it rebooks cancelled flights through a simulated booking system, which is down at first.
 
-use std::fmt;
 use std::time::Duration;
 
 use headwater_client::Record;
@@ -16,16 +15,9 @@ pub const GROUP: &str = "rebooking";
 pub const DEAD_LETTER_TOPIC: &str = "cancellations-dlt";
 const OUTPUT_TOPIC: &str = "rebookings";
 
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("the booking system does not respond")]
 struct BookingSystemDown;
-
-impl fmt::Display for BookingSystemDown {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the booking system does not respond")
-    }
-}
-
-impl std::error::Error for BookingSystemDown {}
 
 /// The outage lasts until `outage_end_offset`. A redriven record has a later offset, so it succeeds.
 pub async fn run(broker: &str, outage_end_offset: i64) -> Result<()> {

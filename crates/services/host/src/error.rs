@@ -9,7 +9,8 @@ use headwater_base::config::ConfigError;
 use headwater_client::{ErrorCode, ErrorKind};
 
 /// A failed request. A handler can return it; the host renders it in the format of the handler's service.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{message}")]
 pub struct HttpError {
     /// The status of the response.
     pub status: StatusCode,
@@ -30,14 +31,6 @@ impl HttpError {
         (self.status, Json(body)).into_response()
     }
 }
-
-impl fmt::Display for HttpError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.message)
-    }
-}
-
-impl std::error::Error for HttpError {}
 
 /// Plain text, like axum's rejections. The host rewrites both with `Service::error_response`.
 impl IntoResponse for HttpError {
@@ -64,7 +57,8 @@ impl From<headwater_client::Error> for HttpError {
 }
 
 /// Why the services cannot start: a sentence for the operator.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct StartError(pub String);
 
 impl StartError {
@@ -72,14 +66,6 @@ impl StartError {
         Self(format!("{subject}: {error}"))
     }
 }
-
-impl fmt::Display for StartError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for StartError {}
 
 impl From<ConfigError> for StartError {
     fn from(error: ConfigError) -> Self {
