@@ -46,6 +46,7 @@ pub use metrics::MetricsEndpoint;
 pub static CONSOLE: Service = Service {
     settings: settings::ROWS,
     media_types: &["application/json", "application/vnd.schemaregistry.v1+json", "application/octet-stream"],
+    is_upload: routes::is_import,
     error_response: error::host_error_response,
     open_paths: Some(|path| routes::is_session(path) || !path.starts_with("/api/")),
     ..Service::new("console", "", |context| start(context, |_| Vec::new()))

@@ -28,6 +28,9 @@ pub struct Service {
     pub settings: &'static [Definition],
     /// The media types of request bodies, in lower case. A request without `Content-Type` is accepted, a form never.
     pub media_types: &'static [&'static str],
+    /// Whether a request to this path uploads a file that need not be JSON. The host does not limit the nesting of such a body, so its
+    /// handler must.
+    pub is_upload: fn(&str) -> bool,
     /// Renders an [`HttpError`]: the host's refusals, axum's rejections, and those that handlers return.
     pub error_response: fn(&HttpError) -> Response,
     /// Paths, such as `/subjects`, that the shared port also routes to this service without the prefix, with all below them.
@@ -52,6 +55,7 @@ impl Service {
             url_variable: None,
             settings: &[],
             media_types: JSON,
+            is_upload: |_| false,
             error_response: HttpError::to_json,
             root_paths: &[],
             open_paths: None,

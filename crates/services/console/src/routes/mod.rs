@@ -36,6 +36,10 @@ use crate::error::Result;
 /// The response of a change that has nothing to report.
 const DONE: StatusCode = StatusCode::NO_CONTENT;
 
+pub(crate) fn is_import(path: &str) -> bool {
+    matches!(path.strip_prefix("/api/topics/").and_then(|rest| rest.split_once('/')), Some((_, "import")))
+}
+
 pub(crate) fn router(console: Arc<Console>) -> Router {
     let guard = async |State(console): State<Arc<Console>>, request: Request| -> Result<Request> {
         console.require_writable().map(|()| request)

@@ -153,3 +153,21 @@ fn an_edit_in_the_form_or_in_a_redrive_changes_only_its_field() {
         assert_eq!(value_at("t", offset)["base64"], BASE64_STANDARD.encode(expected), "offset {offset}");
     }
 }
+
+#[test]
+fn an_imported_file_may_have_any_number_of_open_brackets() {
+    let world = World::new(TestBroker::builder().topic("t", 1), &[]);
+    let import = |query: &str, file: &str| {
+        world.raw(&format!("POST /api/topics/t/import{query}"), "", file.as_bytes())
+    };
+    for file in [format!("n,range\n{}", "1,[0..5)\n".repeat(200)), "if (a) {\n".repeat(200)] {
+        assert_eq!(import("", &file).ok()["records"], 200);
+    }
+    let deep = format!(r#"{{"a":{}{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
+    assert_eq!(import("?key_field=a", &deep).ok()["records"], 1);
+    register(&world, "t-value", "JSON", "{}");
+    assert!(import("?schema_id=1", &deep).text().contains("its JSON has more than"));
+    assert!(
+        world.raw("POST /api/topics/t/records", "", deep.as_bytes()).text().contains("nested more than 100")
+    );
+}

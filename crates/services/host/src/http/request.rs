@@ -148,7 +148,7 @@ impl Handler {
         let late = |_| self.timed_out(StatusCode::REQUEST_TIMEOUT, "The request body did not arrive");
         let (bytes, reservation) = timeout_at(deadline, self.bodies.read(body)).await.map_err(late)??;
         // Services also read JSON from bodies of type application/octet-stream, or without a type.
-        if !media_type.starts_with("text/") {
+        if !media_type.starts_with("text/") && !(mount.service.is_upload)(parts.uri.path()) {
             check_nesting(&bytes)?;
         }
         Ok((Request::from_parts(parts, bytes.into()), reservation))
