@@ -35,6 +35,11 @@ pub enum ErrorKind {
     /// Several columns without a name have values, which would be members with the same name.
     UnnamedColumns,
     MissingKeyField(String),
+    /// The key field occurs twice, with these values.
+    AmbiguousKey {
+        first: String,
+        second: String,
+    },
     RowWidth {
         cells: usize,
         columns: usize,
@@ -85,6 +90,9 @@ impl fmt::Display for ErrorKind {
             Self::DuplicateColumn(name) => write!(f, "the header row has the column {name:.200} twice"),
             Self::UnnamedColumns => f.write_str("the row has values in columns without a name; name them, or delete the title above the header row"),
             Self::MissingKeyField(name) => write!(f, "there is no field {name:.200} for the key"),
+            Self::AmbiguousKey { first, second } => {
+                write!(f, "the key field occurs twice, as {first:.60} and as {second:.60}")
+            }
             Self::RowWidth { cells, columns } => {
                 write!(f, "the row has {cells} cells, and the header row has {columns}")
             }

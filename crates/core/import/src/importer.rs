@@ -185,7 +185,7 @@ fn record_of_text(line: u64, text: &str, options: &Options) -> Result<Record, Er
             None => (None, text),
         },
         Some(KeySource::Field(name)) => {
-            let member = json::member(text, name).ok_or_else(|| ErrorKind::MissingKeyField(name.clone()))?;
+            let member = json::key_member(text, name)?;
             let key = json::text_of(member).map(|key| {
                 options.encode_key(if options.key_schema.is_some() { member.get() } else { &key })
             });

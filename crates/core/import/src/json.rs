@@ -1,7 +1,8 @@
 //! Splits input lines into JSON values. A value may span lines, and a line may have several.
 
-use std::collections::BTreeMap;
+use std::fmt;
 
+use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::error::json_problem;
@@ -80,15 +81,51 @@ pub(crate) fn elements(line: u64, text: &str) -> Option<Numbered> {
     Some(numbered(line, text, &serde_json::from_str::<Vec<&RawValue>>(text).ok()?))
 }
 
-/// The member of an object with this name, or else with this name in another case.
-pub(crate) fn member<'a>(object: &'a str, name: &str) -> Option<&'a RawValue> {
-    let members: BTreeMap<String, &RawValue> = serde_json::from_str(object).ok()?;
-    let in_any_case =
-        || members.iter().find(|(other, _)| other.eq_ignore_ascii_case(name)).map(|(_, value)| value);
-    members.get(name).or_else(in_any_case).copied()
-}
-
 /// The content of a string, or else the JSON text. `None` for null.
 pub(crate) fn text_of(json: &RawValue) -> Option<String> {
     serde_json::from_str(json.get()).unwrap_or_else(|_| Some(json.get().to_owned()))
+}
+
+/// The member of an object with this name, or else with this name in another case.
+pub(crate) fn key_member<'a>(object: &'a str, name: &str) -> Result<&'a RawValue, ErrorKind> {
+    let mut candidates = members(object);
+    let has_exact = candidates.iter().any(|(other, _)| other == name);
+    candidates.retain(|(other, _)| if has_exact { other == name } else { other.eq_ignore_ascii_case(name) });
+    let (_, first) = candidates.first().ok_or_else(|| ErrorKind::MissingKeyField(name.to_owned()))?;
+    match candidates.iter().find(|(_, other)| other.get() != first.get()) {
+        Some((_, second)) => {
+            Err(ErrorKind::AmbiguousKey { first: first.to_string(), second: second.to_string() })
+        }
+        None => Ok(first),
+    }
+}
+
+/// The members of a JSON object in their order, with their exact text; none for any other value.
+#[must_use]
+pub fn members(json: &str) -> Vec<(String, &RawValue)> {
+    let members = json.trim_start().starts_with('{').then(|| serde_json::from_str::<Members<'_>>(json).ok());
+    members.flatten().map_or_else(Vec::new, |members| members.0)
+}
+
+struct Members<'a>(Vec<(String, &'a RawValue)>);
+
+impl<'de> Deserialize<'de> for Members<'de> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(Self(Vec::new()))
+    }
+}
+
+impl<'de> Visitor<'de> for Members<'de> {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Self, A::Error> {
+        while let Some(member) = map.next_entry()? {
+            self.0.push(member);
+        }
+        Ok(self)
+    }
 }

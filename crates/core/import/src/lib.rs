@@ -26,6 +26,7 @@ pub use error::{Error, ErrorKind, Warning};
 pub use export::is_export;
 pub use headwater_schema::DecimalSeparator;
 pub use importer::Importer;
+pub use json::members;
 pub use options::{Format, KeySource, Options, RegisteredSchema};
 pub use retention::retention_warning;
 pub use row_parser::{RowParser, RowState, declared_delimiter, detect_delimiter};

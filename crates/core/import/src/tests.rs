@@ -254,3 +254,13 @@ fn an_edit_beside_base64_is_applied_or_refused() {
     }
     assert_eq!(import(r#"{"n":2}"#, base64, None), r#"- #{"n":1.0}|1 UncheckedJson"#);
 }
+
+#[test]
+fn a_key_field_with_two_values_is_refused() {
+    for object in [r#"{"City":1,"City":2}"#, r#"{"city":1,"CITY":2}"#] {
+        assert_eq!(read(keyed(), object), ["line 1: the key field occurs twice, as 1 and as 2"]);
+    }
+    // Without a schema, the value is stored as it is written.
+    let object = r#"{"city":1,"City":2,"n":3,"n":4}"#;
+    assert_eq!(read(keyed(), object), [format!("2 {object}")]);
+}

@@ -1,10 +1,12 @@
 //! Encodes the keys, values and headers of the produce form.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, RecordCodec, RecordError, SchemaId};
 use serde_json::Value as Json;
+use serde_json::value::RawValue;
 
 use super::format::{AsJson, check_json, msgpack_key, read_msgpack};
 use crate::api::{ApiError, Input};
@@ -74,13 +76,28 @@ fn integer<T: std::str::FromStr>(text: &str, bits: u8) -> std::result::Result<T,
     text.trim().parse().map_err(|_| format!("This is not an integer of {bits} bits."))
 }
 
-fn to_msgpack(json: &str, original: Option<&str>) -> Encoded {
-    let json = serde_json::from_str(json).map_err(|error| format!("This is not JSON: {error}."))?;
+fn to_msgpack(text: &str, original: Option<&str>) -> Encoded {
+    let json = serde_json::from_str(text).map_err(|error| format!("This is not JSON: {error}."))?;
+    check_unique_members(text)?;
     let original = original.map(|base64| read_msgpack(&from_base64(base64)?)).transpose()?;
     let mut bytes = Vec::new();
     rmpv::encode::write_value(&mut bytes, &msgpack_value(json, original.as_ref()))
         .map(|()| bytes)
         .map_err(|error| error.to_string())
+}
+
+/// The text must have been parsed before, which limits its depth.
+fn check_unique_members(json: &str) -> std::result::Result<(), String> {
+    let mut members = HashMap::new();
+    for (name, value) in headwater_import::members(json) {
+        let value = value.get();
+        if let Some(first) = members.insert(name.clone(), value).filter(|first| *first != value) {
+            return Err(format!("The member '{name:.60}' occurs twice, as {first:.60} and as {value:.60}."));
+        }
+        check_unique_members(value)?;
+    }
+    let items: Vec<&RawValue> = serde_json::from_str(json).unwrap_or_default();
+    items.iter().try_for_each(|item| check_unique_members(item.get()))
 }
 
 /// JSON shows binary values, extensions and map keys as strings. Those that are unchanged at their place keep their type.

@@ -1,10 +1,7 @@
 //! Shortens a record to a row.
 
-use std::fmt;
-
+use headwater_import::members;
 use headwater_serdes::Part;
-use serde::de::{Deserialize, Deserializer, MapAccess, Visitor};
-use serde_json::value::RawValue;
 
 use super::chunk::{Entry, Stored};
 use super::format::{Decoded, Decoder, as_text, hex};
@@ -124,34 +121,5 @@ fn collect_leaves<'a>(json: &'a str, path: &mut Vec<String>, leaves: &mut Vec<(V
             collect_leaves(value.get(), path, leaves);
             path.pop();
         }
-    }
-}
-
-/// The members of a JSON object in their order, with their exact text; none for any other value.
-fn members(json: &str) -> Vec<(String, &RawValue)> {
-    let members = json.trim_start().starts_with('{').then(|| serde_json::from_str::<Members<'_>>(json).ok());
-    members.flatten().map_or_else(Vec::new, |members| members.0)
-}
-
-struct Members<'a>(Vec<(String, &'a RawValue)>);
-
-impl<'de> Deserialize<'de> for Members<'de> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(Self(Vec::new()))
-    }
-}
-
-impl<'de> Visitor<'de> for Members<'de> {
-    type Value = Self;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(mut self, mut map: A) -> Result<Self, A::Error> {
-        while let Some(member) = map.next_entry()? {
-            self.0.push(member);
-        }
-        Ok(self)
     }
 }

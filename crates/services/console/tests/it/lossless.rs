@@ -171,3 +171,11 @@ fn an_imported_file_may_have_any_number_of_open_brackets() {
         world.raw("POST /api/topics/t/records", "", deep.as_bytes()).text().contains("nested more than 100")
     );
 }
+
+#[test]
+fn msgpack_input_with_a_duplicate_member_is_refused() {
+    let world = World::new(TestBroker::builder().topic("t", 1), &[]);
+    let value = json!({"type": "msgpack", "text": r#"{"a": [{"n": 1, "n": 2}]}"#});
+    let response = world.send("POST /topics/t/records", json!({"key": {"type": "null"}, "value": value}));
+    assert!(response.text().contains("'n' occurs twice, as 1 and as 2"));
+}
