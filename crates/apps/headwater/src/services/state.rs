@@ -55,12 +55,31 @@ impl Row {
 /// Adds the state of services with these settings to a node's `headwater.acl.protected.*`.
 pub fn protect(settings: &Properties, node: &mut Properties) {
     for (kind, setting) in ProtectedResources::SETTINGS {
-        let mut names: BTreeSet<String> = ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
+        let mut names: Vec<String> = ROWS.iter().flat_map(|row| row.names(kind, settings)).collect();
         names.extend((kind == Group).then(|| SINK_GROUPS.to_owned()));
-        let list = node.entry(setting.to_owned()).or_default();
-        names.extend(list.split(',').map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned));
-        *list = Vec::from_iter(names).join(",");
+        add_names(node, setting, &names.join(","));
     }
+}
+
+/// The entries of `headwater.acl.protected.*` that these settings add to the default names.
+pub fn configured_names(settings: &Properties) -> Properties {
+    let mut lists = Properties::new();
+    for (kind, setting) in ProtectedResources::SETTINGS {
+        for row in ROWS {
+            let defaults = row.names(kind, &Properties::new());
+            for name in row.names(kind, settings).iter().filter(|name| !defaults.contains(name)) {
+                add_names(&mut lists, setting, name);
+            }
+        }
+    }
+    lists
+}
+
+/// Adds comma-separated names to a list setting.
+pub fn add_names(settings: &mut Properties, setting: &str, names: &str) {
+    let list = settings.entry(setting.to_owned()).or_default();
+    let names = list.split(',').chain(names.split(',')).map(str::trim).filter(|name| !name.is_empty());
+    *list = Vec::from_iter(BTreeSet::from_iter(names)).join(",");
 }
 
 /// Finds the owners of internal topics or groups by their default names.

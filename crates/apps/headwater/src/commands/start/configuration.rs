@@ -7,6 +7,7 @@ use headwater_base::config::node::NodeConfig;
 use super::StartArguments;
 use super::member::Member;
 use super::private;
+use super::protected_names;
 use super::secure::{self, Secured};
 use super::services;
 use crate::failure::Failure;
@@ -54,6 +55,7 @@ pub fn configuration(
         secure::add_super_users(&mut texts);
         let services = Plan::of_node(&texts)?;
         state::protect(&services.settings, &mut texts);
+        protected_names::add_stored(&directory, &mut texts)?;
         secure::accept_sign_on(&services, &mut texts);
     }
     let config = settings::check(&texts)?;

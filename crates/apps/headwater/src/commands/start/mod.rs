@@ -11,6 +11,7 @@ mod files;
 mod join;
 mod member;
 mod private;
+mod protected_names;
 mod secure;
 mod services;
 mod several;
@@ -143,6 +144,7 @@ fn run_in(
     let services = services::plan(&member, arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
+        protected_names::store(directory, &arguments.overrides)?;
     }
     let is_new_cluster = !data_directory::is_of_node(directory);
     prepare_storage(&config, secured.is_some())?;

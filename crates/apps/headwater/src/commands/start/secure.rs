@@ -16,6 +16,7 @@ use headwater_security::{base64, scram};
 use super::StartArguments;
 use super::authority;
 use super::files::{self, PUBLIC, SECRET};
+use super::protected_names;
 use crate::address;
 use crate::data_directory::{AUTHORITY_FILE, CLIENT_FILE, LIBRDKAFKA_FILE, METRICS_TOKEN_FILE};
 use crate::failure::Failure;
@@ -297,9 +298,10 @@ fn was_secured(folder: &Path) -> bool {
             && settings::read(&client).map_or(true, is_ours))
 }
 
-/// Copies the CA and the initial user's credentials from another node's data directory.
+/// Copies the CA, the initial user's credentials and the protected names from another node's data directory.
 pub fn share(from: &Path, to: &Path) -> Result<(), Failure> {
     files::make_private(to)?;
+    protected_names::copy(from, to)?;
     for (name, mode) in SHARED {
         let text = fs::read_to_string(from.join(name))
             .map_err(|error| Failure::about(from.join(name).display(), error))?;

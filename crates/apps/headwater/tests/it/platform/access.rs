@@ -245,3 +245,37 @@ fn open_streams_end_with_their_session_or_their_user() {
     platform.ok("kafka-configs --alter --user ann --delete-config SCRAM-SHA-256");
     wait_until("the query ends", || has_ended(push.next()));
 }
+
+#[test]
+fn the_java_workers_configured_names_stay_protected_after_a_start_without_them() {
+    let mut platform = Platform::start(
+        "--topic t --topic jvm-configs --override headwater.connect.group.id=etl \
+         --override headwater.connect.java.worker.group.id=jvm \
+         --override headwater.connect.java.worker.config.storage.topic=jvm-configs",
+    );
+    platform.add_user("wildcard", &["--operation All --topic * --group * --transactional-id *"]);
+    let check = |platform: &Platform| {
+        for (command, ordinary, protected) in [
+            (
+                "consume",
+                "t",
+                ["jvm-configs", "_headwater-connect-configs-java", "_headwater-connect-status-java"],
+            ),
+            ("groups config", "mine", ["jvm", "etl-java", "headwater-connect-java"]),
+            (
+                "kafka-producer-perf-test --topic t --num-records 1 --record-size 1 --throughput -1 --transactional-id",
+                "mine",
+                ["connect-cluster-jvm", "etl-java-source-0", "connect-cluster-headwater-connect-java"],
+            ),
+        ] {
+            for name in [ordinary].into_iter().chain(protected) {
+                let (outcome, output) = attempt(platform, "wildcard", &format!("$ {command} {name}"));
+                assert_eq!(outcome, Some(name == ordinary), "{command} {name}: {output}");
+            }
+        }
+    };
+    check(&platform);
+    platform.ok("stop");
+    platform.launch("");
+    check(&platform);
+}

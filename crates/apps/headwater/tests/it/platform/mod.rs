@@ -40,15 +40,19 @@ impl Platform {
     fn start_in(home: Home, more: &str) -> Self {
         let data = home.path(if more.contains("--cluster") { "data/node-1" } else { "data" });
         let mut platform = Self { home, data, broker: String::new(), services: String::new() };
+        platform.launch(more);
+        platform
+    }
+
+    fn launch(&mut self, more: &str) {
         let banner =
-            platform.ok(&format!("start --background --secure --data data --listen 0 --services {more}"));
+            self.ok(&format!("start --background --secure --data data --listen 0 --services {more}"));
         let address_in = |text: &str| {
             let port = text.split_once("127.0.0.1:").unwrap().1.split(|it: char| !it.is_ascii_digit()).next();
             format!("127.0.0.1:{}", port.unwrap())
         };
-        platform.broker = address_in(&banner);
-        platform.services = address_in(banner.split_once("  console ").unwrap().1);
-        platform
+        self.broker = address_in(&banner);
+        self.services = address_in(banner.split_once("  console ").unwrap().1);
     }
 
     /// Whether a command succeeds, and both of its output streams.
