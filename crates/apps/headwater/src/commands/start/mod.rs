@@ -12,6 +12,7 @@ mod join;
 mod member;
 mod private;
 mod protected_names;
+mod reserved_port;
 mod secure;
 mod services;
 mod several;

@@ -22,6 +22,7 @@ use super::configuration::configuration;
 use super::existing;
 use super::files::{self, PUBLIC};
 use super::member::{CONTROLLER, Member};
+use super::reserved_port::ReservedPort;
 use super::secure::{self, Secured};
 use super::services;
 use crate::cluster::VOTERS;
@@ -52,18 +53,20 @@ pub fn run(
     let ephemeral = arguments.ephemeral.then(|| Ephemeral::at(ephemeral::new_path()?)).transpose()?;
     let root =
         data_directory::of_cluster(ephemeral.as_ref().map(Ephemeral::path).or(arguments.data.as_deref()))?;
-    let (folders, plan) = prepare(&root, count, arguments)?;
+    let PreparedCluster { directories, plan, _controller_ports } = prepare(&root, count, arguments)?;
     headwater_client::run(async |runtime| {
         let mut started = Started(Vec::new());
         let mut signal = pin!(runtime.shutdown_signal());
         if let Some(companion) = companion {
-            let nodes =
-                match select2(signal.as_mut(), started.start(&runtime, &folders, plan.as_ref(), arguments))
-                    .await
-                {
-                    Either::First(_) => return Ok(ExitCode::SUCCESS),
-                    Either::Second(nodes) => nodes?,
-                };
+            let nodes = match select2(
+                signal.as_mut(),
+                started.start(&runtime, &directories, plan.as_ref(), arguments),
+            )
+            .await
+            {
+                Either::First(_) => return Ok(ExitCode::SUCCESS),
+                Either::Second(nodes) => nodes?,
+            };
             announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
             let addresses: Vec<String> = nodes.iter().filter_map(Running::address).collect();
             let client_config = nodes[0].client_config.as_deref().map(Path::new);
@@ -72,7 +75,7 @@ pub fn run(
                 .await;
         }
         let serve = async {
-            let nodes = started.start(&runtime, &folders, plan.as_ref(), arguments).await?;
+            let nodes = started.start(&runtime, &directories, plan.as_ref(), arguments).await?;
             let _port_file = announce(&runtime, &nodes, ephemeral.as_ref(), arguments).await?;
             if arguments.background {
                 started.0.clear();
@@ -87,12 +90,16 @@ pub fn run(
     })
 }
 
-/// The nodes' directories, formatted, and the services of the first node.
-fn prepare(
-    root: &Path,
-    count: u16,
-    arguments: &StartArguments,
-) -> Result<(Vec<PathBuf>, Option<Plan>), Failure> {
+struct PreparedCluster {
+    /// The nodes' formatted data directories.
+    directories: Vec<PathBuf>,
+    /// The services of the first node.
+    plan: Option<Plan>,
+    /// The ports of a new cluster's voters, which must stay reserved until the nodes have bound them.
+    _controller_ports: Vec<ReservedPort>,
+}
+
+fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<PreparedCluster, Failure> {
     if data_directory::is_of_node(root) {
         return Err(Failure(format!(
             "{} holds a single node. Others join it with `headwater start --join`.",
@@ -101,11 +108,11 @@ fn prepare(
     }
     let found = existing::nodes(root, count)?;
     let is_new = found.is_empty();
-    let folders =
+    let directories =
         if is_new { (1..=count).map(|id| data_directory::of_node(root, id)).collect() } else { found };
     let mut members = Vec::new();
-    for (index, folder) in (0..).zip(&folders) {
-        let mut member = Member::of(folder, arguments)?;
+    for (index, directory) in (0..).zip(&directories) {
+        let mut member = Member::of(directory, arguments)?;
         if (is_new || arguments.listen.is_some()) && member.listen.port > 0 {
             // Derive the port from the node id, so that a node keeps its port when one with a lower id is removed.
             let offset = if is_new { Some(index) } else { u16::try_from(member.node_id - 1).ok() };
@@ -116,12 +123,12 @@ fn prepare(
         member.controller_port.get_or_insert(0);
         members.push(member);
     }
-    if arguments.secure && !secure::has_authority(&folders[0]) {
-        existing::may_secure(&folders)?;
+    if arguments.secure && !secure::has_authority(&directories[0]) {
+        existing::may_secure(&directories)?;
     }
-    let secured = Secured::of(&folders[0], arguments)?;
-    let config = configuration(&folders[0], &members[0], arguments, secured.as_ref())?;
-    match super::checks::nodes_are_authorized(&config, folders.len()) {
+    let secured = Secured::of(&directories[0], arguments)?;
+    let config = configuration(&directories[0], &members[0], arguments, secured.as_ref())?;
+    match super::checks::nodes_are_authorized(&config, directories.len()) {
         // An existing cluster can have a metadata snapshot with ACLs for its nodes.
         Err(failure) if !is_new => tracing::warn!("{failure}"),
         checked => checked?,
@@ -129,31 +136,33 @@ fn prepare(
     let services = services::plan(&members[0], arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
-        folders[1..].iter().try_for_each(|folder| secure::share(&folders[0], folder))?;
+        directories[1..].iter().try_for_each(|directory| secure::share(&directories[0], directory))?;
     }
-    if is_new {
-        format(&folders, &mut members, arguments)?;
-    }
+    let ports = if is_new { format(&directories, &mut members, arguments)? } else { Vec::new() };
     if services.is_some() {
-        let shared = members[0].services_to_share(&folders[0]);
+        let shared = members[0].services_to_share(&directories[0]);
         members.iter_mut().for_each(|member| member.shared_services = Some(shared.clone()));
     }
-    members.iter().zip(&folders).try_for_each(|(member, folder)| member.save(folder))?;
-    Ok((folders, services))
+    members.iter().zip(&directories).try_for_each(|(member, directory)| member.save(directory))?;
+    Ok(PreparedCluster { directories, plan: services, _controller_ports: ports })
 }
 
-fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArguments) -> Result<(), Failure> {
+fn format(
+    directories: &[PathBuf],
+    members: &mut [Member],
+    arguments: &StartArguments,
+) -> Result<Vec<ReservedPort>, Failure> {
     // The ports stay bound until all are chosen, so that they are distinct.
-    let mut ports = Vec::new();
+    let mut listeners = Vec::new();
     let mut voters = Vec::new();
     let voting = if members.len() < VOTERS { 1 } else { VOTERS };
-    for (id, (member, folder)) in (1..).zip(members.iter().zip(folders)).take(voting) {
+    for (id, (member, directory)) in (1..).zip(members.iter().zip(directories)).take(voting) {
         let host = Some(member.listen.host.clone()).filter(|host| !host.is_empty());
         let failed = |error| Failure::about(&member.listen, error);
         let listener = TcpListener::bind((host.as_deref().unwrap_or("0.0.0.0"), 0)).map_err(failed)?;
         let port = listener.local_addr().map_err(failed)?.port();
-        ports.push(listener);
-        files::put(folder, CONTROLLER_PORT_FILE, PUBLIC, &format!("{CONTROLLER}={port}\n"))?;
+        listeners.push(listener);
+        files::put(directory, CONTROLLER_PORT_FILE, PUBLIC, &format!("{CONTROLLER}={port}\n"))?;
         let host = host.unwrap_or_else(address::host_name);
         voters.push(Voter { node_id: NodeId(id), host, port, directory_id: storage::random_uuid()? });
     }
@@ -161,19 +170,21 @@ fn format(folders: &[PathBuf], members: &mut [Member], arguments: &StartArgument
         voters.iter().map(|it| HostPort { host: it.host.clone(), port: it.port }.to_string()).collect();
     let cluster_id = storage::random_uuid()?.to_string();
     // Without eligible leader replicas, partitions wait for the node that stopped last.
-    let levels = Levels { eligible_leader_replicas: i16::from(folders.len() > 1), ..Levels::DEFAULT };
-    for (id, (member, folder)) in (1..).zip(members.iter_mut().zip(folders)) {
+    let levels = Levels { eligible_leader_replicas: i16::from(directories.len() > 1), ..Levels::DEFAULT };
+    for (id, (member, directory)) in (1..).zip(members.iter_mut().zip(directories)) {
         (member.node_id, member.controllers) = (id, controllers.join(","));
-        let config = configuration(folder, member, arguments, Secured::of(folder, arguments)?.as_ref())?;
+        let config =
+            configuration(directory, member, arguments, Secured::of(directory, arguments)?.as_ref())?;
         let own = voters.iter().any(|it| it.node_id == config.node_id).then(|| voters.clone());
-        let mut defaults = cluster_level_defaults(folders.len());
+        let mut defaults = cluster_level_defaults(directories.len());
         // Cluster-wide defaults would override the settings from the command line.
         defaults.retain(|key, _| !config.is_set(key));
         defaults.extend(secure::new_cluster_settings(&config).filter(|_| arguments.secure));
-        member.save(folder)?;
+        member.save(directory)?;
         first_format::with_voters(&config, &cluster_id, own, levels, defaults)?;
     }
-    Ok(())
+    // A firewall can block the connection to a bound address although the advertised address works.
+    Ok(listeners.iter().filter_map(|listener| ReservedPort::of(listener).ok()).collect())
 }
 
 /// The node processes that this command started. They are stopped on drop.
@@ -184,17 +195,17 @@ impl Started {
     async fn start(
         &mut self,
         runtime: &Runtime,
-        folders: &[PathBuf],
+        directories: &[PathBuf],
         plan: Option<&Plan>,
         arguments: &StartArguments,
     ) -> Result<Vec<Running>, Failure> {
-        for folder in folders {
-            if nodes::node_on(folder)?.is_none() {
-                let services = match *folder == folders[0] {
+        for directory in directories {
+            if nodes::node_on(directory)?.is_none() {
+                let services = match *directory == directories[0] {
                     true => services::arguments_of_first(arguments),
-                    false => services::arguments_of_other(plan, folder),
+                    false => services::arguments_of_other(plan, directory),
                 };
-                self.0.push(Detached::spawn(folder, words(arguments, services))?);
+                self.0.push(Detached::spawn(directory, words(arguments, services))?);
             }
         }
         if self.0.is_empty() {
@@ -203,7 +214,7 @@ impl Started {
         loop {
             self.0.iter_mut().try_for_each(|node| node.ready().map(drop))?;
             let found: Vec<_> =
-                folders.iter().map(|folder| nodes::node_on(folder)).collect::<Result<_, _>>()?;
+                directories.iter().map(|directory| nodes::node_on(directory)).collect::<Result<_, _>>()?;
             if let Some(all) = found.into_iter().map(|node| node.filter(Running::is_ready)).collect() {
                 return Ok(all);
             }
@@ -218,11 +229,11 @@ impl Started {
             for node in
                 self.0.extract_if(.., |node| !matches!(node.child.try_wait(), Ok(None))).filter(|_| !quiet)
             {
-                let (program, folder) = (banner::program(), node.directory.display());
+                let (program, directory) = (banner::program(), node.directory.display());
                 // The other nodes keep running if standard output is closed.
                 let _ = writeln!(
                     std::io::stdout(),
-                    "A node has ended. `{program} start --data {folder}` starts it again."
+                    "A node has ended. `{program} start --data {directory}` starts it again."
                 );
             }
         }
