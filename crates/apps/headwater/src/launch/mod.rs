@@ -66,6 +66,8 @@ pub struct Ready<'a> {
     pub services: Option<Plan>,
     /// A line to print on standard output when the node is ready.
     pub says: Option<&'static str>,
+    /// Advice to add to the error if a listener's port is in use.
+    pub port_conflict_hint: Option<&'static str>,
     /// A task to run once the node is ready. The node stops if it fails.
     pub then: Option<&'a PostStartTask>,
 }
@@ -91,6 +93,15 @@ pub fn run(config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
     ground.block_on(|runtime| serve(runtime, config, ready))
 }
 
+fn start_failure(error: &node::NodeError, ready: &Ready<'_>) -> Failure {
+    match (error, ready.port_conflict_hint) {
+        (node::NodeError::Listen(_, cause), Some(hint)) if cause.kind() == io::ErrorKind::AddrInUse => {
+            Failure(format!("{error}\n{hint}"))
+        }
+        _ => Failure(error.to_string()),
+    }
+}
+
 async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Result<ExitCode, Failure> {
     let mut this = starting(&config, ready);
     let run_file = run_file(&this, ready)?.map(Arc::new);
@@ -102,7 +113,7 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
     let mut node = match select3(signal.as_mut(), node::start_with(&runtime, config, options), waiting).await
     {
         Either3::First(_) => return Ok(ExitCode::SUCCESS),
-        Either3::Second(node) => node.map_err(|error| Failure(error.to_string()))?,
+        Either3::Second(node) => node.map_err(|error| start_failure(&error, ready))?,
         Either3::Third(never) => match never {},
     };
     let took_ms = (runtime.now() - started).as_millis();

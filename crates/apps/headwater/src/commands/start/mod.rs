@@ -48,7 +48,7 @@ pub fn run(arguments: &StartArguments) -> Result<ExitCode, Failure> {
         end_with_parent().map_err(|error| Failure::about("the process that started this one", error))?;
     }
     if let Some(count) = arguments.cluster {
-        return several::run(count, arguments, None).map_err(with_port_hint);
+        return several::run(count, arguments, None);
     }
     if !arguments.ephemeral && arguments.detached_in.is_none() {
         check_before_start(&data_directory::choose(arguments.data.as_deref())?, arguments)?;
@@ -177,6 +177,8 @@ fn run_in(
         banner: !arguments.quiet && arguments.detached_in.is_none(),
         is_new_cluster,
         ipv6_loopback: true,
+        // A Kafka broker often already uses the default port.
+        port_conflict_hint: Some("`--listen 9192` takes another port, `headwater list` shows your nodes."),
         owned: arguments.with_parent || companion.is_some(),
         must_be_found: arguments.detached_in.is_some(),
         ephemeral,
@@ -186,7 +188,7 @@ fn run_in(
         client_config: secured.map(|secured| secured.client_file()),
         ..Ready::default()
     };
-    launch::run(config, &ready).map_err(with_port_hint)
+    launch::run(config, &ready)
 }
 
 /// Formats the directories if they are new, and makes those of a secured node private.
@@ -200,14 +202,4 @@ fn prepare_storage(config: &NodeConfig, is_secured: bool) -> Result<(), Failure>
         defaults,
     )?;
     if is_secured { Secured::protect_logs(config) } else { Ok(()) }
-}
-
-/// Adds a hint to a port conflict, because a Kafka broker often already uses the default port.
-fn with_port_hint(failure: Failure) -> Failure {
-    const WAY_OUT: &str = "`--listen 9192` takes another port, `headwater list` shows your nodes.";
-    // The error of a `--cluster` child process already has the hint.
-    if !failure.0.contains("the port is taken") || failure.0.contains(WAY_OUT) {
-        return failure;
-    }
-    Failure(format!("{failure}\n{WAY_OUT}"))
 }
