@@ -181,3 +181,31 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
     assert_eq!(healthy.heartbeat(), ErrorCode::None);
     assert!(begun.elapsed() < Duration::from_secs(2), "others are not held up: {:?}", begun.elapsed());
 }
+
+#[test]
+fn the_groups_command_reports_assigned_partitions_without_a_commit() {
+    let folder = Folder::new();
+    let node = Node::start(&folder);
+    node.client().create_topic("t", 2, &[]);
+    let input = folder.path().join("input");
+    std::fs::write(&input, "a\nb\nc\n").unwrap();
+    let home = crate::living::Home::new();
+    let run = |line: &str| {
+        let mut command = home.headwater(&format!("{line} -b {}", node.address));
+        let output = command.stdin(std::fs::File::open(&input).unwrap()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap())
+    };
+    run("produce t --partition 1");
+    let mut member = Member::new(&node, "one");
+    until("all partitions", &mut [&mut member], |members| members[0].partitions() == 2);
+    assert_eq!(member.commit(member.epoch, 0, 0), ErrorCode::None);
+    let [table, warning] = run("groups g");
+    assert_eq!(
+        Vec::from_iter(table.split_whitespace()).join(" "),
+        "TOPIC PARTITION COMMITTED END LAG t 0 0 0 0"
+    );
+    assert!(warning.contains("higher by up to 3."), "{warning}");
+    let [json, _] = run("groups g --format json");
+    assert!(json.contains(r#""uncommitted":[{"topic":"t","partition":1,"end":3,"maxLag":3}]"#), "{json}");
+}

@@ -1,6 +1,9 @@
 //! `headwater groups`: shows the offsets and the lag of groups.
 
+mod uncommitted;
+
 use std::collections::BTreeMap;
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
@@ -21,6 +24,7 @@ use crate::remote::admin::READ_ALL;
 use crate::remote::servers::{ServerOption, ask};
 use crate::remote::watch::Watch;
 use crate::terminal::{self, OutputFormat};
+use uncommitted::UncommittedPartition;
 
 /// A lag up to this is checked for consisting only of transaction markers.
 const MAX_MARKERS: i64 = 8;
@@ -78,6 +82,36 @@ struct Position {
     lag: i64,
 }
 
+struct GroupLag {
+    group: ListedGroup,
+    positions: Vec<Position>,
+    uncommitted: Vec<UncommittedPartition>,
+}
+
+/// A lag as a number, or as a range if partitions without a committed offset have records.
+fn lag_cell(positions: &[Position], uncommitted: &[UncommittedPartition]) -> Cell {
+    let lag = total_lag(positions);
+    Cell::lag(match max_lag(uncommitted) {
+        0 => lag.to_string(),
+        more => format!("{lag} to {}", lag + more),
+    })
+}
+
+fn max_lag(uncommitted: &[UncommittedPartition]) -> i64 {
+    uncommitted.iter().map(|it| it.max_lag).sum()
+}
+
+/// Scripts expect a number in each cell, so piped text has only the partitions with a committed offset.
+fn omit_uncommitted(lag: &mut GroupLag) {
+    let omitted = max_lag(&std::mem::take(&mut lag.uncommitted));
+    if omitted > 0 {
+        let id = lag.group.group_id.escape_debug();
+        eprintln!(
+            "Warning: group {id} has assigned partitions without a committed offset, so its lag may be higher by up to {omitted}."
+        );
+    }
+}
+
 fn total_lag(positions: &[Position]) -> i64 {
     positions.iter().map(|position| position.lag).sum()
 }
@@ -112,17 +146,20 @@ pub fn run(arguments: &GroupsArguments) -> Result<ExitCode, Failure> {
                 Some(GroupsCommand::List { all }) => (None, *all || arguments.all),
                 None => (named, arguments.all),
             };
-            let groups = read(&admin, named, new_consumer).await?;
+            let mut groups = read(&admin, named, new_consumer).await?;
+            if matches!(format, OutputFormat::Text) && !std::io::stdout().is_terminal() {
+                groups.iter_mut().for_each(omit_uncommitted);
+            }
             terminal::print(&match (format, named, &groups[..]) {
                 (_, Some(name), []) => return Err(no_group(name)),
                 (OutputFormat::Json, ..) => {
-                    let groups = groups.iter().map(|(group, positions)| json(group, positions));
+                    let groups = groups.iter().map(json);
                     format!("{}\n", Json::Array(groups.collect()))
                 }
-                (_, Some(name), [(_, positions), ..]) if positions.is_empty() => {
+                (_, Some(name), [lag, ..]) if lag.positions.is_empty() && lag.uncommitted.is_empty() => {
                     format!("Group {name} has committed no offset.\n")
                 }
-                (_, Some(_), [(group, positions), ..]) => one(group, positions).render(Screen::of_process()),
+                (_, Some(_), [lag, ..]) => partition_table(lag).render(Screen::of_process()),
                 (_, None, _) => list(&groups, shows_all, &arguments.server),
             })?;
             Ok(ExitCode::SUCCESS)
@@ -152,7 +189,7 @@ async fn read(
     admin: &Admin,
     named: Option<&String>,
     new_consumer: impl Fn() -> headwater_client::Result<Consumer>,
-) -> Result<Vec<(ListedGroup, Vec<Position>)>, Failure> {
+) -> Result<Vec<GroupLag>, Failure> {
     let mut groups = Vec::new();
     for group in admin.list_groups(&[], &[]).await? {
         if named.is_none_or(|name| *name == group.group_id) {
@@ -162,12 +199,16 @@ async fn read(
                     let id = group.group_id.escape_debug();
                     eprintln!("Warning: group {id} is omitted, because the user lacks DESCRIBE on it.");
                 }
-                outcome => groups.push((group, outcome?)),
+                outcome => {
+                    let positions = outcome?;
+                    let uncommitted = find_uncommitted(admin, &group, &positions).await;
+                    groups.push(GroupLag { group, positions, uncommitted });
+                }
             }
         }
     }
     let deadline = Instant::now() + MARKER_TIMEOUT;
-    for (_, positions) in &mut groups {
+    for GroupLag { positions, .. } in &mut groups {
         // Without READ on a topic, its lag includes the markers.
         if let Err(error) = discount_markers(&new_consumer, positions, deadline).await {
             tracing::debug!(%error, "cannot check a lag for transaction markers");
@@ -201,7 +242,7 @@ async fn discount_markers(
     consumer.close().await
 }
 
-fn list(groups: &[(ListedGroup, Vec<Position>)], shows_all: bool, server: &ServerOption) -> String {
+fn list(groups: &[GroupLag], shows_all: bool, server: &ServerOption) -> String {
     if groups.is_empty() {
         return "There is no group.\n".to_owned();
     }
@@ -211,19 +252,27 @@ fn list(groups: &[(ListedGroup, Vec<Position>)], shows_all: bool, server: &Serve
         shows_all,
         read_report(server),
     );
-    for (group, positions) in groups {
+    for GroupLag { group, positions, uncommitted } in groups {
         let state = Cell::group_state(&group.group_state);
-        let lag = Cell::lag(total_lag(positions).to_string());
-        listing
-            .row(&group.group_id, [group_type(group).into(), state, positions.len().to_string().into(), lag]);
+        let partitions = positions.len() + uncommitted.len();
+        let lag = lag_cell(positions, uncommitted);
+        listing.row(&group.group_id, [group_type(group).into(), state, partitions.to_string().into(), lag]);
     }
-    if groups.iter().all(|(group, _)| matches!(&*group_type(group), "classic" | "consumer")) {
+    if groups.iter().all(|it| matches!(&*group_type(&it.group), "classic" | "consumer")) {
         listing.table.leave_out("TYPE");
     }
     listing.render(Screen::of_process())
 }
 
-fn json(group: &ListedGroup, positions: &[Position]) -> Json {
+fn json(GroupLag { group, positions, uncommitted }: &GroupLag) -> Json {
+    let without_commit = |it: &UncommittedPartition| {
+        Json::object([
+            ("topic", Json::text(&it.partition.topic)),
+            ("partition", Json::Number(it.partition.partition.0.into())),
+            ("end", Json::Number(it.end)),
+            ("maxLag", Json::Number(it.max_lag)),
+        ])
+    };
     let partition = |it: &Position| {
         Json::object([
             ("topic", Json::text(&it.partition.topic)),
@@ -233,31 +282,58 @@ fn json(group: &ListedGroup, positions: &[Position]) -> Json {
             ("lag", Json::Number(it.lag)),
         ])
     };
-    Json::object([
+    let mut members = vec![
         ("group", Json::text(&group.group_id)),
         ("type", Json::text(group_type(group))),
         ("state", Json::text(&group.group_state)),
         ("lag", Json::Number(total_lag(positions))),
         ("partitions", Json::Array(positions.iter().map(partition).collect())),
-    ])
+    ];
+    if !uncommitted.is_empty() {
+        members.push(("uncommitted", Json::Array(uncommitted.iter().map(without_commit).collect())));
+    }
+    Json::Object(members.into_iter().map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
-fn one(group: &ListedGroup, positions: &[Position]) -> Table {
+fn partition_table(GroupLag { group, positions, uncommitted }: &GroupLag) -> Table {
     let committed = if group_type(group) == "share" { "START" } else { "COMMITTED" };
     let mut table = Table::new(&["TOPIC", "PARTITION", committed, "END", "LAG"]);
-    let mut row = |topic: &str, numbers: [String; 3], lag: i64| {
-        let [partition, committed, end] = numbers.map(Cell::from);
-        table.row([Cell::from(topic), partition, committed, end, Cell::lag(lag.to_string())]);
-    };
+    let mut rows = BTreeMap::new();
     for it in positions {
-        let numbers =
-            [it.partition.partition.0.into(), it.committed, it.end].map(|number: i64| number.to_string());
-        row(&it.partition.topic, numbers, it.lag);
+        rows.insert(&it.partition, (it.committed.to_string(), it.end, Cell::lag(it.lag.to_string())));
     }
-    if positions.len() > 1 {
-        row("all", [const { String::new() }; 3], total_lag(positions));
+    for it in uncommitted {
+        rows.insert(&it.partition, ("-".to_owned(), it.end, lag_cell(&[], std::slice::from_ref(it))));
+    }
+    for (partition, (committed, end, lag)) in rows {
+        let cells = [partition.topic.clone(), partition.partition.0.to_string(), committed, end.to_string()];
+        table.row(cells.into_iter().map(Cell::from).chain([lag]));
+    }
+    if positions.len() + uncommitted.len() > 1 {
+        table.row(["all", "", "", ""].into_iter().map(Cell::from).chain([lag_cell(positions, uncommitted)]));
     }
     table
+}
+
+async fn find_uncommitted(
+    admin: &Admin,
+    group: &ListedGroup,
+    positions: &[Position],
+) -> Vec<UncommittedPartition> {
+    let id = &group.group_id;
+    let assigned = match &*group_type(group) {
+        _ if group.group_state == "Empty" => return Vec::new(),
+        "streams" => uncommitted::streams_assignment(admin, id).await,
+        _ if group.protocol_type == "consumer" => uncommitted::consumer_assignment(admin, id).await,
+        _ => return Vec::new(),
+    };
+    let warn =
+        |error: &_| eprintln!("Warning: cannot read the assignment of group {}: {error}", id.escape_debug());
+    let mut assigned = assigned.inspect_err(warn).unwrap_or_default();
+    for position in positions {
+        assigned.remove(&position.partition);
+    }
+    uncommitted::measure(admin, &assigned).await
 }
 
 /// The group's offset in each partition, with the lag where the broker reports it.

@@ -1,0 +1,69 @@
+//! The partitions that are assigned to a group's members but have no committed offset.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_base::PartitionIndex;
+use headwater_client::admin::OffsetSpec;
+use headwater_client::shared::ConsumerGroupDescription;
+use headwater_client::{Admin, Result, TopicPartition};
+
+use crate::remote::admin::READ_ALL;
+
+pub struct UncommittedPartition {
+    pub partition: TopicPartition,
+    pub end: i64,
+    /// The lag of a member that reads from the log start offset. The broker does not know the member's position.
+    pub max_lag: i64,
+}
+
+/// The partitions that the members of a consumer group are assigned.
+pub async fn consumer_assignment(admin: &Admin, group: &str) -> Result<BTreeSet<TopicPartition>> {
+    let mut assigned = BTreeSet::new();
+    for (_, described) in admin.describe_consumer_groups(&[group.to_owned()]).await {
+        let members = ConsumerGroupDescription::from(described?).members;
+        assigned.extend(members.into_iter().flat_map(|member| member.assignment));
+    }
+    Ok(assigned)
+}
+
+/// The input partitions of the active tasks of a streams group.
+pub async fn streams_assignment(admin: &Admin, group: &str) -> Result<BTreeSet<TopicPartition>> {
+    let mut assigned = BTreeSet::new();
+    for (_, described) in admin.describe_streams_groups(&[group.to_owned()]).await {
+        let described = described?;
+        let subtopologies = described.topology.and_then(|it| it.subtopologies).unwrap_or_default();
+        for tasks in described.members.iter().flat_map(|member| &member.assignment.active_tasks) {
+            let topics =
+                subtopologies.iter().filter(|it| it.subtopology_id == tasks.subtopology_id).flat_map(|it| {
+                    it.source_topics
+                        .iter()
+                        .chain(it.repartition_source_topics.iter().map(|topic| &topic.name))
+                });
+            for topic in topics {
+                assigned.extend(
+                    tasks.partitions.iter().map(|index| TopicPartition {
+                        topic: topic.clone(),
+                        partition: PartitionIndex(*index),
+                    }),
+                );
+            }
+        }
+    }
+    Ok(assigned)
+}
+
+/// Omits the partitions whose offsets cannot be listed, such as deleted ones.
+pub async fn measure(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Vec<UncommittedPartition> {
+    let offsets = async |spec: OffsetSpec| {
+        let listed =
+            admin.list_offsets(partitions.iter().map(|it| (it.clone(), spec)).collect(), READ_ALL).await;
+        BTreeMap::from_iter(
+            listed.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.offset))),
+        )
+    };
+    let starts = offsets(OffsetSpec::Earliest).await;
+    let measured = offsets(OffsetSpec::Latest).await.into_iter().filter_map(|(partition, end)| {
+        Some(UncommittedPartition { max_lag: (end - starts.get(&partition)?).max(0), partition, end })
+    });
+    measured.collect()
+}
