@@ -53,6 +53,12 @@ pub(super) fn problem(group: &GroupSummary, others: &Report) -> Option<Problem> 
         Some(job) => (job.state == JobState::Running).then(|| job.subject.clone()),
         None => Some(SubjectKind::Group.named(&group.id)),
     };
+    let behind = |remark: &str| {
+        let lag = group.lag.filter(|lag| *lag >= MIN_LAG)?;
+        let age = duration(group.lag_ms.filter(|age| *age >= MIN_LAG_MS)? as f64 / 1_000.0);
+        let detail = format!("Its lag is {}{remark}.", things(lag.unsigned_abs(), "record"));
+        Some(Problem::new(ProblemKind::GroupBehind, &subject()?, &format!("is {age} behind"), &detail))
+    };
     match &group.pace {
         Pace::Stuck { topic, partition, offset, since } => {
             let time = duration((now_ms() - since) as f64 / 1_000.0);
@@ -64,13 +70,10 @@ pub(super) fn problem(group: &GroupSummary, others: &Report) -> Option<Problem> 
             Some(Problem::new(ProblemKind::GroupStuck, &subject()?, "is stuck", &detail).at(Some(record)))
         }
         // The pace is unknown at the first sample, which may be the only one that a command gets.
-        Pace::FallingBehind | Pace::Unknown => {
-            let lag = group.lag.filter(|lag| *lag >= MIN_LAG)?;
-            let age = duration(group.lag_ms.filter(|age| *age >= MIN_LAG_MS)? as f64 / 1_000.0);
-            let trend = if matches!(group.pace, Pace::FallingBehind) { " and grows" } else { "" };
-            let detail = format!("Its lag is {}{trend}.", things(lag.unsigned_abs(), "record"));
-            Some(Problem::new(ProblemKind::GroupBehind, &subject()?, &format!("is {age} behind"), &detail))
-        }
+        Pace::Unknown => behind(""),
+        Pace::FallingBehind => behind(" and grows"),
+        // An empty consumer group is often a finished job, but a queue without consumers has stalled.
+        Pace::NoMembers if group.kind == "share" => behind(", and it has no members"),
         _ => None,
     }
 }

@@ -1,9 +1,12 @@
 //! A problem of a service shows in every command, in the metrics and in the console.
 
+use std::process::Stdio;
+
 use headwater_testkit::wait_until;
 use serde_json::json;
 
 use super::{Platform, create_stream};
+use crate::living::signal;
 
 #[test]
 fn a_failed_connector_and_a_skipping_query_show_everywhere() {
@@ -80,4 +83,38 @@ fn a_backup_reports_renamed_state_topics_that_its_user_cannot_list() {
             && output.contains("Topic renamed was not copied")
             && output.contains("protected prefix _headwater-sql-")
     });
+}
+
+#[test]
+fn a_stalled_queue_shows_everywhere() {
+    let platform = Platform::start(
+        "--topic jobs --override share.coordinator.state.topic.num.partitions=1 \
+         --override headwater.console.history.interval.ms=200 --override headwater.console.group.stuck.ms=200",
+    );
+    platform.ok("topics create dlq.jobs --config errors.deadletterqueue.group.enable=true");
+    platform.ok(
+        "groups config workers share.auto.offset.reset=earliest errors.deadletterqueue.topic.name=dlq.jobs",
+    );
+    // Without their dead-letter topic, rejected records stay unfinished.
+    platform.ok("topics delete dlq.jobs");
+    let timestamp = crate::client::now_ms() - 600_000;
+    let job = json!({"partition": 0, "offset": 0, "timestamp": timestamp, "key": null, "value": "a", "headers": []});
+    platform.ok_with("produce jobs --input-format export", &format!("{job}\n").repeat(100));
+    let expect = |kind: &str, text: &str| {
+        let sample = format!(r#"{{kind="{kind}",severity="warning",subject="group workers"}} 1"#);
+        wait_until(&sample, || platform.request("admin", "GET /metrics").contains(&sample));
+        for command in ["status --interval-s 0", "doctor --interval-s 0"] {
+            wait_until(command, || platform.run(command, b"").1.contains(text));
+        }
+        wait_until("the overview", || platform.request("admin", "GET /api/overview").contains(text));
+    };
+    let mut command = platform
+        .home
+        .headwater("kafka-console-share-consumer --topic jobs --group workers --reject --timeout-ms 120000");
+    let mut consumer =
+        command.args(["--bootstrap-server", &platform.broker]).stdout(Stdio::null()).spawn().unwrap();
+    expect("group-stuck", "Group workers is stuck");
+    signal("-TERM", consumer.id());
+    consumer.wait().unwrap();
+    expect("group-behind", "it has no members");
 }
