@@ -279,3 +279,40 @@ fn the_java_workers_configured_names_stay_protected_after_a_start_without_them()
     platform.launch("");
     check(&platform);
 }
+
+#[test]
+fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_decode() {
+    let platform = Platform::start("--topic orders");
+    platform.add_user("ann", &["--operation Read --operation Write --topic orders"]);
+    let register = |subject: &str, text: &str, references| {
+        let body = json!({"schemaType": "PROTOBUF", "schema": format!("syntax = 'proto3'; {text}"), "references": references});
+        format!("POST /registry/subjects/{subject}/versions {body}")
+    };
+    // Protobuf serializers register each import before the schema.
+    for user in ["admin", "ann"] {
+        platform.expect(
+            200,
+            user,
+            &register("common%2Fmoney.proto", "message Money { int32 cents = 1; }", json!([])),
+        );
+    }
+    let import = json!([{"name": "common/money.proto", "subject": "common/money.proto", "version": 1}]);
+    platform.expect(
+        200,
+        "ann",
+        &register("orders-value", "import 'common/money.proto'; message Order { Money price = 1; }", import),
+    );
+    platform
+        .ok_with("produce orders --schema orders-value --command-config ann", r#"{"price":{"cents":250}}"#);
+    assert!(platform.expect(200, "ann", "GET /api/topics/orders/records/0/0").contains(r#"cents\":250"#));
+    let config = json!({
+        "connector.class": "FileStreamSink", "topics": "orders", "file": "out.txt",
+        "value.converter": "io.confluent.connect.protobuf.ProtobufConverter",
+        "value.converter.schema.registry.url": format!("https://{}/registry", platform.services),
+    });
+    platform.expect(201, "admin", &format!("PUT /connect/connectors/file/config {config}"));
+    let written = || {
+        std::fs::read_to_string(platform.home.path("data.services/connect-files/out.txt")).unwrap_or_default()
+    };
+    headwater_testkit::eventually(written, "Struct{price=Struct{cents=250}}\n");
+}
