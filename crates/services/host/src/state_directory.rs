@@ -57,7 +57,8 @@ mod tests {
 
     #[test]
     fn state_of_another_cluster_is_discarded_and_files_of_the_user_stay() -> io::Result<()> {
-        let directory = std::env::temp_dir().join(format!("headwater-state-{}.services", std::process::id()));
+        let parent = headwater_testkit::TempDir::new("state");
+        let directory = parent.join("data.services");
         let first = open(&directory, "first")?.join("file");
         fs::write(&first, "")?;
         fs::write(directory.join("notes"), "")?;

@@ -164,7 +164,8 @@ mod tests {
 
     #[test]
     fn files_that_the_node_did_not_write_are_kept() {
-        let folder = std::env::temp_dir().join(format!("headwater-reset-{}", std::process::id()));
+        let parent = headwater_testkit::TempDir::new("reset");
+        let folder = parent.join("data");
         let file = |name: &str| {
             let path = folder.join(name);
             fs::create_dir_all(path.parent().expect("a folder")).expect("made");
@@ -189,6 +190,5 @@ mod tests {
         for name in theirs {
             assert!(folder.join(name).exists(), "{name}");
         }
-        fs::remove_dir_all(&folder).expect("removed");
     }
 }

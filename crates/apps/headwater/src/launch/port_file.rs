@@ -82,7 +82,8 @@ mod tests {
 
     #[test]
     fn a_node_deletes_only_its_own_port_file() {
-        let path = std::env::temp_dir().join(format!("headwater-port-file-{}", std::process::id()));
+        let parent = headwater_testkit::TempDir::new("port-file");
+        let path = parent.join("port");
         let first = PortFile::write(&path, 1).expect("written");
         let second = PortFile::write(&path, 2).expect("written");
         drop(first);

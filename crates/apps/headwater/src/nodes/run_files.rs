@@ -256,7 +256,8 @@ mod tests {
 
     #[test]
     fn a_run_file_is_valid_only_while_its_writer_runs() {
-        let folder = std::env::temp_dir().join(format!("headwater-run-files-{}", std::process::id()));
+        let parent = headwater_testkit::TempDir::new("run-files");
+        let folder = parent.join("run");
         assert_eq!(running(&folder).expect("no folder"), []);
         let node = Running {
             node_id: "7".to_owned(),

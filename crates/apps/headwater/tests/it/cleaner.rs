@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use headwater_records::{BatchBuilder, BatchOptions};
+use headwater_testkit::wait_until;
 
 use crate::client::{Client, now_ms};
 use crate::configuration::{TOPIC, alter};
-use crate::log_directories::until;
 use crate::node::{Folder, Node, log_of};
 
 /// Each batch has the same ten keys.
@@ -32,7 +32,7 @@ fn compaction_stops_once_a_policy_change_is_acknowledged() {
     client.create_topic("t", 1, &[("internal.segment.bytes", "10000")]);
     fill(&mut client, "t", 300);
     assert_eq!(alter(&mut client, TOPIC, "t", "cleanup.policy", Some("compact")), None);
-    until("a first piece being compacted", || client.read_all("t", 0).len() < 3_000);
+    wait_until("a first piece being compacted", || client.read_all("t", 0).len() < 3_000);
     assert_eq!(alter(&mut client, TOPIC, "t", "cleanup.policy", Some("delete")), None);
     let left = client.read_all("t", 0).len();
     assert!(left > 1_000, "{left} records: the cleaner was through before");
@@ -40,7 +40,7 @@ fn compaction_stops_once_a_policy_change_is_acknowledged() {
     assert_eq!(client.read_all("t", 0).len(), left);
     // Compaction resumes when the policy is set again.
     assert_eq!(alter(&mut client, TOPIC, "t", "cleanup.policy", Some("compact")), None);
-    until("the rest being compacted", || client.read_all("t", 0).len() < left);
+    wait_until("the rest being compacted", || client.read_all("t", 0).len() < left);
     assert!(!log_of(&folder).contains("ERROR"), "{}", log_of(&folder));
 }
 
@@ -53,7 +53,7 @@ fn a_topic_can_be_deleted_and_recreated_during_compaction() {
         let config = [("cleanup.policy", "compact"), ("internal.segment.bytes", "10000")];
         client.create_topic("t", 1, &config);
         fill(&mut client, "t", 60 + round);
-        until("a first piece being compacted", || client.read_all("t", 0).len() < 600);
+        wait_until("a first piece being compacted", || client.read_all("t", 0).len() < 600);
         client.delete_topic("t");
     }
     let log = log_of(&folder);
@@ -70,5 +70,5 @@ fn retention_applies_to_compacted_topics_after_each_cleaner_round() {
         [("cleanup.policy", "compact,delete"), ("internal.segment.bytes", "10000"), ("retention.ms", "300")];
     client.create_topic("t", 1, &config);
     fill(&mut client, "t", 30);
-    until("retention", || client.fetch("t", 0, 300).log_start_offset == 300);
+    wait_until("retention", || client.fetch("t", 0, 300).log_start_offset == 300);
 }

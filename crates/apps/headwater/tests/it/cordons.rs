@@ -3,10 +3,11 @@
 use headwater_protocol::ApiKey;
 use headwater_protocol::messages::create_topics_request::{CreatableTopic, CreateTopicsRequest};
 use headwater_protocol::messages::create_topics_response::CreateTopicsResponse;
+use headwater_testkit::wait_until;
 
 use crate::client::{Client, batch};
 use crate::configuration;
-use crate::log_directories::{alter, folders, lying, path, start, until};
+use crate::log_directories::{alter, folders, lying, path, start};
 use crate::metrics::scrape;
 use crate::node::{Folder, Node};
 
@@ -56,7 +57,7 @@ fn cordoned_directories_get_nothing_new() {
     assert_eq!(counts(&folder), [4, 1, 4], "a restart forgets no cordon");
     cordon(&mut client, Some("*"));
     // The controller learns of the cordon from the next heartbeat. Until then a topic can still be created.
-    until("the refusal", || {
+    wait_until("the refusal", || {
         let error = create(&mut client, "d");
         if error == 0 {
             client.delete_topic("d");
@@ -64,8 +65,8 @@ fn cordoned_directories_get_nothing_new() {
         error == 38
     });
     cordon(&mut client, Some(""));
-    until("the end of it", || create(&mut client, "d") == 0);
-    until("one more folder", || counts(&folder) == [4, 2, 4]);
+    wait_until("the end of it", || create(&mut client, "d") == 0);
+    wait_until("one more folder", || counts(&folder) == [4, 2, 4]);
     // The dynamic setting overrides the static one, which applies again when the dynamic one is deleted.
     node.stop();
     let dirs = [0, 1, 2].map(|number| path(&folder, number));

@@ -6,9 +6,10 @@ use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
+use headwater_testkit::wait_until;
 use serde_json::{Value, json};
 
-use crate::living::{Home, wait_until};
+use crate::living::Home;
 
 struct Demo {
     home: Home,

@@ -5,7 +5,9 @@ use std::net::TcpListener;
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+
+use headwater_testkit::wait_until;
 
 use crate::node::Folder;
 
@@ -61,14 +63,6 @@ impl Home {
     /// Whether the temporary directory is empty and the port file is gone.
     fn is_clean(&self) -> bool {
         fs::read_dir(self.path("tmp")).unwrap().next().is_none() && !self.path("port").exists()
-    }
-}
-
-pub fn wait_until(what: &str, holds: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < Duration::from_secs(60), "{what}");
-        std::thread::sleep(Duration::from_millis(5));
     }
 }
 

@@ -14,6 +14,7 @@ use headwater_protocol::messages::describe_log_dirs_response::DescribeLogDirsRes
 use headwater_protocol::messages::describe_producers_request::{DescribeProducersRequest, TopicRequest};
 use headwater_protocol::messages::describe_producers_response::DescribeProducersResponse;
 use headwater_records::{BatchBuilder, BatchOptions};
+use headwater_testkit::wait_until;
 
 use crate::client::{Client, batch, now_ms, sequenced};
 use crate::configuration;
@@ -61,14 +62,6 @@ pub fn alter(client: &mut Client, topic: &str, path: &str) -> i16 {
     let answer: AlterReplicaLogDirsResponse =
         client.call(ApiKey::AlterReplicaLogDirs, 2, &AlterReplicaLogDirsRequest { dirs });
     answer.results[0].partitions[0].error_code
-}
-
-pub fn until(what: &str, mut happened: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !happened() {
-        assert!(begun.elapsed() < Duration::from_secs(30), "{what} did not happen");
-        std::thread::sleep(Duration::from_millis(10));
-    }
 }
 
 pub fn folders(folder: &Folder, number: usize) -> Vec<String> {
@@ -154,9 +147,9 @@ fn a_partition_is_moved_with_all_that_belongs_to_it() {
     assert_eq!(alter(&mut client, "nothing", &path(&folder, 1)), 3);
     assert_eq!(alter(&mut client, "t", &path(&folder, 0)), 0, "it is there");
     assert_eq!(alter(&mut client, "t", &path(&folder, 1)), 0);
-    until("the move", || place_of(&mut client, "t") == "d1");
+    wait_until("the move", || place_of(&mut client, "t") == "d1");
     assert_eq!(lying(&mut client, "t").len(), 1);
-    until("the old folder being gone", || folders(&folder, 0).is_empty());
+    wait_until("the old folder being gone", || folders(&folder, 0).is_empty());
     assert_eq!(folders(&folder, 1), ["t-0"]);
     // The producer state has moved too: a duplicate is detected, and the next sequence is accepted.
     let again = client.produce_one("t", sequenced(producer, 0, 49, &["0123456789".repeat(100).as_str()]));
@@ -200,10 +193,10 @@ fn moves_lose_nothing_while_producers_write() {
     for round in 0..8 {
         std::thread::sleep(Duration::from_millis(100));
         let before = client.fetch("t", 0, 0).high_watermark;
-        until("more writes", || client.fetch("t", 0, 0).high_watermark >= before + 7);
+        wait_until("more writes", || client.fetch("t", 0, 0).high_watermark >= before + 7);
         let target = (round + 1) % 2;
         assert_eq!(alter(&mut client, "t", &path(&folder, target)), 0);
-        until("the move", || place_of(&mut client, "t") == format!("d{target}"));
+        wait_until("the move", || place_of(&mut client, "t") == format!("d{target}"));
     }
     stop.store(true, Ordering::Relaxed);
     let count = writer.join().unwrap();
@@ -245,11 +238,11 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
         node.kill();
         node = start(&folder, 2);
         let mut client = node.client();
-        until("the interrupted move", || {
+        wait_until("the interrupted move", || {
             there(&mut client) == target && lying(&mut client, "t").iter().all(|it| !it.4)
         });
         assert_eq!(client.read_all("t", 0).len(), 30);
-        until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
+        wait_until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
     }
     assert!(was_seen_under_way, "no move was ever caught");
     // Requesting the current directory cancels a move.
@@ -258,13 +251,13 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
     let other = if here == "d0" { "d1" } else { "d0" };
     assert_eq!(alter(&mut client, "t", folder.path().join(other).to_str().unwrap()), 0);
     assert_eq!(alter(&mut client, "t", folder.path().join(&here).to_str().unwrap()), 0);
-    until("an end", || lying(&mut client, "t").iter().all(|it| !it.4));
-    until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
+    wait_until("an end", || lying(&mut client, "t").iter().all(|it| !it.4));
+    wait_until("one folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 1);
     assert_eq!(client.read_all("t", 0).len(), 30);
     // Deleting the topic cancels a move too.
     assert_eq!(alter(&mut client, "t", folder.path().join(other).to_str().unwrap()), 0);
     client.delete_topic("t");
-    until("no folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 0);
+    wait_until("no folder", || folders(&folder, 0).len() + folders(&folder, 1).len() == 0);
 }
 
 #[test]
@@ -279,7 +272,7 @@ fn e5_more_logs_than_files_may_be_open() {
     let all: Vec<_> = (0..400).map(|partition| (partition, batch(&["x"]))).collect();
     let mut ends = [0; 400];
     let mut refused = 0;
-    until("a refusal", || {
+    wait_until("a refusal", || {
         for (end, part) in ends.iter_mut().zip(client.produce("t", -1, &all)) {
             match part.error_code {
                 0 => *end += 1,
@@ -346,7 +339,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     let begun = Instant::now();
     assert_eq!(alter(&mut client, "t", &path(&folder, 1)), 0);
     assert_eq!(alter(&mut client, "u", &path(&folder, 0)), 0);
-    until("a step of both", || copied(&mut client) >= 1_500_000);
+    wait_until("a step of both", || copied(&mut client) >= 1_500_000);
     std::thread::sleep(Duration::from_secs(2));
     let bytes = copied(&mut client);
     let most = 3_000_000 + (400_000.0 * begun.elapsed().as_secs_f64()) as i64;
@@ -359,7 +352,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
     assert_eq!(copied(&mut client), before);
     throttle(&mut client, None);
     let lifted = Instant::now();
-    until("the moves", || place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0");
+    wait_until("the moves", || place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0");
     assert!(lifted.elapsed() < Duration::from_secs(15));
     assert_eq!(client.read_all("t", 0).len(), 6);
 }
@@ -387,11 +380,11 @@ fn concurrent_moves_are_limited_by_the_thread_setting() {
         let of = |topic| lying(client, topic).iter().filter(|it| it.4 && it.2 > 0).count();
         ["t", "u"].map(of).iter().sum::<usize>()
     };
-    until("a copy", || copies(&mut client) > 0);
+    wait_until("a copy", || copies(&mut client) > 0);
     std::thread::sleep(Duration::from_millis(500));
     assert_eq!(copies(&mut client), 1);
     throttle(&mut client, None);
-    until("both moves", || place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0");
+    wait_until("both moves", || place_of(&mut client, "t") == "d1" && place_of(&mut client, "u") == "d0");
     node.stop();
     let node = Node::start_with(&folder, &file);
     let mut client = node.client();

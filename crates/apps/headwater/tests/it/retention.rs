@@ -17,6 +17,7 @@ use headwater_protocol::messages::offset_for_leader_epoch_request::{
 };
 use headwater_protocol::messages::offset_for_leader_epoch_response::OffsetForLeaderEpochResponse;
 use headwater_records::{BatchBuilder, BatchOptions, Scratch, batches};
+use headwater_testkit::wait_until;
 
 use crate::client::{Client, batch, now_ms};
 use crate::node::{Folder, Node};
@@ -60,14 +61,6 @@ fn files(folder: &Folder, partition: &str, ending: &str) -> Vec<PathBuf> {
     files
 }
 
-fn until(what: &str, mut happened: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !happened() {
-        assert!(begun.elapsed() < Duration::from_secs(60), "{what} did not happen");
-        std::thread::sleep(Duration::from_millis(20));
-    }
-}
-
 const SMALL: (&str, &str) = ("internal.segment.bytes", "1000");
 
 #[test]
@@ -77,9 +70,9 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     let mut client = node.client();
     client.create_topic("size", 1, &[SMALL, ("retention.bytes", "3000")]);
     fill(&mut client, "size", 30);
-    until("retention by size", || offset_at(&mut client, "size", -2).0 > 0);
+    wait_until("retention by size", || offset_at(&mut client, "size", -2).0 > 0);
     // Retention ends at four segments of 802 bytes.
-    until("files being removed", || {
+    wait_until("files being removed", || {
         files(&folder, "size-0", ".deleted").is_empty() && files(&folder, "size-0", ".log").len() <= 4
     });
     let bytes: u64 = files(&folder, "size-0", ".log").iter().map(|it| it.metadata().unwrap().len()).sum();
@@ -90,7 +83,7 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
 
     client.create_topic("time", 1, &[SMALL, ("retention.ms", "300")]);
     fill(&mut client, "time", 10);
-    until("retention by time", || offset_at(&mut client, "time", -2).0 == 200);
+    wait_until("retention by time", || offset_at(&mut client, "time", -2).0 == 200);
     assert_eq!(files(&folder, "time-0", "00000000000000000200.log").len(), 1, "the active one is rolled");
     assert_eq!(offset_at(&mut client, "time", -1).0, 200);
     fill(&mut client, "time", 1);
@@ -99,7 +92,7 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     fill(&mut client, "kept", 5);
     client.create_topic("all", 1, &[SMALL, ("retention.bytes", "0")]);
     fill(&mut client, "all", 5);
-    until("retention of no bytes", || offset_at(&mut client, "all", -2).0 == 100);
+    wait_until("retention of no bytes", || offset_at(&mut client, "all", -2).0 == 100);
     assert_eq!(offset_at(&mut client, "kept", -2).0, 0, "an empty policy keeps everything");
     node.kill();
     let node = Node::start_with(&folder, &QUICK);
@@ -107,7 +100,7 @@ fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
     assert_eq!(offset_at(&mut client, "time", -1).0, 220);
     assert!(offset_at(&mut client, "size", -2).0 >= start);
     // A kill between a segment's deletion and the renaming of its files brings it back until the next retention check.
-    until("retention of what came back", || offset_at(&mut client, "all", -2) == (100, 0));
+    wait_until("retention of what came back", || offset_at(&mut client, "all", -2) == (100, 0));
     assert_eq!(offset_at(&mut client, "all", -1), (100, 0));
 }
 
@@ -159,7 +152,7 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
     // Time retention deletes a record dated 1970. If all timestamps are earlier, it uses the file's modification time.
     client.create_topic("of-1970", 1, &[hour]);
     client.produce_one("of-1970", dated(0, "key", "value"));
-    until("retention by time", || offset_at(&mut client, "of-1970", -2).0 == 1);
+    wait_until("retention by time", || offset_at(&mut client, "of-1970", -2).0 == 1);
     let check = |client: &mut Client| {
         assert_eq!(offset_at(client, "old", 0), (3, 0), "the first record of 1970 or later");
         assert_eq!(offset_at(client, "old", now), (4, 0));
@@ -177,7 +170,7 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
     for round in 1..40 {
         client.produce_one("table", dated(YEAR_1 + round, &format!("k{}", round % 2), &round.to_string()));
     }
-    until("a compaction", || dates(&mut client, "table").len() < 30);
+    wait_until("a compaction", || dates(&mut client, "table").len() < 30);
     node.kill();
     let node = Node::start_with(&folder, &quick);
     let mut client = node.client();
@@ -218,7 +211,7 @@ fn deleted_records_stay_deleted_after_a_kill() {
     // The segments before the log start offset are deleted.
     let first =
         |folder: &Folder| files(folder, "t-0", ".log")[0].file_stem().unwrap().to_str().unwrap().parse();
-    until("the old segments being gone", || matches!(first(&folder), Ok(200..=250)));
+    wait_until("the old segments being gone", || matches!(first(&folder), Ok(200..=250)));
     assert_eq!(delete_records(&mut client, "t", 0, -1), (401, 0));
     assert_eq!(offset_at(&mut client, "t", -2), (401, 0));
     assert_eq!(client.fetch("t", 0, 401).records.bytes().unwrap_or_default(), [0; 0], "no record is left");

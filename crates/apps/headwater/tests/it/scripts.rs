@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
+
+use headwater_testkit::wait_until;
 
 use crate::node::Folder;
 
@@ -49,15 +50,6 @@ fn prepared() -> (Folder, String) {
     let formatted = run(&root, "kafka-storage.sh", &arguments);
     assert!(formatted.status.success(), "{formatted:?}");
     (folder, file)
-}
-
-/// Waits until a condition holds.
-fn wait_until(what: &str, holds: impl Fn() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < Duration::from_secs(60), "{what}");
-        std::thread::sleep(Duration::from_millis(20));
-    }
 }
 
 #[test]

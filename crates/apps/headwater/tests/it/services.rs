@@ -10,10 +10,11 @@ use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use headwater_testkit::wait_until;
 use headwater_tls::{Authorities, ClientTerms, Connector, Protocols};
 
 use crate::client::{Client, batch};
-use crate::living::{Home, signal, wait_until};
+use crate::living::{Home, signal};
 
 const DATA: &str = ".local/share/headwater";
 

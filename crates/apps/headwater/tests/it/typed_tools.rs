@@ -3,12 +3,10 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+
+use headwater_testkit::wait_for;
 
 use crate::node::{Folder, Node};
-
-/// The timeout of all waits, long enough for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 /// A tool's exit code and output.
 struct Printed {
@@ -85,18 +83,6 @@ impl Terminal {
     }
 }
 
-/// Polls until the closure returns a value.
-fn until<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
-    let begun = Instant::now();
-    loop {
-        if let Some(answer) = ask() {
-            return answer;
-        }
-        assert!(begun.elapsed() < PATIENCE, "{what} did not happen");
-        std::thread::sleep(Duration::from_millis(100));
-    }
-}
-
 const DESCRIBE: &str = "kafka-consumer-groups --group=x --describe";
 
 /// Records whose keys cover all three partitions.
@@ -151,7 +137,7 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
     let consumer = "kafka-console-consumer --topic=test --group=x";
     let terminals: Vec<Terminal> =
         (0..3).map(|_| Terminal::open(&node, &format!("{consumer} --from-beginning"))).collect();
-    until("three members with a partition each", || {
+    wait_for("three members with a partition each", || {
         let printed = tool_reading(&node, DESCRIBE, "");
         let rows = rows(&printed.out);
         let mut members: Vec<&str> = rows.iter().filter_map(|row| row.get(6)).copied().collect();
@@ -160,7 +146,7 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
         (rows.len() == 3 && members.len() == 3 && !members.contains(&"-")).then_some(())
     });
     let written = produce(&node, "a", 60);
-    until("all records at the terminals", || {
+    wait_for("all records at the terminals", || {
         (terminals.iter().map(|it| it.shown().len()).sum::<usize>() >= written.len()).then_some(())
     });
     let mut shown: Vec<String> = terminals.iter().flat_map(Terminal::shown).collect();
@@ -207,7 +193,7 @@ fn a_consumer_that_waits_commits_what_it_has_shown() {
     let consumer = "kafka-console-consumer --topic=test --from-beginning --group=x --consumer-property=auto.commit.interval.ms=100";
     let terminal = Terminal::open(&node, consumer);
     produce(&node, "a", 30);
-    until("a commit of all records", || {
+    wait_for("a commit of all records", || {
         // The tool fails until the consumer has created the group.
         let described = tool_reading(&node, DESCRIBE, "").out;
         let committed =

@@ -4,9 +4,10 @@ use std::io::Read as _;
 
 use headwater_client::Record;
 use headwater_test_broker::TestBroker;
+use headwater_testkit::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{World, wait_for};
+use crate::support::World;
 
 #[test]
 fn a_topic_is_created_configured_grown_emptied_and_deleted() {

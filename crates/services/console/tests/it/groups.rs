@@ -9,9 +9,10 @@ use headwater_client::messages::streams_group_heartbeat_request::{
 use headwater_client::shared::{SharedAdmin, SharedConsumer, SharedProducer, SharedShareConsumer};
 use headwater_client::{Admin, PartitionIndex, Record, Target, TopicPartition};
 use headwater_test_broker::TestBroker;
+use headwater_testkit::wait_for;
 use serde_json::{Value, json};
 
-use crate::support::{World, block_on, encoded, now_ms, number, wait_for};
+use crate::support::{World, block_on, encoded, now_ms, number};
 
 pub const ID: &str = "../bill ing/ä";
 

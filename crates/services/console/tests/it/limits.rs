@@ -4,9 +4,10 @@ use std::io::Read as _;
 
 use headwater_client::Record;
 use headwater_test_broker::TestBroker;
+use headwater_testkit::wait_for;
 use serde_json::json;
 
-use crate::support::{World, encoded, wait_for};
+use crate::support::{World, encoded};
 
 #[test]
 fn a_search_pauses_at_its_budget_and_continues_from_its_cursor() {

@@ -5,10 +5,11 @@ use std::io::BufRead as _;
 use headwater_client::Record;
 use headwater_client::shared::{Codec, SharedProducer};
 use headwater_test_broker::TestBroker;
+use headwater_testkit::wait_for;
 use headwater_testkit::{Random, seeds};
 use serde_json::{Value, json};
 
-use crate::support::{World, block_on, encoded, now_ms, number, wait_for};
+use crate::support::{World, block_on, encoded, now_ms, number};
 
 /// With 64 partitions a chunk is 256 KiB, so these records need many chunks, and some exceed one.
 #[test]

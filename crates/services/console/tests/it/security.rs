@@ -3,10 +3,11 @@
 use headwater_client::Record;
 use headwater_client::config::properties;
 use headwater_test_broker::TestBroker;
+use headwater_testkit::wait_for;
 use serde_json::{Value, json};
 
 use crate::dead_letters::{letter, outcome};
-use crate::support::{World, wait_for};
+use crate::support::World;
 
 const PLAIN: &str =
     r#"org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a""#;

@@ -3,8 +3,7 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use headwater_client::Record;
 use headwater_client::shared::{Codec, SharedProducer};
@@ -12,6 +11,7 @@ use headwater_console::CONSOLE;
 use headwater_host::{Host, Options};
 use headwater_registry::REGISTRY;
 use headwater_test_broker::{Builder, TestBroker};
+use headwater_testkit::TempDir;
 use serde_json::Value;
 
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -21,6 +21,7 @@ pub struct World {
     pub options: Options,
     pub broker: TestBroker,
     pub directory: PathBuf,
+    _parent: TempDir,
     /// Sent with every request.
     pub headers: String,
 }
@@ -89,10 +90,8 @@ impl World {
 
     /// `settings` are the console's, without their prefix.
     pub fn with(broker: Builder, settings: &[(&str, &str)], adjust: impl FnOnce(&mut Options)) -> Self {
-        static COUNT: AtomicUsize = AtomicUsize::new(0);
-        let name =
-            format!("headwater-console-{}-{}", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let directory = std::env::temp_dir().join(name);
+        let parent = TempDir::new("console");
+        let directory = parent.join("data.services");
         let broker =
             broker.set("offsets.topic.num.partitions", "1").set("transaction.state.log.num.partitions", "1");
         let broker = broker.start().unwrap();
@@ -104,7 +103,8 @@ impl World {
             settings.iter().map(|(name, value)| (format!("headwater.console.{name}"), (*value).to_owned())),
         );
         adjust(&mut options);
-        let mut world = Self { host: None, options, broker, directory, headers: String::new() };
+        let mut world =
+            Self { host: None, options, broker, directory, _parent: parent, headers: String::new() };
         world.restart();
         world
     }
@@ -193,27 +193,8 @@ impl World {
     }
 }
 
-impl Drop for World {
-    fn drop(&mut self) {
-        self.host = None;
-        let _ = std::fs::remove_dir_all(&self.directory);
-    }
-}
-
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(future)
-}
-
-#[track_caller]
-pub fn wait_for<T>(what: &str, mut condition: impl FnMut() -> Option<T>) -> T {
-    let start = Instant::now();
-    loop {
-        if let Some(found) = condition() {
-            return found;
-        }
-        assert!(start.elapsed() < PATIENCE, "timed out waiting until {what}");
-        std::thread::sleep(Duration::from_millis(100));
-    }
 }
 
 pub fn now_ms() -> i64 {

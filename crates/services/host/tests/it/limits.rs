@@ -2,7 +2,9 @@
 
 use std::io::{Read as _, Write as _};
 
-use crate::support::{connect, echo, get_from, send, wait_until};
+use headwater_testkit::wait_until;
+
+use crate::support::{connect, echo, get_from, send};
 
 #[test]
 fn a_web_page_cannot_reach_a_local_host() {

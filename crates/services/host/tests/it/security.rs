@@ -121,7 +121,8 @@ fn without_a_broker_only_cached_credentials_pass() {
 
 #[test]
 fn instances_reach_each_other_by_https_and_a_new_certificate_needs_no_restart() {
-    let store = std::env::temp_dir().join(format!("headwater-host-{}.pem", std::process::id()));
+    let parent = headwater_testkit::TempDir::new("host");
+    let store = parent.join("node.pem");
     let install = |name: &str, modified_s| {
         std::fs::copy(format!("{CERTIFICATES}/{name}"), &store).unwrap();
         let modified = std::time::UNIX_EPOCH + std::time::Duration::from_secs(modified_s);
@@ -138,5 +139,4 @@ fn instances_reach_each_other_by_https_and_a_new_certificate_needs_no_restart() 
     forward(&trusting).assert(200, "https://127.0.0.1:");
     forward(&echo(&[])).assert(502, "certificate");
     get_from(&server, "/health").assert(400, "This port uses HTTPS.");
-    std::fs::remove_file(&store).unwrap();
 }

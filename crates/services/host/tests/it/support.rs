@@ -2,7 +2,7 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::{OriginalUri, Path, State};
@@ -110,12 +110,4 @@ pub fn send(url: &str, line: &str, headers: &[&str], body: &str) -> Reply {
 
 pub fn get_from(host: &Host, path: &str) -> Reply {
     send(host.url(), &format!("GET {path}"), &[], "")
-}
-
-pub fn wait_until(what: &str, holds: impl Fn() -> bool) {
-    let start = Instant::now();
-    while !holds() {
-        assert!(start.elapsed() < PATIENCE, "{what}");
-        std::thread::sleep(Duration::from_millis(5));
-    }
 }

@@ -8,8 +8,9 @@ use axum::extract::State;
 use axum::routing::get;
 use headwater_host::{Context, Host, Service};
 use headwater_test_broker::TestBroker;
+use headwater_testkit::wait_until;
 
-use crate::support::{ECHO, get_from, options, send, wait_until};
+use crate::support::{ECHO, get_from, options, send};
 
 #[test]
 fn a_failed_task_shows_in_health_until_it_runs_again() {
@@ -94,7 +95,8 @@ fn stored_work_resumes_only_if_its_topic_exists() {
         Router::new().route("/topics", get(topics))
     });
     let broker = TestBroker::builder().topic("present", 1).start().unwrap();
-    let directory = std::env::temp_dir().join(format!("headwater-host-{}.services", std::process::id()));
+    let parent = headwater_testkit::TempDir::new("host");
+    let directory = parent.join("data.services");
     let options =
         options(broker.bootstrap_servers()).set("headwater.services.dir", directory.to_str().unwrap());
     let host = Host::open(&[&STORED], &options).unwrap();

@@ -92,7 +92,7 @@ fn records_that_either_cluster_has_lost_prevent_the_switch() {
 fn the_copy_accepts_what_the_source_holds_and_gets_its_settings_at_the_switch() {
     let user = User::with_own_address();
     let (source, target) = Node::pair(&user, &["log.message.timestamp.after.max.ms=86400000"]);
-    let now_ms = std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
+    let now_ms = crate::client::now_ms();
     source.send("gzip", [Record::new("large", vec![b'x'; 2_400_000])]);
     source.send("zstd", (0..2_000).map(|_| Record::new("packed", vec![b'x'; 500])));
     source
