@@ -70,7 +70,7 @@ pub fn standalone(config: &NodeConfig) -> Result<Voter, Failure> {
 }
 
 /// The state of a directory before formatting.
-enum Found {
+enum DirectoryState {
     Formatted,
     Empty,
     Unreadable,
@@ -83,9 +83,9 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<String>) -> Result<(), Fail
     let mut unreadable = Vec::new();
     for directory in &plan.directories {
         match look(plan, directory)? {
-            Found::Formatted => formatted.push(directory),
-            Found::Empty => empty.push(directory),
-            Found::Unreadable => unreadable.push(directory),
+            DirectoryState::Formatted => formatted.push(directory),
+            DirectoryState::Empty => empty.push(directory),
+            DirectoryState::Unreadable => unreadable.push(directory),
         }
     }
     // Kafka reports the first directory of a `HashMap` that is copied from a sorted map. Reproduce that map's capacity and order.
@@ -125,14 +125,14 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<String>) -> Result<(), Fail
     Ok(())
 }
 
-fn look(plan: &Plan, directory: &str) -> Result<Found, Failure> {
+fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, Failure> {
     let path = Path::new(directory);
     if path.exists() && !path.is_dir() {
-        return Ok(Found::Unreadable);
+        return Ok(DirectoryState::Unreadable);
     }
     let found = match directory::read_meta_properties(path) {
-        Err(_) => return Ok(Found::Unreadable),
-        Ok(None) => return Ok(Found::Empty),
+        Err(_) => return Ok(DirectoryState::Unreadable),
+        Ok(None) => return Ok(DirectoryState::Empty),
         Ok(Some(found)) => found,
     };
     let file = path.join(META_PROPERTIES);
@@ -154,7 +154,7 @@ fn look(plan: &Plan, directory: &str) -> Result<Found, Failure> {
             file.display()
         )));
     }
-    Ok(Found::Formatted)
+    Ok(DirectoryState::Formatted)
 }
 
 fn format_one(

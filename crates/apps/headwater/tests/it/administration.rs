@@ -195,7 +195,7 @@ fn kraft_version_is_raised_and_stays() {
     assert_eq!(voter(&mut client), Uuid::ZERO);
     assert_eq!(update(&mut client, "kraft.version", 1), (ErrorCode::None, None));
     let (level, epoch) = finalized(&mut client, "kraft.version");
-    assert_eq!(level, Some(1), "whoever got the answer sees the level");
+    assert_eq!(level, Some(1), "the level is visible after the response");
     assert!(epoch > before);
     let directory = voter(&mut client);
     assert_ne!(directory, Uuid::ZERO);

@@ -138,9 +138,9 @@ async fn create(admin: &Admin, name: &str, replicas: i16, min_in_sync: &str) -> 
 }
 
 /// The offsets and values of the produced records, by partition.
-type Written = BTreeMap<i32, Vec<(i64, Vec<u8>)>>;
+type ProducedRecords = BTreeMap<i32, Vec<(i64, Vec<u8>)>>;
 
-async fn write(producer: &Producer, written: &mut Written, name: &str) -> Result<(), Error> {
+async fn write(producer: &Producer, written: &mut ProducedRecords, name: &str) -> Result<(), Error> {
     for number in 0..20 {
         let value = format!("{name} {number}");
         let place = producer.send(Record::new(TOPIC, value.clone())).await?;
@@ -150,7 +150,7 @@ async fn write(producer: &Producer, written: &mut Written, name: &str) -> Result
 }
 
 /// Checks that the logs contain exactly the acknowledged records, at the acknowledged offsets.
-fn check(cluster: &Cluster, leaders: &[(i32, Vec<i32>)], written: &Written) {
+fn check(cluster: &Cluster, leaders: &[(i32, Vec<i32>)], written: &ProducedRecords) {
     for (partition, (leader, _)) in (0..).zip(leaders) {
         let found = cluster.client(*leader).read_all(TOPIC, partition);
         let wanted = written.get(&partition).map(Vec::as_slice).unwrap_or_default();
@@ -175,7 +175,7 @@ fn leaders_move_when_a_broker_is_killed_and_nothing_acknowledged_is_lost() {
         create(&admin, TOPIC, 3, "2").await?;
         in_sync(&runtime, &admin, 3).await;
         let producer = Producer::from_properties(&runtime, &cluster.properties(&[1, 2, 3]))?;
-        let mut written = Written::new();
+        let mut written = ProducedRecords::new();
         write(&producer, &mut written, "at first").await?;
         for id in [2, 3] {
             cluster.kill(id);
@@ -206,7 +206,7 @@ fn records_are_written_while_a_dedicated_controller_is_down() {
         create(&admin, TOPIC, 2, "2").await?;
         in_sync(&runtime, &admin, 2).await;
         let producer = Producer::from_properties(&runtime, &cluster.properties(&[2, 3]))?;
-        let mut written = Written::new();
+        let mut written = ProducedRecords::new();
         write(&producer, &mut written, "at first").await?;
         cluster.kill(1);
         write(&producer, &mut written, "without a controller").await?;

@@ -181,7 +181,7 @@ fn a_broker_refuses_settings_that_it_cannot_apply() {
         assert!(!message.is_empty(), "{key}");
     }
     let keys = alter(&mut client, BROKER, "1", "foo.bar", Some("secret"));
-    assert_eq!(keys, None, "plug-ins have keys that nobody else knows");
+    assert_eq!(keys, None, "plugins have settings that the broker does not know");
     assert_eq!(described(&mut client, BROKER, "1", "foo.bar"), (String::new(), 2), "which may be secrets");
 }
 

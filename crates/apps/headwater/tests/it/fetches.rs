@@ -14,10 +14,10 @@ const LARGE: usize = 50_000;
 const MUCH: i32 = 50 << 20;
 
 /// Partition, offset, and maximum bytes.
-type Wanted = (i32, i64, i32);
+type PartitionFetch = (i32, i64, i32);
 
-pub fn request(topic: &str, wanted: &[Wanted]) -> FetchRequest {
-    let partition = |(partition, fetch_offset, partition_max_bytes): &Wanted| FetchPartition {
+pub fn request(topic: &str, wanted: &[PartitionFetch]) -> FetchRequest {
+    let partition = |(partition, fetch_offset, partition_max_bytes): &PartitionFetch| FetchPartition {
         partition: *partition,
         fetch_offset: *fetch_offset,
         partition_max_bytes: *partition_max_bytes,

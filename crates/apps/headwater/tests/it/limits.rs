@@ -131,7 +131,7 @@ fn e1_connections_that_come_too_quickly_are_slowed_down() {
     let mut clients: Vec<Client> = (0..115).map(|_| node.client()).collect();
     for client in &mut clients {
         ask(client);
-        assert!(client.receive().is_some(), "nobody is refused");
+        assert!(client.receive().is_some(), "no client is refused");
     }
     let took = begun.elapsed();
     assert!(took > Duration::from_millis(1_000), "{took:?}");

@@ -10,9 +10,9 @@ use crate::client::Client;
 use crate::node::{Folder, Node};
 
 /// The top-level error, and each topic's name, id and error.
-type Answer = (ErrorCode, Vec<(Option<String>, Uuid, ErrorCode)>);
+type MetadataSummary = (ErrorCode, Vec<(Option<String>, Uuid, ErrorCode)>);
 
-fn ask(client: &mut Client, version: i16, topics: &[(Option<&str>, Uuid)]) -> Answer {
+fn ask(client: &mut Client, version: i16, topics: &[(Option<&str>, Uuid)]) -> MetadataSummary {
     let topics = topics
         .iter()
         .map(|(name, topic_id)| MetadataRequestTopic { topic_id: *topic_id, name: name.map(str::to_owned) });

@@ -9,7 +9,7 @@ use headwater_testkit::wait_for;
 use crate::node::{Folder, Node};
 
 /// A tool's exit code and output.
-struct Printed {
+struct ToolOutput {
     code: Option<i32>,
     out: String,
     err: String,
@@ -22,12 +22,12 @@ fn command(node: &Node, words: &str) -> Command {
     command
 }
 
-fn tool_reading(node: &Node, words: &str, input: &str) -> Printed {
+fn tool_reading(node: &Node, words: &str, input: &str) -> ToolOutput {
     let mut child = command(node, words).spawn().unwrap();
     child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
-    Printed { code: output.status.code(), out: text(output.stdout), err: text(output.stderr) }
+    ToolOutput { code: output.status.code(), out: text(output.stdout), err: text(output.stderr) }
 }
 
 /// Runs a tool that has to succeed; gives its standard output.

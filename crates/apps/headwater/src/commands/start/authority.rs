@@ -13,20 +13,20 @@ use crate::failure::Failure;
 const YEARS: i32 = 10;
 
 /// A certificate with its key, both in PEM.
-pub struct Issued {
+pub struct CertifiedKey {
     pub certificate: String,
     pub key: String,
 }
 
 /// Generates a CA.
-pub fn new_authority() -> Result<Issued, Failure> {
+pub fn new_authority() -> Result<CertifiedKey, Failure> {
     let key = new_key()?;
     let certificate = authority(&key)?.self_signed(&key).map_err(failed)?;
-    Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
+    Ok(CertifiedKey { certificate: certificate.pem(), key: key.serialize_pem() })
 }
 
 /// Issues a node certificate for these host names and IP addresses.
-pub fn new_node(authority_key: &str, names: &[String]) -> Result<Issued, Failure> {
+pub fn new_node(authority_key: &str, names: &[String]) -> Result<CertifiedKey, Failure> {
     let authority_key = KeyPair::from_pem(authority_key).map_err(failed)?;
     let issuer = Issuer::new(authority(&authority_key)?, authority_key);
     let key = new_key()?;
@@ -35,7 +35,7 @@ pub fn new_node(authority_key: &str, names: &[String]) -> Result<Issued, Failure
     node.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
     node.use_authority_key_identifier_extension = true;
     let certificate = node.signed_by(&key, &issuer).map_err(failed)?;
-    Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
+    Ok(CertifiedKey { certificate: certificate.pem(), key: key.serialize_pem() })
 }
 
 /// The certificate parameters of the CA with this key. The common name includes part of the public key, to distinguish CAs.

@@ -17,7 +17,7 @@ const SAFE: i8 = 2;
 const UNSAFE: i8 = 3;
 
 /// A topic and partitions of it.
-type Asked<'a> = (&'a str, &'a [i32]);
+type TopicSelection<'a> = (&'a str, &'a [i32]);
 /// A feature, the requested level, and the upgrade type.
 type Update<'a> = (&'a str, i16, i8);
 
@@ -29,7 +29,7 @@ pub fn chapter(target: &mut Target) {
 }
 
 fn quorum(target: &mut Target) {
-    let cases: &[(&str, &[Asked<'_>])] = &[
+    let cases: &[(&str, &[TopicSelection<'_>])] = &[
         ("the metadata log", &[("__cluster_metadata", &[0])]),
         ("nothing", &[]),
         ("no partitions", &[("__cluster_metadata", &[])]),
@@ -43,7 +43,7 @@ fn quorum(target: &mut Target) {
     for version in versions::<DescribeQuorumRequest>() {
         for (what, topics) in cases {
             let partition = |index: &i32| PartitionData { partition_index: *index };
-            let topic = |(name, partitions): &Asked<'_>| TopicData {
+            let topic = |(name, partitions): &TopicSelection<'_>| TopicData {
                 topic_name: (*name).to_owned(),
                 partitions: partitions.iter().map(partition).collect(),
             };

@@ -12,7 +12,7 @@ const MUCH: i32 = 1 << 20;
 
 /// The fetch parameters of one partition.
 #[derive(Clone, Copy)]
-pub struct Wanted<'a> {
+pub struct PartitionFetch<'a> {
     pub topic: &'a str,
     pub partition: i32,
     pub offset: i64,
@@ -21,8 +21,8 @@ pub struct Wanted<'a> {
     pub max_bytes: i32,
 }
 
-pub fn want(topic: &str, partition: i32, offset: i64) -> Wanted<'_> {
-    Wanted { topic, partition, offset, epoch: -1, last_epoch: -1, max_bytes: MUCH }
+pub fn want(topic: &str, partition: i32, offset: i64) -> PartitionFetch<'_> {
+    PartitionFetch { topic, partition, offset, epoch: -1, last_epoch: -1, max_bytes: MUCH }
 }
 
 /// The id of a topic. Names in angle brackets map to ids that no topic has.
@@ -35,8 +35,8 @@ pub fn id_of(target: &Target, topic: &str) -> Uuid {
 }
 
 /// The request's topics, by name or by id as `version` requires.
-pub fn topics(target: &Target, version: i16, wanted: &[Wanted<'_>]) -> Vec<FetchTopic> {
-    let topic = |wanted: &Wanted<'_>| FetchTopic {
+pub fn topics(target: &Target, version: i16, wanted: &[PartitionFetch<'_>]) -> Vec<FetchTopic> {
+    let topic = |wanted: &PartitionFetch<'_>| FetchTopic {
         topic: if version < 13 { wanted.topic.to_owned() } else { String::new() },
         topic_id: if version < 13 { Uuid(0) } else { id_of(target, wanted.topic) },
         partitions: vec![FetchPartition {
@@ -95,17 +95,17 @@ fn partitions(target: &mut Target, version: i16) {
         ("what was made zstd", want("to-zstd", 0, 0)),
         ("the compacted topic", want("compacted", 0, 0)),
         ("where bad batches came", want("bad", 0, 0)),
-        ("the epoch", Wanted { epoch: 0, ..want("data", 0, 3) }),
-        ("a newer epoch", Wanted { epoch: 1, ..want("data", 0, 3) }),
-        ("an epoch of -2", Wanted { epoch: -2, ..want("data", 0, 3) }),
-        ("a newer epoch behind the end", Wanted { epoch: 1, ..want("data", 0, 99) }),
-        ("the last epoch", Wanted { last_epoch: 0, ..want("data", 0, 3) }),
-        ("a last epoch that is newer", Wanted { last_epoch: 1, ..want("data", 0, 3) }),
-        ("the last epoch, behind the end", Wanted { last_epoch: 0, ..want("data", 0, 16) }),
-        ("a byte", Wanted { max_bytes: 1, ..want("data", 0, 3) }),
-        ("no bytes", Wanted { max_bytes: 0, ..want("data", 0, 3) }),
-        ("bytes below zero", Wanted { max_bytes: -1, ..want("data", 0, 3) }),
-        ("a batch and a half", Wanted { max_bytes: 170, ..want("data", 0, 0) }),
+        ("the epoch", PartitionFetch { epoch: 0, ..want("data", 0, 3) }),
+        ("a newer epoch", PartitionFetch { epoch: 1, ..want("data", 0, 3) }),
+        ("an epoch of -2", PartitionFetch { epoch: -2, ..want("data", 0, 3) }),
+        ("a newer epoch behind the end", PartitionFetch { epoch: 1, ..want("data", 0, 99) }),
+        ("the last epoch", PartitionFetch { last_epoch: 0, ..want("data", 0, 3) }),
+        ("a last epoch that is newer", PartitionFetch { last_epoch: 1, ..want("data", 0, 3) }),
+        ("the last epoch, behind the end", PartitionFetch { last_epoch: 0, ..want("data", 0, 16) }),
+        ("a byte", PartitionFetch { max_bytes: 1, ..want("data", 0, 3) }),
+        ("no bytes", PartitionFetch { max_bytes: 0, ..want("data", 0, 3) }),
+        ("bytes below zero", PartitionFetch { max_bytes: -1, ..want("data", 0, 3) }),
+        ("a batch and a half", PartitionFetch { max_bytes: 170, ..want("data", 0, 0) }),
     ] {
         ask(target, what, version, request(), &[wanted]);
     }
@@ -119,7 +119,7 @@ fn partitions(target: &mut Target, version: i16) {
 
 fn requests(target: &mut Target, version: i16) {
     let both = [want("data", 0, 0), want("data", 1, 0), want("plain", 0, 0)];
-    let small = |max_bytes| Wanted { max_bytes, ..want("data", 0, 0) };
+    let small = |max_bytes| PartitionFetch { max_bytes, ..want("data", 0, 0) };
     for (what, request, wanted) in [
         ("three partitions", request(), &both[..]),
         ("a byte in all", FetchRequest { max_bytes: 1, ..request() }, &both),
@@ -169,7 +169,13 @@ fn requests(target: &mut Target, version: i16) {
     }
 }
 
-pub fn ask(target: &mut Target, what: &str, version: i16, request: FetchRequest, wanted: &[Wanted<'_>]) {
+pub fn ask(
+    target: &mut Target,
+    what: &str,
+    version: i16,
+    request: FetchRequest,
+    wanted: &[PartitionFetch<'_>],
+) {
     let session_epoch = if version >= 7 { request.session_epoch } else { -1 };
     let request = FetchRequest { topics: topics(target, version, wanted), session_epoch, ..request };
     target.ask_raw(what, KEY, version, &body(&request, version));

@@ -22,10 +22,10 @@ use super::target::{Target, body};
 type Deleted<'a> = (&'a str, &'a [(i32, i64)]);
 
 /// Partitions of a topic.
-type Named<'a> = (&'a str, &'a [i32]);
+type TopicSelection<'a> = (&'a str, &'a [i32]);
 
 /// A directory, and the partitions to move there.
-type Moved<'a> = (&'a str, &'a [Named<'a>]);
+type DirectoryMove<'a> = (&'a str, &'a [TopicSelection<'a>]);
 
 pub fn chapter(target: &mut Target) {
     producers(target);
@@ -79,7 +79,7 @@ fn deletion(topics: &[Deleted<'_>], timeout_ms: i32) -> DeleteRecordsRequest {
 }
 
 fn directories(target: &mut Target) {
-    let cases: &[(&str, Option<&[Named<'_>]>)] = &[
+    let cases: &[(&str, Option<&[TopicSelection<'_>]>)] = &[
         ("no topics", Some(&[])),
         ("a partition", Some(&[("bad", &[0])])),
         ("an empty log", Some(&[("empty", &[0, 1])])),
@@ -91,7 +91,7 @@ fn directories(target: &mut Target) {
     ];
     for version in versions::<DescribeLogDirsRequest>() {
         for (what, topics) in cases {
-            let topic = |(name, partitions): &Named<'_>| DescribableLogDirTopic {
+            let topic = |(name, partitions): &TopicSelection<'_>| DescribableLogDirTopic {
                 topic: (*name).to_owned(),
                 partitions: partitions.to_vec(),
             };
@@ -108,7 +108,7 @@ fn moves(target: &mut Target) {
         target.call(ApiKey::DescribeLogDirs, 4, &DescribeLogDirsRequest { topics: Some(Vec::new()) });
     let own = own.results[0].log_dir.clone();
     let long = "x".repeat(249);
-    let cases: &[(&str, &[Moved<'_>])] = &[
+    let cases: &[(&str, &[DirectoryMove<'_>])] = &[
         ("nothing", &[]),
         ("no topics", &[(&own, &[])]),
         ("no partitions", &[(&own, &[("empty", &[])])]),
@@ -131,7 +131,7 @@ fn moves(target: &mut Target) {
     ];
     for version in versions::<AlterReplicaLogDirsRequest>() {
         for (what, dirs) in cases {
-            let topic = |(name, partitions): &Named<'_>| AlterReplicaLogDirTopic {
+            let topic = |(name, partitions): &TopicSelection<'_>| AlterReplicaLogDirTopic {
                 name: (*name).to_owned(),
                 partitions: partitions.to_vec(),
             };
@@ -146,7 +146,7 @@ fn moves(target: &mut Target) {
 }
 
 fn producers(target: &mut Target) {
-    let cases: &[(&str, &[Named<'_>])] = &[
+    let cases: &[(&str, &[TopicSelection<'_>])] = &[
         ("nothing", &[]),
         ("no partitions", &[("sequences", &[])]),
         ("those of a topic", &[("sequences", &[0, 1])]),
@@ -160,7 +160,7 @@ fn producers(target: &mut Target) {
     ];
     for version in versions::<DescribeProducersRequest>() {
         for (what, topics) in cases {
-            let topic = |(name, partitions): &Named<'_>| TopicRequest {
+            let topic = |(name, partitions): &TopicSelection<'_>| TopicRequest {
                 name: (*name).to_owned(),
                 partition_indexes: partitions.to_vec(),
             };

@@ -68,15 +68,15 @@ fn by_id(target: &mut Target) {
     let plain = target.topic_id("plain");
     let topic =
         |topic_id: Uuid, name: Option<&str>| MetadataRequestTopic { topic_id, name: name.map(str::to_owned) };
-    let nobody = Uuid(0x1234_5678_9abc_def0_1234_5678_9abc_def0);
+    let unknown_id = Uuid(0x1234_5678_9abc_def0_1234_5678_9abc_def0);
     for (what, topics) in [
         ("by id", vec![topic(plain, None)]),
-        ("by an unknown id", vec![topic(nobody, None)]),
+        ("by an unknown id", vec![topic(unknown_id, None)]),
         ("by a zero id", vec![topic(Uuid(0), None)]),
         ("by id and name", vec![topic(plain, Some("plain"))]),
         ("by id and another's name", vec![topic(plain, Some("data"))]),
         ("one by id, one by name", vec![topic(plain, None), topic(Uuid(0), Some("data"))]),
-        ("a known and an unknown id", vec![topic(plain, None), topic(nobody, None)]),
+        ("a known and an unknown id", vec![topic(plain, None), topic(unknown_id, None)]),
     ] {
         target.ask_each(what, key, [10, 11, 12, 13], |v| metadata(v, Some(topics.clone()), false));
     }

@@ -56,7 +56,7 @@ use reference_node::ReferenceNode;
 use target::Target;
 
 /// The name and response of each request, and the API keys and versions that were sent.
-type Answers = (Vec<(String, Vec<String>)>, BTreeSet<(i16, i16)>);
+type RecordedResponses = (Vec<(String, Vec<String>)>, BTreeSet<(i16, i16)>);
 
 type Chapter = fn(&mut Target);
 
@@ -136,11 +136,11 @@ fn same_answers_as_the_reference() {
     assert!(report.failures.is_empty(), "\n{}\n{}", report.failures.join("\n"), report.summary);
     assert!(expected.len() >= MIN_PAIRS, "only {} pairs", expected.len());
     let missing = coverage::holes(&asked);
-    assert!(missing.is_empty(), "nobody asks: {}", missing.join(", "));
+    assert!(missing.is_empty(), "no case sends: {}", missing.join(", "));
 }
 
 /// Runs the corpus against one node. Returns the named responses, and the API keys and versions that were sent.
-fn run(mut target: Target) -> Answers {
+fn run(mut target: Target) -> RecordedResponses {
     for (name, chapter) in CORPUS {
         target.chapter = name;
         chapter(&mut target);

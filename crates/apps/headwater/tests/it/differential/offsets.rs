@@ -12,10 +12,10 @@ use super::state::{T0, versions};
 use super::target::{Target, body};
 
 /// One lookup: topic, partition, current leader epoch, timestamp.
-type Wanted<'a> = (&'a str, i32, i32, i64);
+type OffsetLookup<'a> = (&'a str, i32, i32, i64);
 
-pub fn list(version: i16, isolation_level: i8, replica_id: i32, wanted: &[Wanted<'_>]) -> Vec<u8> {
-    let topic = |(name, partition, epoch, timestamp): &Wanted<'_>| ListOffsetsTopic {
+pub fn list(version: i16, isolation_level: i8, replica_id: i32, wanted: &[OffsetLookup<'_>]) -> Vec<u8> {
+    let topic = |(name, partition, epoch, timestamp): &OffsetLookup<'_>| ListOffsetsTopic {
         name: (*name).to_owned(),
         partitions: vec![ListOffsetsPartition {
             partition_index: *partition,

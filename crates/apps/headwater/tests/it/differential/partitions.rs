@@ -19,12 +19,12 @@ use super::state::{T0, append, batch, creatable, versions};
 use super::target::{Target, body};
 
 /// A topic, the requested partition count, and optionally the replicas of each new partition.
-type More<'a> = (&'a str, i32, Option<&'a [&'a [i32]]>);
+type PartitionIncrease<'a> = (&'a str, i32, Option<&'a [&'a [i32]]>);
 
 /// A topic and partitions of it.
-type Asked<'a> = (&'a str, &'a [i32]);
+type TopicSelection<'a> = (&'a str, &'a [i32]);
 /// A topic, and the target replicas of some of its partitions.
-type Moved<'a> = (&'a str, &'a [(i32, Option<&'a [i32]>)]);
+type TopicReassignment<'a> = (&'a str, &'a [(i32, Option<&'a [i32]>)]);
 
 pub fn chapter(target: &mut Target) {
     let topics = (0..=3).map(|version| creatable(&format!("grows-v{version}"), 1, &[]));
@@ -42,9 +42,9 @@ pub fn chapter(target: &mut Target) {
     listings(target);
 }
 
-fn more(topics: &[More<'_>], validate_only: bool, timeout_ms: i32) -> CreatePartitionsRequest {
+fn more(topics: &[PartitionIncrease<'_>], validate_only: bool, timeout_ms: i32) -> CreatePartitionsRequest {
     let by_hand = |brokers: &&[i32]| CreatePartitionsAssignment { broker_ids: brokers.to_vec() };
-    let topic = |(name, count, assignments): &More<'_>| CreatePartitionsTopic {
+    let topic = |(name, count, assignments): &PartitionIncrease<'_>| CreatePartitionsTopic {
         name: (*name).to_owned(),
         count: *count,
         assignments: assignments.map(|assignments| assignments.iter().map(by_hand).collect()),
@@ -56,7 +56,7 @@ fn more_partitions(target: &mut Target) {
     for version in versions::<CreatePartitionsRequest>() {
         let own = format!("grows-v{version}");
         let own = own.as_str();
-        let cases: &[(&str, &[More<'_>], bool)] = &[
+        let cases: &[(&str, &[PartitionIncrease<'_>], bool)] = &[
             ("nothing", &[], false),
             ("more, only tried", &[(own, 3, None)], true),
             ("more", &[(own, 3, None)], false),
@@ -122,7 +122,7 @@ fn elections(target: &mut Target) {
     for version in versions::<ElectLeadersRequest>() {
         let types: &[i8] = if version == 0 { &[0] } else { &[0, 1, 2, -1] };
         for election_type in types {
-            let cases: &[(&str, Option<&[Asked<'_>]>)] = &[
+            let cases: &[(&str, Option<&[TopicSelection<'_>]>)] = &[
                 ("all", None),
                 ("nothing", Some(&[])),
                 ("no partitions", Some(&[("plain", &[])])),
@@ -132,7 +132,7 @@ fn elections(target: &mut Target) {
                 ("unknown", Some(&[("nowhere", &[0]), ("plain", &[3, -1]), ("", &[0])])),
             ];
             for (what, topics) in cases {
-                let partitions = |(topic, partitions): &Asked<'_>| TopicPartitions {
+                let partitions = |(topic, partitions): &TopicSelection<'_>| TopicPartitions {
                     topic: (*topic).to_owned(),
                     partitions: partitions.to_vec(),
                 };
@@ -151,7 +151,7 @@ fn elections(target: &mut Target) {
 }
 
 fn reassignments(target: &mut Target) {
-    let cases: &[(&str, &[Moved<'_>])] = &[
+    let cases: &[(&str, &[TopicReassignment<'_>])] = &[
         ("nothing", &[]),
         ("no partitions", &[("plain", &[])]),
         ("to where it is", &[("plain", &[(0, Some(&[1]))])]),
@@ -174,7 +174,7 @@ fn reassignments(target: &mut Target) {
                     partition_index: *index,
                     replicas: replicas.map(<[i32]>::to_vec),
                 };
-                let topic = |(name, partitions): &Moved<'_>| ReassignableTopic {
+                let topic = |(name, partitions): &TopicReassignment<'_>| ReassignableTopic {
                     name: (*name).to_owned(),
                     partitions: partitions.iter().map(partition).collect(),
                 };
@@ -192,7 +192,7 @@ fn reassignments(target: &mut Target) {
 }
 
 fn listings(target: &mut Target) {
-    let cases: &[(&str, Option<&[Asked<'_>]>)] = &[
+    let cases: &[(&str, Option<&[TopicSelection<'_>]>)] = &[
         ("all", None),
         ("nothing", Some(&[])),
         ("some", Some(&[("plain", &[0, 1, 7]), ("nowhere", &[0])])),
@@ -200,7 +200,7 @@ fn listings(target: &mut Target) {
     ];
     for (what, topics) in cases {
         for timeout_ms in [30_000, 0] {
-            let topic = |(name, indexes): &Asked<'_>| ListPartitionReassignmentsTopics {
+            let topic = |(name, indexes): &TopicSelection<'_>| ListPartitionReassignmentsTopics {
                 name: (*name).to_owned(),
                 partition_indexes: indexes.to_vec(),
             };

@@ -4,7 +4,7 @@ use headwater_base::Uuid;
 use headwater_protocol::messages::fetch_request::{FetchRequest, ForgottenTopic};
 use headwater_protocol::messages::fetch_response::FetchResponse;
 
-use super::fetch::{KEY, Wanted, id_of, request, topics, want};
+use super::fetch::{KEY, PartitionFetch, id_of, request, topics, want};
 use super::state::{T0, append, batch};
 use super::target::Target;
 
@@ -17,7 +17,7 @@ struct Session<'a> {
 
 impl Session<'_> {
     /// Sends one request of the session, and stores the session id from the response.
-    fn ask(&mut self, what: &str, epoch: i32, wanted: &[Wanted<'_>], forgotten: &[(&str, i32)]) {
+    fn ask(&mut self, what: &str, epoch: i32, wanted: &[PartitionFetch<'_>], forgotten: &[(&str, i32)]) {
         let id = self.id;
         if let Some(answer) = self.ask_as(what, id, epoch, wanted, forgotten)
             && answer.session_id > 0
@@ -31,7 +31,7 @@ impl Session<'_> {
         what: &str,
         session_id: i32,
         session_epoch: i32,
-        wanted: &[Wanted<'_>],
+        wanted: &[PartitionFetch<'_>],
         forgotten: &[(&str, i32)],
     ) -> Option<FetchResponse> {
         let version = self.version;
@@ -113,7 +113,7 @@ fn errors(target: &mut Target, version: i16) {
     session.ask("errors: both again", 3, &[], &[]);
     session.ask("errors: forgets the unknown", 4, &[], &[(unknown, 0), ("data", 9)]);
     session.ask("errors: nothing left of them", 5, &[], &[]);
-    let data = Wanted { max_bytes: 1, ..want("data", 0, 0) };
+    let data = PartitionFetch { max_bytes: 1, ..want("data", 0, 0) };
     session.ask("errors: two with data", 6, &[data, want("plain", 0, 0)], &[]);
     session.ask("errors: whoever waited first", 7, &[], &[]);
     session.ask("errors: closes", -1, &[], &[]);

@@ -21,7 +21,7 @@ fn compile(folder: &Folder) -> PathBuf {
         .arg(source)
         .arg("-ldl")
         .output()
-        .expect("whoever links Rust has a C compiler");
+        .expect("linking Rust needs a C compiler");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     path
 }

@@ -101,7 +101,7 @@ fn groups_and_evictions_are_counted() {
         assert!(Instant::now() < end, "a silent member is put out");
         std::thread::sleep(Duration::from_millis(100));
     }
-    assert_eq!(beat(&mut client, joined.member_epoch).error_code, 25, "nobody knows it any more");
+    assert_eq!(beat(&mut client, joined.member_epoch).error_code, 25, "the member is unknown");
     // The log line has the measured time, not only the timeout.
     let log = log_of(&folder);
     let line = log.lines().find(|line| line.contains("event=\"evicted\"")).expect("an eviction is logged");

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// A parsed response.
 #[derive(Debug)]
-pub struct Answer {
+pub struct HttpResponse {
     pub status: u16,
     pub headers: BTreeMap<String, String>,
     pub body: String,
@@ -23,11 +23,11 @@ pub fn raw(address: SocketAddr, request: &[u8]) -> Vec<u8> {
     answer
 }
 
-pub fn get(address: SocketAddr, path: &str, more: &str) -> Answer {
+pub fn get(address: SocketAddr, path: &str, more: &str) -> HttpResponse {
     ask(address, &format!("GET {path} HTTP/1.1\r\nHost: {address}\r\n{more}\r\n"))
 }
 
-pub fn ask(address: SocketAddr, request: &str) -> Answer {
+pub fn ask(address: SocketAddr, request: &str) -> HttpResponse {
     let bytes = raw(address, request.as_bytes());
     let text = String::from_utf8(bytes).unwrap();
     let (head, body) = text.split_once("\r\n\r\n").unwrap_or_else(|| panic!("no head: {text:?}"));
@@ -45,7 +45,7 @@ pub fn ask(address: SocketAddr, request: &str) -> Answer {
         }
         _ => body.to_owned(),
     };
-    Answer { status: status.parse().unwrap(), headers, body }
+    HttpResponse { status: status.parse().unwrap(), headers, body }
 }
 
 fn unchunk(mut text: &str) -> String {

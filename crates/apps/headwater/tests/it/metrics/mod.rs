@@ -213,7 +213,7 @@ fn an_address_that_is_taken() {
     let output = command(&folder, &[&listener]).output().unwrap();
     assert_eq!(output.status.code(), Some(1));
     let said = String::from_utf8(output.stderr).unwrap();
-    assert!(said.contains(&listener), "whoever asks for an address gets it or an error: {said}");
+    assert!(said.contains(&listener), "a configured address is bound or is an error: {said}");
     let output = command(&folder, &["headwater.metrics.listener=0.0.0.0:0"]).output().unwrap();
     let said = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.code() == Some(1) && said.contains("--allow-public"), "{said}");

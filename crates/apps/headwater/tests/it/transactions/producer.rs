@@ -83,7 +83,7 @@ fn retry_transient(mut ask: impl FnMut() -> ErrorCode) -> ErrorCode {
             | ErrorCode::NotCoordinator
             | ErrorCode::NotEnoughReplicas
             | ErrorCode::ConcurrentTransactions => {
-                assert!(begun.elapsed() < Duration::from_secs(60), "nobody answers");
+                assert!(begun.elapsed() < Duration::from_secs(60), "no broker responds");
                 std::thread::sleep(Duration::from_millis(10));
             }
             answer => return answer,
