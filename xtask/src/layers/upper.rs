@@ -107,6 +107,7 @@ pub(super) const ROWS: &[Row] = &[
             "redrive",
             "operations",
             "runtime",
+            "http",
         ],
         others: &[
             "axum",
@@ -114,7 +115,6 @@ pub(super) const ROWS: &[Row] = &[
             "csv",
             "flate2",
             "futures-core",
-            "percent-encoding",
             "rmpv",
             "rust-embed",
             "serde",

@@ -14,7 +14,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_host::platform::connect::{ActiveTopics, Listing, SettingDefinition};
 use headwater_host::platform::{Problem, ServiceReport};
 use headwater_host::{AclOperation, Caller, Context, Resource};
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use headwater_http::percent_encode;
 use serde::de::DeserializeOwned;
 
 use crate::api::{ApiError, ErrorKind};
@@ -24,7 +24,6 @@ use crate::kafka::concurrently;
 /// The name of an external Connect cluster in the platform's report.
 pub(crate) const SERVICE: &str = "external-connect";
 const HIDDEN: &str = "[hidden]";
-const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'.').remove(b'-').remove(b'_');
 /// Parts of the names of secret settings. Plugins do not always give them the type PASSWORD.
 const SECRET_NAMES: [&str; 11] = [
     "pass",
@@ -125,7 +124,7 @@ impl ExternalConnect {
     /// Without the plugin's definitions, only the name and the class are shown.
     async fn redact(&self, mut config: Config) -> Config {
         let class = config.get("connector.class").cloned().flatten().unwrap_or_default();
-        let path = format!("/connector-plugins/{}/config", utf8_percent_encode(class.trim(), PATH_SEGMENT));
+        let path = format!("/connector-plugins/{}/config", percent_encode(class.trim()));
         let definitions: Option<Vec<SettingDefinition>> = self.get(&path).await.ok();
         for (name, value) in
             config.iter_mut().filter(|(name, _)| !["name", "connector.class"].contains(&name.as_str()))
@@ -166,7 +165,7 @@ impl ExternalConnect {
 
     /// The topics that a connector has used; empty if topic tracking is disabled.
     async fn active_topics(self: Arc<Self>, name: String) -> ActiveTopics {
-        let path = format!("/connectors/{}/topics", utf8_percent_encode(&name, PATH_SEGMENT));
+        let path = format!("/connectors/{}/topics", percent_encode(&name));
         let mut by_name: BTreeMap<String, ActiveTopics> = self.get(&path).await.unwrap_or_default();
         by_name.remove(&name).unwrap_or_default()
     }

@@ -7,9 +7,9 @@ use axum::body::{Bytes, to_bytes};
 use axum::http::request::Builder;
 use axum::http::{Request, StatusCode, header};
 use headwater_client::config::properties;
+use headwater_http::percent_encode;
 use headwater_login::base64;
 use headwater_oauth::KeySet;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -26,7 +26,6 @@ const MAX_RESPONSE_BYTES: usize = 1 << 20;
 const METADATA_LIFETIME: Duration = Duration::from_secs(600);
 /// A failed discovery is remembered too, because it takes no credentials to start one.
 const FAILURE_LIFETIME: Duration = Duration::from_secs(1);
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// The discovery document.
 #[derive(Deserialize)]
@@ -118,8 +117,7 @@ impl Provider {
                 fields.extend([("client_id", client_id.as_str()), ("client_secret", secret)]);
             }
             Some(secret) => {
-                let pair =
-                    [client_id, secret].map(|it| utf8_percent_encode(it, RESERVED).to_string()).join(":");
+                let pair = [client_id, secret].map(|it| percent_encode(it).to_string()).join(":");
                 request = request
                     .header(header::AUTHORIZATION, format!("Basic {}", base64::encode(pair.as_bytes())));
             }
@@ -170,6 +168,6 @@ pub(crate) fn error_code(text: &str) -> &str {
 
 /// URL-encodes fields for a form body or a query string.
 pub(crate) fn form(fields: &[(&str, &str)]) -> String {
-    let pairs = fields.iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, RESERVED)));
+    let pairs = fields.iter().map(|(name, value)| format!("{name}={}", percent_encode(value)));
     Vec::from_iter(pairs).join("&")
 }
