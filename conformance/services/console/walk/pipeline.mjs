@@ -30,12 +30,14 @@ check('the pipeline shows a failed sink, a query that skips records, and dead le
   await see(graph, 'Sink failed strict', 'Query skipping LARGE', 'Dead letters rejected 1 waiting from connector archive')
   await see(sidebar, 'Critical', 'Connectors 1 failed', 'Dead letters 1')
   await inspectWithLinks('pipeline')
+  await link('Details: Topic rejected has 1 waiting dead letter').click()
+  await see(main, 'Newest letters')
 })
 
 check('errors lead to their record', async () => {
   for (const [title, name] of [['Connector strict has failed', 'connector-record'], ['Query LARGE has skipped 1 record', 'sql-skipped']]) {
     await link(/^Overview/, sidebar).click()
-    await link(`Show: ${title}`).click()
+    await link(`Details: ${title}`).click()
     await graph.waitFor()
     await inspectWithLinks(name)
     await link('Show the record').click()

@@ -17,7 +17,7 @@
       {:else}<span class="inline severity warn"><TriangleAlert />Warning</span>{/if}
       <span class="text"><b><Text text={title} /></b> <span class="muted"><Text text={detail} /></span></span>
       <RecordLink {record} />
-      {#if address}<a class="link" href={address} aria-label="Show: {title}">Show</a>{/if}
+      {#if address}<a class="link" href={address} aria-label="Details: {title}">Details</a>{/if}
     </li>
   {/each}
 </ul>

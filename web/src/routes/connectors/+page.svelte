@@ -23,7 +23,7 @@
     { title: 'State', width: 110, sort: connector => describeConnector(connector).text },
     { title: 'Tasks', width: 80, right: true, wide: true },
     { title: 'Lag', width: 88, right: true, sort: ({ lag }) => lag },
-    { title: 'Topics', wide: true },
+    { title: 'Topics', width: 160, wide: true },
     { title: 'Details', wide: true },
   ]
 
@@ -39,10 +39,18 @@
     return job ? [...job.inputs, ...job.outputs].slice(0, 8) : []
   }
 
+  const problemOf = ({ name }: Connector) => frame.platform.problemsOf({ kind: 'connector', name }).at(0)
+
   function details(connector: Connector): string {
     const progress = connector.tasks.find(task => task.progress)?.progress
     const warning = connector.tasks.flatMap(task => task.warnings ?? [])[0]
-    return describeConnector(connector).cause?.split('\n')[0] ?? (progress && describeProgress(progress)) ?? warning ?? ''
+    return (
+      describeConnector(connector).cause?.split('\n')[0] ??
+      problemOf(connector)?.title ??
+      (progress && describeProgress(progress)) ??
+      warning ??
+      ''
+    )
   }
 </script>
 
@@ -74,7 +82,7 @@
             {const { text, tone } = $derived(describeConnector(connector))}
             <td><Name kind="connector" name={connector.name} {search} /></td>
             <td class="wide muted">{connector.type}</td>
-            <td class={tone}>{text}</td>
+            <td class={tone === 'ok' && problemOf(connector) ? 'warn' : tone}>{text}</td>
             <td class="wide right">
               {connector.tasks.filter(task => task.state === 'RUNNING').length} of {connector.tasks.length}
             </td>

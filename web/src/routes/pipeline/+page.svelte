@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { parameter } from '$lib/address'
+  import { connectorAddress, groupAddress, parameter, queryAddress, topicAddress } from '$lib/address'
   import { useFrame } from '$lib/frame/context'
   import Graph from '$lib/platform/Graph.svelte'
   import Problems from '$lib/platform/Problems.svelte'
@@ -12,11 +12,21 @@
   import Search from '$lib/ui/Search.svelte'
   import Text from '$lib/ui/Text.svelte'
 
+  const ADDRESSES = {
+    connector: connectorAddress,
+    query: queryAddress,
+    group: groupAddress,
+    topic: (name: string) => topicAddress(name, 'dead-letters'),
+    service: () => undefined,
+  }
+
   const frame = useFrame()
   const search = $derived(parameter('q'))
   const jobs = (kind: string) => frame.platform.jobs.filter(job => job.subject.kind === kind).length
   const problems = $derived(
-    frame.platform.problems.toSorted((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical')),
+    frame.platform.problems
+      .map(problem => ({ ...problem, address: ADDRESSES[problem.subject.kind](problem.subject.name) }))
+      .toSorted((a, b) => Number(b.severity === 'critical') - Number(a.severity === 'critical')),
   )
 </script>
 

@@ -67,7 +67,7 @@
     { title: 'Records', width: 92, right: true, sort: ({ name }) => stats.of(name)?.records },
     { title: 'Size', width: 92, wide: true, right: true, sort: ({ name }) => stats.of(name)?.size_bytes },
     { title: 'Last write', width: 140, right: true, wide: true, sort: ({ name }) => stats.of(name)?.last_write },
-    { title: 'Readers', width: 200, wide: true, sort: ({ name }) => stats.of(name)?.readers[0]?.lag },
+    { title: 'Readers', width: 240, wide: true, sort: ({ name }) => stats.of(name)?.readers[0]?.lag },
     { title: 'Partitions', width: 96, wide: true, right: true, sort: topic => topic.partitions },
     { title: 'Retention', width: 108, right: true, wide: true, sort: ({ name }) => stats.of(name)?.retention_ms },
   ]
@@ -151,7 +151,7 @@
               <div class="inline">
                 <span class="clip"><Name kind="group" name={group} /></span><span class="note">
                   {lag ? `lag ${count(lag)}` : ''}
-                  {others.length ? `+${others.length}` : ''}
+                  {others.length ? `· ${others.length} more` : ''}
                 </span>
               </div>
             {:else if figures}<span class="muted">–</span>{/if}

@@ -34,16 +34,17 @@
   const rows = $derived((transactions.data ?? []).filter(transaction => matches(transaction.transactional_id, search)))
   const isOpen = (transaction: Transaction) => transaction.state === 'Ongoing'
   const topicsOf = (transaction: Transaction) => [...new Set(transaction.partitions.map(({ topic }) => topic))]
+  const hasOpen = $derived(rows.some(isOpen))
   let aborting = $state.raw<Transaction>()
 
-  const columns: Column<Transaction>[] = [
+  const columns: Column<Transaction>[] = $derived([
     { title: 'Transactional id', sort: transaction => transaction.transactional_id },
-    { title: 'State', sort: transaction => transaction.state },
+    { title: 'State', width: hasOpen ? undefined : 110, sort: transaction => transaction.state },
     { title: 'Writes to', wide: true },
     { title: 'Producer id', width: 150, wide: true },
     { title: 'Timeout', width: 88, wide: true, right: true, sort: transaction => transaction.timeout_ms },
-    { title: 'Actions', width: 108, right: true, untitled: true },
-  ]
+    { title: 'Actions', width: 108, right: true, untitled: true, wide: !hasOpen },
+  ])
 
   async function abort({ transactional_id }: Transaction) {
     await api.abortTransaction({ transactional_id })
@@ -68,7 +69,7 @@
       <Table label="Transactions" {columns} {rows} key={transaction => transaction.transactional_id}>
         {#snippet row(transaction)}
           {const { started, state } = $derived(transaction)}
-          <td><b><Text text={transaction.transactional_id} marks={[search]} /></b></td>
+          <td title={transaction.transactional_id}><b><Text text={transaction.transactional_id} marks={[search]} /></b></td>
           <td>
             {#if isOpen(transaction) && started}
               <span class={{ warn: Date.now() - started > LONG_MS }}>open for {duration(Math.max(0, Date.now() - started))}</span>
@@ -84,7 +85,7 @@
           </td>
           <td class="wide">{transaction.producer_id} <span class="note">epoch {transaction.producer_epoch}</span></td>
           <td class="right muted wide">{duration(transaction.timeout_ms)}</td>
-          <td class="right">
+          <td class={['right', { wide: !hasOpen }]}>
             {#if isOpen(transaction)}<ActionButton
                 label="Abort"
                 forbidden={frame.forbidden()}
