@@ -1,7 +1,7 @@
 // Judges packaging/prometheus with Prometheus's own code: its rules are valid, and each query of the rules and of the dashboard finds
-// something in the metrics of a node.
+// something in the metrics of a node. Of the services' alerts, exactly those in FIRING fire on these metrics.
 //
-//	monitoring ALERTS DASHBOARD <METRICS     ends with: N passed, N failed
+//	monitoring ALERTS DASHBOARD FIRING… <METRICS     ends with: N passed, N failed
 package main
 
 import (
@@ -12,6 +12,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,7 +96,7 @@ func main() {
 
 	language := parser.NewParser(parser.Options{})
 	engine := promql.NewEngine(promql.EngineOpts{MaxSamples: 1e6, Timeout: time.Minute, Parser: language})
-	finds := func(name, query string) {
+	check := func(name, query string, expectsSeries bool) {
 		query = strings.ReplaceAll(query, "$__rate_interval", "5m")
 		asked, err := engine.NewInstantQuery(context.Background(), db, nil, query, begin.Add((scrapes-1)*interval))
 		if err != nil {
@@ -104,8 +105,8 @@ func main() {
 		}
 		defer asked.Close()
 		answer := asked.Exec(context.Background())
-		if found, err := answer.Vector(); err != nil || len(found) == 0 {
-			tell(name, fmt.Errorf("%s finds nothing (%v)", query, err))
+		if found, err := answer.Vector(); err != nil || (len(found) > 0) != expectsSeries {
+			tell(name, fmt.Errorf("%s finds %d series (%v)", query, len(found), err))
 			return
 		}
 		tell(name, nil)
@@ -116,9 +117,14 @@ func main() {
 	if rules != nil {
 		for _, group := range rules.Groups {
 			for _, rule := range group.Rules {
-				// Nothing is wrong with the node, so only what is compared can be there.
+				// The left side of the comparison has series even if the alert does not fire.
 				compared := must(language.ParseExpr(rule.Expr)).(*parser.BinaryExpr).LHS
-				finds(rule.Alert, compared.String())
+				check(rule.Alert, compared.String(), true)
+				if group.Name == "headwater-services" {
+					// The samples are constant, so a condition that holds once also holds for the rule's duration.
+					fires := slices.Contains(os.Args[3:], rule.Alert)
+					check(fmt.Sprintf("%s fires: %t", rule.Alert, fires), rule.Expr, fires)
+				}
 			}
 		}
 	}
@@ -131,7 +137,7 @@ func main() {
 	tell("the dashboard is read", json.Unmarshal(dashboard, &page))
 	for _, panel := range page.Panels {
 		for _, target := range panel.Targets {
-			finds(panel.Title, target.Expr)
+			check(panel.Title, target.Expr, true)
 		}
 	}
 	fmt.Printf("%d passed, %d failed\n", passed, failed)
