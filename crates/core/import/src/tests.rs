@@ -264,3 +264,14 @@ fn a_key_field_with_two_values_is_refused() {
     let object = r#"{"city":1,"City":2,"n":3,"n":4}"#;
     assert_eq!(read(keyed(), object), [format!("2 {object}")]);
 }
+
+#[test]
+fn a_member_with_two_values_is_not_encoded_but_can_be_read() {
+    let value_schema = schema(r#"{"properties":{"a":{"type":"object"}}}"#);
+    let json = r#"{"a":{"n":1,"\u006e":2}}"#;
+    for file in [json, "a,b\n\"{\"\"n\"\":1,\"\"n\"\":2}\",x"] {
+        let lines = read(Options { value_schema: value_schema.clone(), ..Options::default() }, file);
+        assert!(lines[0].contains("'n' occurs twice, as 1 and as 2"), "{lines:?}");
+    }
+    assert_eq!(value_schema.expect("a schema").codec.to_json(json.as_bytes(), &mut String::new()), Ok(()));
+}

@@ -230,12 +230,18 @@ pub(crate) fn check_length(bytes: usize) -> Walked {
 }
 
 fn parse_bytes(record: &[u8]) -> Walked<Value> {
-    parse(str::from_utf8(record).map_err(|error| stop("the text is not UTF-8").at(error.valid_up_to()))?)
+    let text =
+        str::from_utf8(record).map_err(|error| stop("the text is not UTF-8").at(error.valid_up_to()))?;
+    parse_with(value::parse_record, text)
 }
 
 fn parse(text: &str) -> Walked<Value> {
+    parse_with(value::parse_input, text)
+}
+
+fn parse_with(parser: fn(&str) -> Result<Value, SchemaError>, text: &str) -> Walked<Value> {
     check_length(text.len())?;
-    value::parse_record(text).map_err(|error| {
+    parser(text).map_err(|error| {
         if error.is_limit() {
             above_limit(format_args!("its JSON has more than {MAX_DEPTH} levels or {MAX_JSON_VALUES} values"))
         } else {

@@ -9,7 +9,7 @@ mod parse;
 
 use std::fmt::{self, Write};
 
-pub use parse::{parse, parse_first, parse_record};
+pub use parse::{parse, parse_first, parse_input, parse_record};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Value {

@@ -19,10 +19,16 @@ pub fn parse_record(text: &str) -> Result<Value, SchemaError> {
     Parser { values_left: MAX_JSON_VALUES, ..Parser::new(text, false) }.document()
 }
 
+/// As [`parse_record`], but refuses an object that has a member twice with different values.
+pub fn parse_input(text: &str) -> Result<Value, SchemaError> {
+    Parser { values_left: MAX_JSON_VALUES, allows_duplicates: false, ..Parser::new(text, false) }.document()
+}
+
 struct Parser<'a> {
     text: &'a str,
     position: usize,
     allows_comments: bool,
+    allows_duplicates: bool,
     values_left: usize,
 }
 
@@ -32,6 +38,7 @@ impl<'a> Parser<'a> {
             text: text.strip_prefix('\u{feff}').unwrap_or(text),
             position: 0,
             allows_comments,
+            allows_duplicates: true,
             values_left: usize::MAX,
         }
     }
@@ -86,6 +93,9 @@ impl<'a> Parser<'a> {
             Some(b'{') => {
                 let members =
                     self.sequence("}", |parser| Ok((parser.member_name()?, parser.value(depth + 1)?)))?;
+                if !self.allows_duplicates {
+                    self.check_unique(&members)?;
+                }
                 Ok(Value::Object(members.into_iter().collect()))
             }
             Some(b'[') => self.sequence("]", |parser| parser.value(depth + 1)).map(Value::Array),
@@ -96,6 +106,19 @@ impl<'a> Parser<'a> {
             _ if self.eat("false") => Ok(Value::Bool(false)),
             _ => Err(self.error("expected a JSON value")),
         }
+    }
+
+    fn check_unique(&self, members: &[(String, Value)]) -> Result<(), SchemaError> {
+        let mut seen = std::collections::BTreeMap::new();
+        for (name, value) in members {
+            if let Some(first) = seen.insert(name, value).filter(|first| *first != value) {
+                let [first, second] = [first, value].map(Value::to_string);
+                return Err(self.error(&format!(
+                    "the member '{name:.60}' occurs twice, as {first:.60} and as {second:.60}"
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// Parses from an opening bracket to `close`.
