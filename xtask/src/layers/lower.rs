@@ -33,7 +33,7 @@ pub(super) const ROWS: &[Row] = &[
     Row {
         folder: "crates/core/security",
         ours: &["java", "base", "audit", "login", "metadata"],
-        others: &["hmac", "regex", "sha2", "subtle"],
+        others: &["hmac", "regex", "sha2", "subtle", "thiserror"],
     },
     // The controller enforces mutation quotas, and the broker all others.
     Row { folder: "crates/core/quota", ours: &["metadata"], others: &[] },

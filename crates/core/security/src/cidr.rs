@@ -3,7 +3,6 @@
 //! Every range that Kafka stores must parse here, or a DENY ACL would be ignored. So IPv4 octets may have leading zeros, and an IPv6
 //! address may have brackets and a zone.
 
-use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
@@ -15,34 +14,24 @@ pub struct Cidr {
 }
 
 /// Why a text is not a CIDR range.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CidrError {
     /// The text, or its address, has the wrong syntax.
+    #[error("Could not parse [{0}]")]
     Malformed(String),
     /// An IPv4 octet or prefix length is too large.
+    #[error("Value [{value}] not in range [0,{max}]")]
     OutOfRange { value: u32, max: u32 },
     /// The prefix length of an IPv6 range is not a number.
+    #[error("Could not parse [{0}] - invalid prefix length")]
     MalformedPrefix(String),
     /// The prefix length of an IPv6 range is not between 0 and 128.
+    #[error("Could not parse [{0}] - prefix length must be between 0 and 128")]
     PrefixOutOfRange(String),
     /// An IPv4-mapped address, which no client has: such clients are matched by their IPv4 address.
+    #[error("Could not parse [{0}] - not an IPv6 address")]
     Ipv4Mapped(String),
 }
-
-impl fmt::Display for CidrError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (text, detail) = match self {
-            Self::OutOfRange { value, max } => return write!(f, "Value [{value}] not in range [0,{max}]"),
-            Self::Malformed(text) => (text, ""),
-            Self::MalformedPrefix(text) => (text, " - invalid prefix length"),
-            Self::PrefixOutOfRange(text) => (text, " - prefix length must be between 0 and 128"),
-            Self::Ipv4Mapped(text) => (text, " - not an IPv6 address"),
-        };
-        write!(f, "Could not parse [{text}]{detail}")
-    }
-}
-
-impl std::error::Error for CidrError {}
 
 impl FromStr for Cidr {
     type Err = CidrError;

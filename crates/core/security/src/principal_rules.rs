@@ -4,8 +4,6 @@
 //! Rules are separated by commas. Each is `RULE:PATTERN/REPLACEMENT/`, optionally followed by `L` or `U` for lower or upper case, or
 //! `DEFAULT` for the whole name. The first rule whose pattern matches the whole name applies.
 
-use std::fmt;
-
 use headwater_java::regex::{Ascii, translate};
 use regex::{Captures, Regex};
 
@@ -16,16 +14,9 @@ const RULE: &str = r"(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?).
 pub struct PrincipalRules(Vec<Rule>);
 
 /// The reason why a rule is invalid.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
 pub struct InvalidRule(pub String);
-
-impl fmt::Display for InvalidRule {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for InvalidRule {}
 
 #[derive(Clone, Debug)]
 enum Rule {
@@ -35,13 +26,13 @@ enum Rule {
         whole: Regex,
         /// The unanchored pattern, which finds the parts to replace.
         part: Regex,
-        replacement: Vec<Piece>,
+        replacement: Vec<ReplacementPart>,
         case: Case,
     },
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Piece {
+enum ReplacementPart {
     Text(char),
     Group(usize),
 }
@@ -123,8 +114,10 @@ impl Rule {
             at = found.get_match().end();
             for piece in replacement {
                 match piece {
-                    Piece::Text(text) => user.push(*text),
-                    Piece::Group(group) => user.push_str(found.get(*group).map_or("", |it| it.as_str())),
+                    ReplacementPart::Text(text) => user.push(*text),
+                    ReplacementPart::Group(group) => {
+                        user.push_str(found.get(*group).map_or("", |it| it.as_str()))
+                    }
                 }
             }
         }
@@ -155,7 +148,7 @@ fn found<'a>(pattern: &Regex, text: &'a str) -> Vec<Captures<'a>> {
 }
 
 /// Parses a replacement into literals and group references (`Matcher.appendReplacement`).
-fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<Piece>, String> {
+fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<ReplacementPart>, String> {
     let groups = pattern.captures_len() - 1;
     let text = with_literal_references(replacement, groups)?;
     let (mut pieces, mut at) = (Vec::new(), 0);
@@ -164,13 +157,16 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<Piece>, String> {
         at += 1;
         match next {
             '\\' => {
-                pieces.push(Piece::Text(*text.get(at).ok_or("character to be escaped is missing")?));
+                pieces
+                    .push(ReplacementPart::Text(*text.get(at).ok_or("character to be escaped is missing")?));
                 at += 1;
             }
             '$' if text.get(at) == Some(&'{') => {
                 let name: String = text[at + 1..].iter().take_while(|it| **it != '}').collect();
                 let group = pattern.capture_names().position(|it| it == Some(&name));
-                pieces.push(Piece::Group(group.ok_or_else(|| format!("No group with name {{{name}}}"))?));
+                pieces.push(ReplacementPart::Group(
+                    group.ok_or_else(|| format!("No group with name {{{name}}}"))?,
+                ));
                 at += name.chars().count() + 2;
             }
             '$' => {
@@ -182,9 +178,9 @@ fn pieces(replacement: &str, pattern: &Regex) -> Result<Vec<Piece>, String> {
                 if group > groups {
                     return Err(format!("No group {group}"));
                 }
-                pieces.push(Piece::Group(group));
+                pieces.push(ReplacementPart::Group(group));
             }
-            other => pieces.push(Piece::Text(*other)),
+            other => pieces.push(ReplacementPart::Text(*other)),
         }
     }
     Ok(pieces)
