@@ -4,7 +4,8 @@ use std::fmt;
 
 use headwater_schema::RecordError;
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("line {line}: {kind}")]
 pub struct Error {
     pub line: u64,
     pub kind: ErrorKind,
@@ -34,6 +35,11 @@ pub enum ErrorKind {
     /// Several columns without a name have values, which would be members with the same name.
     UnnamedColumns,
     MissingKeyField(String),
+    /// The key field occurs twice, with these values.
+    AmbiguousKey {
+        first: String,
+        second: String,
+    },
     RowWidth {
         cells: usize,
         columns: usize,
@@ -48,14 +54,6 @@ impl ErrorKind {
         Error { line, kind: self }
     }
 }
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.kind)
-    }
-}
-
-impl std::error::Error for Error {}
 
 impl fmt::Display for ErrorKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -92,6 +90,9 @@ impl fmt::Display for ErrorKind {
             Self::DuplicateColumn(name) => write!(f, "the header row has the column {name:.200} twice"),
             Self::UnnamedColumns => f.write_str("the row has values in columns without a name; name them, or delete the title above the header row"),
             Self::MissingKeyField(name) => write!(f, "there is no field {name:.200} for the key"),
+            Self::AmbiguousKey { first, second } => {
+                write!(f, "the key field occurs twice, as {first:.60} and as {second:.60}")
+            }
             Self::RowWidth { cells, columns } => {
                 write!(f, "the row has {cells} cells, and the header row has {columns}")
             }

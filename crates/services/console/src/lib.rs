@@ -20,9 +20,12 @@
 
 pub mod api;
 mod assets;
+mod clock;
 mod connect;
 mod console;
+mod dead_letters;
 mod error;
+mod files;
 mod history;
 mod kafka;
 mod lag;
@@ -43,6 +46,7 @@ pub use metrics::MetricsEndpoint;
 pub static CONSOLE: Service = Service {
     settings: settings::ROWS,
     media_types: &["application/json", "application/vnd.schemaregistry.v1+json", "application/octet-stream"],
+    is_upload: routes::is_import,
     error_response: error::host_error_response,
     open_paths: Some(|path| routes::is_session(path) || !path.starts_with("/api/")),
     ..Service::new("console", "", |context| start(context, |_| Vec::new()))

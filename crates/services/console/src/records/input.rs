@@ -1,16 +1,24 @@
-//! From what a user typed to bytes.
+//! Encodes the keys, values and headers of the produce form.
+
+use std::collections::HashMap;
+use std::sync::Arc;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, RecordCodec, RecordError, SchemaId};
 use serde_json::Value as Json;
+use serde_json::value::RawValue;
 
 use super::format::{AsJson, check_json, msgpack_key, read_msgpack};
 use crate::api::{ApiError, Input};
-use crate::console::Call;
 use crate::error::Result;
+use crate::registry::Registry;
 
 /// `topic_subject` gives the context of a schema id, unless the input names a subject.
-pub(crate) async fn encode(call: &Call, topic_subject: &str, input: &Input) -> Result<Option<Vec<u8>>> {
+pub(crate) async fn encode(
+    registry: impl FnOnce() -> Result<Arc<Registry>>,
+    topic_subject: &str,
+    input: &Input,
+) -> Result<Option<Vec<u8>>> {
     let bytes = match input {
         Input::Null => return Ok(None),
         Input::Text { text } => Ok(text.clone().into_bytes()),
@@ -22,7 +30,7 @@ pub(crate) async fn encode(call: &Call, topic_subject: &str, input: &Input) -> R
         Input::Msgpack { text, original } => to_msgpack(text, original.as_deref()),
         Input::Schema { id, text, subject, original } => {
             let id = SchemaId::Id(*id);
-            let codec = call.registry()?.codec(subject.as_deref().unwrap_or(topic_subject), id).await?;
+            let codec = registry()?.codec(subject.as_deref().unwrap_or(topic_subject), id).await?;
             let original = original.as_deref().map(from_base64).transpose().map_err(ApiError::invalid)?;
             with_schema(&codec, id, text, original.as_deref()).map_err(|error| error.to_string())
         }
@@ -68,13 +76,28 @@ fn integer<T: std::str::FromStr>(text: &str, bits: u8) -> std::result::Result<T,
     text.trim().parse().map_err(|_| format!("This is not an integer of {bits} bits."))
 }
 
-fn to_msgpack(json: &str, original: Option<&str>) -> Encoded {
-    let json = serde_json::from_str(json).map_err(|error| format!("This is not JSON: {error}."))?;
+fn to_msgpack(text: &str, original: Option<&str>) -> Encoded {
+    let json = serde_json::from_str(text).map_err(|error| format!("This is not JSON: {error}."))?;
+    check_unique_members(text)?;
     let original = original.map(|base64| read_msgpack(&from_base64(base64)?)).transpose()?;
     let mut bytes = Vec::new();
     rmpv::encode::write_value(&mut bytes, &msgpack_value(json, original.as_ref()))
         .map(|()| bytes)
         .map_err(|error| error.to_string())
+}
+
+/// The text must have been parsed before, which limits its depth.
+fn check_unique_members(json: &str) -> std::result::Result<(), String> {
+    let mut members = HashMap::new();
+    for (name, value) in headwater_import::members(json) {
+        let value = value.get();
+        if let Some(first) = members.insert(name.clone(), value).filter(|first| *first != value) {
+            return Err(format!("The member '{name:.60}' occurs twice, as {first:.60} and as {value:.60}."));
+        }
+        check_unique_members(value)?;
+    }
+    let items: Vec<&RawValue> = serde_json::from_str(json).unwrap_or_default();
+    items.iter().try_for_each(|item| check_unique_members(item.get()))
 }
 
 /// JSON shows binary values, extensions and map keys as strings. Those that are unchanged at their place keep their type.

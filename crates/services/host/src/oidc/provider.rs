@@ -7,9 +7,9 @@ use axum::body::{Bytes, to_bytes};
 use axum::http::request::Builder;
 use axum::http::{Request, StatusCode, header};
 use headwater_client::config::properties;
+use headwater_http::percent_encode;
 use headwater_login::base64;
 use headwater_oauth::KeySet;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -26,11 +26,10 @@ const MAX_RESPONSE_BYTES: usize = 1 << 20;
 const METADATA_LIFETIME: Duration = Duration::from_secs(600);
 /// A failed discovery is remembered too, because it takes no credentials to start one.
 const FAILURE_LIFETIME: Duration = Duration::from_secs(1);
-const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// The discovery document.
 #[derive(Deserialize)]
-pub(super) struct Metadata {
+pub(crate) struct Metadata {
     issuer: String,
     pub authorization_endpoint: String,
     token_endpoint: String,
@@ -39,7 +38,7 @@ pub(super) struct Metadata {
 }
 
 #[derive(Deserialize)]
-pub(super) struct Tokens {
+pub(crate) struct Tokens {
     pub access_token: Option<String>,
     pub id_token: Option<String>,
     pub refresh_token: Option<String>,
@@ -47,7 +46,7 @@ pub(super) struct Tokens {
 
 type Discovery = Result<Arc<Metadata>, HttpError>;
 
-pub(super) struct Provider {
+pub(crate) struct Provider {
     pub registration: Registration,
     http: Peers,
     /// The cached OIDC discovery document, with its expiry.
@@ -118,8 +117,7 @@ impl Provider {
                 fields.extend([("client_id", client_id.as_str()), ("client_secret", secret)]);
             }
             Some(secret) => {
-                let pair =
-                    [client_id, secret].map(|it| utf8_percent_encode(it, RESERVED).to_string()).join(":");
+                let pair = [client_id, secret].map(|it| percent_encode(it).to_string()).join(":");
                 request = request
                     .header(header::AUTHORIZATION, format!("Basic {}", base64::encode(pair.as_bytes())));
             }
@@ -163,13 +161,13 @@ fn failed(purpose: &str, cause: impl std::fmt::Display) -> HttpError {
 }
 
 /// An error code of RFC 6749, and no other text.
-pub(super) fn error_code(text: &str) -> &str {
+pub(crate) fn error_code(text: &str) -> &str {
     let is_code = text.len() <= 64 && text.bytes().all(|it| it.is_ascii_lowercase() || it == b'_');
     if is_code { text } else { "unknown error" }
 }
 
 /// URL-encodes fields for a form body or a query string.
-pub(super) fn form(fields: &[(&str, &str)]) -> String {
-    let pairs = fields.iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, RESERVED)));
+pub(crate) fn form(fields: &[(&str, &str)]) -> String {
+    let pairs = fields.iter().map(|(name, value)| format!("{name}={}", percent_encode(value)));
     Vec::from_iter(pairs).join("&")
 }
