@@ -8,13 +8,13 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::messages::metadata_response::MetadataResponse;
 
 use crate::client::Client;
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 fn has_ipv6() -> bool {
     TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).is_ok()
 }
 
-fn start(folder: &Folder, listen: &str, overrides: &[&str]) -> Node {
+fn start(folder: &TestDir, listen: &str, overrides: &[&str]) -> Node {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
     command.args(["--log", "warn", "start", "--quiet", "--allow-public", "--listen", listen]);
     command.arg("--data").arg(folder.path().join("data")).arg("--port-file").arg(folder.path().join("port"));
@@ -31,7 +31,7 @@ fn advertised_host(address: SocketAddr) -> String {
 #[test]
 fn loopback_and_wildcard_listeners_serve_both_families() {
     for listen in ["127.0.0.1:0", ":0"] {
-        let folder = Folder::new();
+        let folder = TestDir::new();
         let node = start(&folder, listen, &[]);
         let over_ipv4 = advertised_host(node.address);
         if has_ipv6() {
@@ -54,7 +54,7 @@ fn a_port_that_is_taken_on_ipv6_is_a_warning() {
     let is_free =
         |it: &TcpListener| TcpListener::bind(("127.0.0.1", it.local_addr().unwrap().port())).is_ok();
     let Some(taken) = taken.find(is_free) else { return assert!(!has_ipv6()) };
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = start(
         &folder,
         &format!("127.0.0.1:{}", taken.local_addr().unwrap().port()),
@@ -70,7 +70,7 @@ fn an_ipv4_client_of_an_ipv6_socket_has_its_ipv4_address() {
     if !has_ipv6() {
         return;
     }
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = start(&folder, "[::]:0", &["max.connections.per.ip.overrides=127.0.0.1:0"]);
     assert!(Client::connect((Ipv6Addr::LOCALHOST, node.address.port()).into()).is_served());
     assert_eq!(node.client().receive(), None);

@@ -31,7 +31,7 @@ use headwater_protocol::messages::update_features_response::UpdateFeaturesRespon
 
 use crate::client::{Client, batch};
 use crate::configuration;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 fn grow(client: &mut Client, topic: &str, count: i32) -> (ErrorCode, Option<String>) {
     let more = CreatePartitionsTopic { name: topic.to_owned(), count, assignments: None };
@@ -83,7 +83,7 @@ fn parked(topic: &str, offset: i64) -> FetchRequest {
 
 #[test]
 fn partitions_are_added_while_others_are_written_and_read() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut admin = node.client();
     admin.create_topic("t", 1, &[]);
@@ -132,7 +132,7 @@ fn partitions_are_added_while_others_are_written_and_read() {
 
 #[test]
 fn a_controller_listener_serves_only_controller_apis() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let described = quorum(&mut node.client());
     let listener = &described.nodes[0].listeners[0];
@@ -164,7 +164,7 @@ fn a_controller_listener_serves_only_controller_apis() {
 }
 
 /// A cluster with static voters, so that kraft.version is 0.
-pub fn static_voters(folder: &Folder) -> (PathBuf, SocketAddr) {
+pub fn static_voters(folder: &TestDir) -> (PathBuf, SocketAddr) {
     // The ports are not reserved until the node binds them. If another process takes one, the test fails with a clear error.
     let free = headwater_testkit::unused_address;
     let (broker, controller) = (free(), free());
@@ -184,7 +184,7 @@ pub fn static_voters(folder: &Folder) -> (PathBuf, SocketAddr) {
 
 #[test]
 fn kraft_version_is_raised_and_stays() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (properties, address) = static_voters(&folder);
     let node = Node::serve(&folder, &properties, address);
     let mut client = node.client();
@@ -213,7 +213,7 @@ fn kraft_version_is_raised_and_stays() {
 
 #[test]
 fn a_broker_that_was_unregistered_comes_back_with_a_restart() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 2, &[]);

@@ -7,7 +7,7 @@ use headwater_testkit::wait_until;
 
 use crate::client::{Client, now_ms};
 use crate::configuration::{TOPIC, alter};
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 /// Each batch has the same ten keys.
 fn fill(client: &mut Client, topic: &str, batches: usize) {
@@ -26,7 +26,7 @@ const SLOW: [&str; 2] = ["log.cleaner.backoff.ms=10", "log.cleaner.io.max.bytes.
 
 #[test]
 fn compaction_stops_once_a_policy_change_is_acknowledged() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &SLOW);
     let mut client = node.client();
     client.create_topic("t", 1, &[("internal.segment.bytes", "10000")]);
@@ -46,7 +46,7 @@ fn compaction_stops_once_a_policy_change_is_acknowledged() {
 
 #[test]
 fn a_topic_can_be_deleted_and_recreated_during_compaction() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &[&SLOW[..], &["log.segment.delete.delay.ms=0"]].concat());
     let mut client = node.client();
     for round in 0..4 {
@@ -63,7 +63,7 @@ fn a_topic_can_be_deleted_and_recreated_during_compaction() {
 /// The cleaner applies time and size retention to compacted topics after each round, without waiting for the periodic retention check.
 #[test]
 fn retention_applies_to_compacted_topics_after_each_cleaner_round() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["log.cleaner.backoff.ms=50", "log.initial.task.delay.ms=3600000"]);
     let mut client = node.client();
     let config =

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 fn headwater(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
@@ -50,11 +50,11 @@ fn stop(mut child: Child) -> String {
     printed
 }
 
-fn path(folder: &Folder, name: &str) -> String {
+fn path(folder: &TestDir, name: &str) -> String {
     folder.path().join(name).to_str().unwrap().to_owned()
 }
 
-fn server_properties(folder: &Folder, more: &str) -> String {
+fn server_properties(folder: &TestDir, more: &str) -> String {
     let file = path(folder, "server.properties");
     let text = format!(
         "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0\n\
@@ -81,7 +81,7 @@ fn without_a_command_it_explains_itself() {
 
 #[test]
 fn an_ephemeral_node_says_where_it_is_and_leaves_nothing_behind() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let port_file = folder.path().join("port");
     let arguments =
         ["start", "--ephemeral", "--listen", "127.0.0.1:0", "--port-file", port_file.to_str().unwrap()];
@@ -102,7 +102,7 @@ fn an_ephemeral_node_says_where_it_is_and_leaves_nothing_behind() {
 
 #[test]
 fn a_public_address_requires_allow_public() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let data = path(&folder, "data");
     for listen in ["0.0.0.0:0", ":0", "[::]:0"] {
         let said = refused(&["start", "--data", &data, "--listen", listen]);
@@ -124,7 +124,7 @@ fn a_public_address_requires_allow_public() {
 
 #[test]
 fn an_invalid_configuration_is_refused() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let start =
         |pair: &str| refused(&["start", "--ephemeral", "--listen", "127.0.0.1:0", "--override", pair]);
     let cases = [
@@ -147,7 +147,7 @@ fn an_invalid_configuration_is_refused() {
 
 #[test]
 fn a_server_needs_formatted_storage_and_then_serves() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     // A setting without effect causes a warning, not a failure.
     let file = server_properties(&folder, "num.io.threads=3");
     let said = refused(&["server", "--config", &file]);
@@ -175,7 +175,7 @@ fn a_server_needs_formatted_storage_and_then_serves() {
 
 #[test]
 fn connections_are_limited_by_address() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let limits = ["max.connections.per.ip=0", "max.connections.per.ip.overrides=localhost:2"];
     let node = Node::start_with(&folder, &limits);
     let connect = || {

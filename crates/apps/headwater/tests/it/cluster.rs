@@ -11,7 +11,7 @@ use headwater_client::config::{Properties, properties};
 use headwater_client::{Admin, Error, ErrorCode, Producer, Record, Runtime};
 
 use crate::client::Client;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 const TOPIC: &str = "replicated";
 /// The timeout is long, because failure detection is slow on a busy machine.
@@ -26,13 +26,13 @@ fn controller_address(port: u16) -> SocketAddr {
 
 /// A formatted node that is not started.
 struct Member {
-    folder: Folder,
+    folder: TestDir,
     properties: PathBuf,
 }
 
 impl Member {
     fn new(id: i32, roles: &str, controller: SocketAddr) -> Member {
-        let folder = Folder::new();
+        let folder = TestDir::new();
         let path = folder.path().join("server.properties");
         let listeners = [
             ("broker", "PLAINTEXT://127.0.0.1:0".to_owned()),

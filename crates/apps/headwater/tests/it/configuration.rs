@@ -13,7 +13,7 @@ use headwater_protocol::messages::incremental_alter_configs_response::Incrementa
 use headwater_records::{Codec, batches};
 
 use crate::client::{Client, batch};
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 pub const TOPIC: i8 = 2;
 const BROKER: i8 = 4;
@@ -70,7 +70,7 @@ fn last_codec(client: &mut Client, topic: &str, offset: i64) -> Codec {
 
 #[test]
 fn topic_settings_apply_as_soon_as_they_are_acknowledged() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -104,7 +104,7 @@ fn topic_settings_apply_as_soon_as_they_are_acknowledged() {
 
 #[test]
 fn segments_roll_by_the_current_size_and_age_settings() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -135,7 +135,7 @@ fn segments_roll_by_the_current_size_and_age_settings() {
 
 #[test]
 fn per_broker_settings_override_cluster_defaults_and_survive_a_kill() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = Node::start_with(&folder, &["message.max.bytes=900000"]);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -166,7 +166,7 @@ fn per_broker_settings_override_cluster_defaults_and_survive_a_kill() {
 
 #[test]
 fn a_broker_refuses_settings_that_it_cannot_apply() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     for (key, value) in [
@@ -187,7 +187,7 @@ fn a_broker_refuses_settings_that_it_cannot_apply() {
 
 #[test]
 fn log_levels_change_at_runtime() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     let logger = "headwater_broker::connection";

@@ -2,10 +2,10 @@
 
 use std::net::{SocketAddr, TcpListener, TcpStream};
 
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 /// The controller address in the log of the latest start, once it accepts connections.
-fn controller(folder: &Folder) -> SocketAddr {
+fn controller(folder: &TestDir) -> SocketAddr {
     for _ in 0..500 {
         let log = log_of(folder);
         let found =
@@ -21,7 +21,7 @@ fn controller(folder: &Folder) -> SocketAddr {
 }
 
 /// Starts and stops the node, and returns its controller address.
-fn started(folder: &Folder) -> SocketAddr {
+fn started(folder: &TestDir) -> SocketAddr {
     let node = Node::start(folder);
     let address = controller(folder);
     node.stop();
@@ -30,7 +30,7 @@ fn started(folder: &Folder) -> SocketAddr {
 
 #[test]
 fn the_controllers_port_is_kept_with_the_data() {
-    let (folder, other) = (Folder::new(), Folder::new());
+    let (folder, other) = (TestDir::new(), TestDir::new());
     let first = started(&folder);
     let beside = Node::start(&other);
     assert_eq!(started(&folder), first);
@@ -44,7 +44,7 @@ fn the_controllers_port_is_kept_with_the_data() {
 
 #[test]
 fn a_port_that_another_program_took_is_given_up_for_a_new_one() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let first = started(&folder);
     let taken = TcpListener::bind(first).unwrap();
     let node = Node::start(&folder);

@@ -9,7 +9,7 @@ use crate::client::{Client, batch};
 use crate::configuration;
 use crate::log_directories::{alter, folders, lying, path, start};
 use crate::metrics::scrape;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// Sets this broker's `cordoned.log.dirs`, or deletes it for `None`.
 fn cordon(client: &mut Client, value: Option<&str>) {
@@ -30,13 +30,13 @@ fn create(client: &mut Client, name: &str) -> i16 {
     answer.topics[0].error_code
 }
 
-fn counts(folder: &Folder) -> Vec<usize> {
+fn counts(folder: &TestDir) -> Vec<usize> {
     (0..3).map(|number| folders(folder, number).len()).collect()
 }
 
 #[test]
 fn cordoned_directories_get_nothing_new() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = start(&folder, 3);
     let mut client = node.client();
     client.create_topic("a", 3, &[]);
@@ -82,7 +82,7 @@ fn cordoned_directories_get_nothing_new() {
 
 #[test]
 fn static_cordons_apply_from_the_first_partition() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let dirs = [0, 1, 2].map(|number| path(&folder, number));
     let file = [format!("log.dirs={}", dirs.join(",")), format!("cordoned.log.dirs={},{}", dirs[0], dirs[2])];
     let node = Node::start_with(&folder, &[&file[0], &file[1]]);

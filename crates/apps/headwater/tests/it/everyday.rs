@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use headwater_testkit::wait_until;
 
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// Runs a command with this input. Returns its exit code and the output of both streams.
 pub fn run(server: &str, line: &str, input: &str) -> (i32, String) {
@@ -22,7 +22,7 @@ pub fn run(server: &str, line: &str, input: &str) -> (i32, String) {
 
 #[test]
 fn short_commands_manage_topics_records_and_groups() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let server = node.address.to_string();
     let run = |line: &str, input: &str| run(&server, line, input);
@@ -68,7 +68,7 @@ fn short_commands_manage_topics_records_and_groups() {
 
 #[test]
 fn a_file_is_written_as_it_is() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let server = node.address.to_string();
     let lines: String = (0..50_000).map(|number| format!("{number}\n")).collect();
@@ -99,7 +99,7 @@ fn shells_complete_the_command_line() {
 
 #[test]
 fn input_before_ctrl_c_is_produced() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let server = node.address.to_string();
     let mut producer = Command::new(env!("CARGO_BIN_EXE_headwater"));

@@ -7,14 +7,14 @@ use std::net::TcpStream;
 use crate::everyday::run;
 use crate::living::Home;
 use crate::membership::{User, ended, says, succeeded};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 #[track_caller]
 fn fails((code, said): (i32, String), why: &str) {
     assert!(code == 1 && said.contains(why), "exit code {code}, no \"{why}\" in:\n{said}");
 }
 
-fn file(folder: &Folder, name: &str, text: &str) -> String {
+fn file(folder: &TestDir, name: &str, text: &str) -> String {
     fs::write(folder.path().join(name), text).unwrap();
     folder.path().join(name).display().to_string()
 }
@@ -22,9 +22,9 @@ fn file(folder: &Folder, name: &str, text: &str) -> String {
 #[test]
 fn a_port_that_cannot_serve_the_client_is_named() {
     // On a shared node, a connection of an earlier command could close late and free a slot.
-    let limited_directory = Folder::new();
+    let limited_directory = TestDir::new();
     let limited = Node::start_with(&limited_directory, &["max.connections.per.ip=8"]);
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let (server, metrics) = (node.address.to_string(), node.metrics(&folder).to_string());
     let tls = format!("topics --command-config {}", file(&folder, "tls", "security.protocol=SSL"));
@@ -39,7 +39,7 @@ fn a_port_that_cannot_serve_the_client_is_named() {
 
 #[test]
 fn bootstrap_servers_of_the_properties_file_are_used() {
-    let folders = [Folder::new(), Folder::new()];
+    let folders = [TestDir::new(), TestDir::new()];
     let [local, named] = [0, 1].map(|index| Node::start(&folders[index]));
     let (local, named) = (local.address.to_string(), named.address.to_string());
     let config =
@@ -53,7 +53,7 @@ fn bootstrap_servers_of_the_properties_file_are_used() {
 
 #[test]
 fn the_usual_options_of_other_tools_work() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let server = node.address.to_string();
     let run = |line: &str, input: &str| run(&server, line, input);
@@ -72,7 +72,7 @@ fn the_usual_options_of_other_tools_work() {
 
 #[test]
 fn produce_warns_of_mistakes_and_takes_what_the_topic_allows() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let server = node.address.to_string();
     let (code, said) = run(&server, "produce t", "a\rb\n");
@@ -88,14 +88,14 @@ fn produce_warns_of_mistakes_and_takes_what_the_topic_allows() {
 
 #[test]
 fn produce_names_a_full_disk() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &[&format!("headwater.log.dir.reserve.bytes={}", 1_u64 << 60)]);
     fails(run(&node.address.to_string(), "produce t", "a\n"), "KAFKA_STORAGE_ERROR");
 }
 
 #[test]
 fn a_tool_that_changed_nothing_after_an_error_exits_with_1() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let tool = |line: &str| run("", &format!("{line} --bootstrap-server {}", node.address), "");
     tool("kafka-topics --create --topic t");

@@ -5,11 +5,11 @@ use std::time::{Duration, Instant};
 use headwater_base::ErrorCode;
 
 use crate::client::batch;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 #[test]
 fn requests_fail_are_delayed_and_are_dropped_as_configured() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let rules = "headwater.faults=produce:1x:NOT_ENOUGH_REPLICAS, produce:1x:300ms, produce:1x:drop";
     let node = Node::start_with(&folder, &[rules]);
     let mut client = node.client();

@@ -8,7 +8,7 @@ use headwater_protocol::messages::fetch_response::FetchResponse;
 use headwater_records::batches;
 
 use crate::client::{Client, batch};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 const LARGE: usize = 50_000;
 const MUCH: i32 = 50 << 20;
@@ -58,7 +58,7 @@ fn fill(client: &mut Client) -> (usize, usize) {
 
 #[test]
 fn only_the_first_batch_of_a_response_may_exceed_the_limits() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     let (large, small) = fill(&mut client);
@@ -77,7 +77,7 @@ fn only_the_first_batch_of_a_response_may_exceed_the_limits() {
 
 #[test]
 fn a_session_returns_the_omitted_partitions_next() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["fetch.max.bytes=60000"]);
     let mut client = node.client();
     let (large, small) = fill(&mut client);
@@ -92,7 +92,7 @@ fn a_session_returns_the_omitted_partitions_next() {
 
 #[test]
 fn a_fetch_waits_for_missing_bytes_but_not_for_bytes_over_its_limit() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("whole", 1, &[]);

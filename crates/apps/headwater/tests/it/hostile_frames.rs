@@ -12,11 +12,11 @@ use headwater_protocol::messages::metadata_request::MetadataRequest;
 use headwater_protocol::{ApiKey, Message};
 
 use crate::client::{Client, batch, frame};
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 #[test]
 fn p1_an_invalid_frame_closes_the_connection() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut healthy = node.client();
     assert!(healthy.is_served());
@@ -56,7 +56,7 @@ fn raw_frame(key: ApiKey, version: i16, body: &[u8]) -> Vec<u8> {
 
 #[test]
 fn p3_an_array_of_two_billion_elements_costs_nothing() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut healthy = node.client();
     assert!(healthy.is_served());
@@ -79,7 +79,7 @@ fn p3_an_array_of_two_billion_elements_costs_nothing() {
 
 #[test]
 fn p4_nested_empty_arrays_are_charged_for_what_they_decode_to() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut healthy = node.client();
     assert!(healthy.is_served());
@@ -108,7 +108,7 @@ fn p4_nested_empty_arrays_are_charged_for_what_they_decode_to() {
 
 #[test]
 fn p5_a_million_tagged_fields_are_not_kept() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut healthy = node.client();
     assert!(healthy.is_served());
@@ -135,7 +135,7 @@ fn p5_a_million_tagged_fields_are_not_kept() {
 
 #[test]
 fn p6_every_served_version_survives_a_cut_body() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut healthy = node.client();
     for row in ROWS.iter().filter(|row| row.serves(Scope::Broker)) {
@@ -156,7 +156,7 @@ fn p6_every_served_version_survives_a_cut_body() {
 
 #[test]
 fn p7_unknown_keys_and_versions() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut newer = node.client();
     newer.send_raw(&raw_frame(ApiKey::ApiVersions, 99, b"\x01\x01\x00")).unwrap();
@@ -194,7 +194,7 @@ fn p7_unknown_keys_and_versions() {
 
 #[test]
 fn p2_a_frame_that_is_announced_and_does_not_come_costs_nothing() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut healthy = node.client();
     assert!(healthy.is_served());
@@ -211,7 +211,7 @@ fn p2_a_frame_that_is_announced_and_does_not_come_costs_nothing() {
 
 #[test]
 fn a_request_longer_than_allowed_is_refused_by_its_length() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["socket.request.max.bytes=1000"]);
     let mut client = node.client();
     let small = frame(ApiKey::Metadata, 12, 1, &MetadataRequest::default());
@@ -226,7 +226,7 @@ fn a_request_longer_than_allowed_is_refused_by_its_length() {
 #[test]
 fn p13_a_huge_fetch_is_limited_by_fetch_max_bytes() {
     const ALLOWED: usize = 1_000_000;
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &[&format!("fetch.max.bytes={ALLOWED}")]);
     let mut healthy = node.client();
     healthy.create_topic("t", 10, &[]);

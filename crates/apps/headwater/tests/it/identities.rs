@@ -3,7 +3,7 @@
 use headwater_base::error_code::ErrorCode;
 
 use crate::client::{Client, sequenced};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// Error code and base offset of a batch of `count` records from `base_sequence` on.
 fn send(
@@ -22,7 +22,7 @@ fn send(
 
 #[test]
 fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -50,7 +50,7 @@ fn r6_sequences_are_checked_and_the_last_five_batches_remembered() {
 
 #[test]
 fn r6_sequences_wrap_after_the_maximum() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -66,7 +66,7 @@ fn r6_sequences_wrap_after_the_maximum() {
 
 #[test]
 fn r6_a_producers_state_survives_stop_and_kill() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);

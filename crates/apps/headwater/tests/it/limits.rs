@@ -12,7 +12,7 @@ use headwater_protocol::messages::incremental_alter_configs_response::Incrementa
 use headwater_protocol::messages::metadata_request::MetadataRequest;
 
 use crate::client::{Client, frame};
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 /// Longer than a normal response takes.
 const MOMENT: Duration = Duration::from_millis(400);
@@ -37,7 +37,7 @@ fn is_answered(client: &mut Client, time: Duration) -> bool {
 
 #[test]
 fn e1_a_connection_past_the_limit_waits_for_its_turn() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["max.connections=3"]);
     let mut clients: Vec<Client> = (0..3).map(|_| node.client()).collect();
     assert!(clients.iter_mut().all(Client::is_served));
@@ -52,7 +52,7 @@ fn e1_a_connection_past_the_limit_waits_for_its_turn() {
 
 #[test]
 fn e1_raising_the_limit_admits_a_waiting_connection() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["max.connections=1"]);
     let mut client = node.client();
     assert!(client.is_served());
@@ -76,7 +76,7 @@ fn alter(client: &mut Client, name: &str, value: &str) {
 
 #[test]
 fn e1_the_limit_of_one_address_changes_while_the_node_runs() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["max.connections.per.ip.overrides=localhost:1"]);
     let mut client = node.client();
     assert!(client.is_served());
@@ -96,7 +96,7 @@ fn e1_the_limit_of_one_address_changes_while_the_node_runs() {
 
 #[test]
 fn e1_an_address_with_too_many_connections_is_refused() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["max.connections.per.ip=2"]);
     let mut clients: Vec<Client> = (0..2).map(|_| node.client()).collect();
     assert!(clients.iter_mut().all(Client::is_served));
@@ -122,7 +122,7 @@ fn e1_an_address_with_too_many_connections_is_refused() {
 
 #[test]
 fn e1_connections_that_come_too_quickly_are_slowed_down() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["max.connection.creation.rate=10"]);
     let mut first = node.client();
     assert!(first.is_served());
@@ -140,7 +140,7 @@ fn e1_connections_that_come_too_quickly_are_slowed_down() {
 
 #[test]
 fn e1_a_listener_has_its_own_limit_and_the_inter_broker_listener_stays_reachable() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let free = headwater_testkit::unused_address().port();
     let listeners =
         format!("listeners=PLAINTEXT://127.0.0.1:0,INTERNAL://127.0.0.1:{free},CONTROLLER://127.0.0.1:0");
@@ -177,7 +177,7 @@ fn e1_a_listener_has_its_own_limit_and_the_inter_broker_listener_stays_reachable
 
 #[test]
 fn an_idle_connection_is_closed_and_a_busy_one_is_not() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(
         &folder,
         &["connections.max.idle.ms=4000", "connection.failed.authentication.delay.ms=100"],

@@ -9,14 +9,14 @@ use std::time::Duration;
 
 use headwater_testkit::wait_until;
 
-use crate::node::Folder;
+use crate::node::TestDir;
 
 /// A separate home directory, so that commands see only this test's nodes.
-pub struct Home(Folder);
+pub struct Home(TestDir);
 
 impl Home {
     pub fn new() -> Self {
-        let home = Self(Folder::new());
+        let home = Self(TestDir::new());
         fs::create_dir(home.path("tmp")).unwrap();
         home
     }

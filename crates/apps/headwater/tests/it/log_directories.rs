@@ -18,17 +18,17 @@ use headwater_testkit::wait_until;
 
 use crate::client::{Client, batch, now_ms, sequenced};
 use crate::configuration;
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 use crate::retention::delete_records;
 
 /// A node with `count` log directories, named `d0`, `d1` and so on.
-pub fn start(folder: &Folder, count: usize) -> Node {
+pub fn start(folder: &TestDir, count: usize) -> Node {
     let paths: Vec<String> = (0..count).map(|number| path(folder, number)).collect();
     let dirs = format!("log.dirs={}", paths.join(","));
     Node::start_with(folder, &[&dirs, "log.segment.delete.delay.ms=0"])
 }
 
-pub fn path(folder: &Folder, number: usize) -> String {
+pub fn path(folder: &TestDir, number: usize) -> String {
     folder.path().join(format!("d{number}")).to_str().unwrap().to_owned()
 }
 
@@ -64,7 +64,7 @@ pub fn alter(client: &mut Client, topic: &str, path: &str) -> i16 {
     answer.results[0].partitions[0].error_code
 }
 
-pub fn folders(folder: &Folder, number: usize) -> Vec<String> {
+pub fn folders(folder: &TestDir, number: usize) -> Vec<String> {
     let entries = std::fs::read_dir(path(folder, number)).unwrap();
     let mut names: Vec<String> = entries
         .map(|entry| entry.unwrap())
@@ -78,7 +78,7 @@ pub fn folders(folder: &Folder, number: usize) -> Vec<String> {
 
 #[test]
 fn new_partitions_go_to_the_directory_with_the_fewest() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = start(&folder, 3);
     let mut client = node.client();
     client.create_topic("a", 7, &[]);
@@ -98,7 +98,7 @@ fn new_partitions_go_to_the_directory_with_the_fewest() {
 /// Background tasks write files by path, while a topic deletion removes those paths.
 #[test]
 fn topics_can_be_deleted_during_flushes_and_checkpoints() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let restless = [
         "log.flush.offset.checkpoint.interval.ms=1",
         "log.flush.scheduler.interval.ms=1",
@@ -132,7 +132,7 @@ fn topics_can_be_deleted_during_flushes_and_checkpoints() {
 
 #[test]
 fn a_partition_is_moved_with_all_that_belongs_to_it() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = start(&folder, 2);
     let mut client = node.client();
     client.create_topic("t", 1, &[("internal.segment.bytes", "20000")]);
@@ -174,7 +174,7 @@ fn a_partition_is_moved_with_all_that_belongs_to_it() {
 
 #[test]
 fn moves_lose_nothing_while_producers_write() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = start(&folder, 2);
     let mut client = node.client();
     client.create_topic("t", 1, &[("internal.segment.bytes", "50000")]);
@@ -219,7 +219,7 @@ fn moves_lose_nothing_while_producers_write() {
 
 #[test]
 fn moves_resume_after_kills_and_can_be_cancelled() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = start(&folder, 2);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -262,7 +262,7 @@ fn moves_resume_after_kills_and_can_be_cancelled() {
 
 #[test]
 fn e5_more_logs_than_files_may_be_open() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     // The process may open 240 files, of which 180 are for logs.
     let node = Node::start_limited(&folder, 240);
     let mut client = node.client();
@@ -316,7 +316,7 @@ fn throttle(client: &mut Client, rate: Option<&str>) {
 
 #[test]
 fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = start(&folder, 2);
     let mut client = node.client();
     for topic in ["t", "u"] {
@@ -359,7 +359,7 @@ fn a_move_keeps_to_its_rate_and_follows_when_that_changes() {
 
 #[test]
 fn concurrent_moves_are_limited_by_the_thread_setting() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let dirs = [path(&folder, 0), path(&folder, 1)].join(",");
     // Controlled shutdown is disabled too. The data must still be complete after a stop.
     let file = [
@@ -395,7 +395,7 @@ fn concurrent_moves_are_limited_by_the_thread_setting() {
 /// After a kill, unsynced data must be synced before it is visible again.
 #[test]
 fn e5_a_start_gets_through_with_more_unsynced_logs_than_files_may_be_open() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 400, &[]);

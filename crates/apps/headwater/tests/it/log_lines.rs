@@ -3,11 +3,11 @@
 use std::process::Command;
 
 use crate::client::{batch, sequenced};
-use crate::node::{Folder, Node, command_logging, log_of};
+use crate::node::{Node, TestDir, command_logging, log_of};
 
 #[test]
 fn rejections_are_logged_and_repeats_are_counted() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_logging(&folder, "info");
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -36,7 +36,7 @@ fn rejections_are_logged_and_repeats_are_counted() {
 
 #[test]
 fn a_start_logs_the_recovered_state() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_logging(&folder, "info");
     node.client().create_topic("t", 2, &[]);
     node.client().produce_one("t", batch(&["x"]));
@@ -50,7 +50,7 @@ fn a_start_logs_the_recovered_state() {
 
 #[test]
 fn every_log_line_can_be_json() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = command_logging(&folder, &[], "debug").args(["--log-format", "json"]).spawn().unwrap();
     let port = folder.path().join("port");
     let begun = std::time::Instant::now();

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use crate::administration::finalized;
 use crate::client::Client;
-use crate::node::Folder;
+use crate::node::TestDir;
 use crate::released::{KEEP_OFFSETS, unpack};
 
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -19,7 +19,7 @@ const ELIGIBLE: &str = "eligible.leader.replicas.version is 1";
 
 /// A user's directory and nodes. The nodes are killed on drop.
 pub struct User {
-    pub folder: Folder,
+    pub folder: TestDir,
     /// A loopback address unique to this process, so that tests can use fixed ports. It replaces `HOST` in commands.
     pub host: String,
 }
@@ -27,7 +27,7 @@ pub struct User {
 impl User {
     pub fn new() -> Self {
         let [_, high, middle, low] = std::process::id().to_be_bytes();
-        Self { folder: Folder::new(), host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string() }
+        Self { folder: TestDir::new(), host: Ipv4Addr::new(127, 64 + high % 64, middle, low).to_string() }
     }
 
     /// A user whose address no other test of this process has, so that any port is free.
@@ -35,7 +35,7 @@ impl User {
         static NEXT: AtomicU8 = AtomicU8::new(128);
         let [.., middle, low] = std::process::id().to_be_bytes();
         let host = Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed), middle, low).to_string();
-        Self { folder: Folder::new(), host }
+        Self { folder: TestDir::new(), host }
     }
 
     pub fn spawn(&self, words: &str) -> Child {

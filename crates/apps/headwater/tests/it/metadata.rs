@@ -7,7 +7,7 @@ use headwater_protocol::messages::metadata_request::{MetadataRequest, MetadataRe
 use headwater_protocol::messages::metadata_response::MetadataResponse;
 
 use crate::client::Client;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// The top-level error, and each topic's name, id and error.
 type MetadataSummary = (ErrorCode, Vec<(Option<String>, Uuid, ErrorCode)>);
@@ -31,7 +31,7 @@ fn ask(client: &mut Client, version: i16, topics: &[(Option<&str>, Uuid)]) -> Me
 
 #[test]
 fn one_id_makes_it_a_request_by_ids() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -56,7 +56,7 @@ fn one_id_makes_it_a_request_by_ids() {
 
 #[test]
 fn ids_before_version_12_are_refused() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     let id = Uuid::from_random(1, 2);

@@ -13,11 +13,11 @@ use crate::client::Client;
 const READY: Duration = Duration::from_secs(30);
 
 /// A temporary directory that is removed on drop.
-pub struct Folder(TempDir);
+pub struct TestDir(TempDir);
 
-impl Folder {
-    pub fn new() -> Folder {
-        Folder(TempDir::new("it"))
+impl TestDir {
+    pub fn new() -> TestDir {
+        TestDir(TempDir::new("it"))
     }
 
     pub fn path(&self) -> &Path {
@@ -31,11 +31,11 @@ pub struct Node {
     pub address: SocketAddr,
 }
 
-pub fn command(folder: &Folder, overrides: &[&str]) -> Command {
+pub fn command(folder: &TestDir, overrides: &[&str]) -> Command {
     command_logging(folder, overrides, "warn,headwater::launch=info")
 }
 
-pub fn command_logging(folder: &Folder, overrides: &[&str], log: &str) -> Command {
+pub fn command_logging(folder: &TestDir, overrides: &[&str], log: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
     command.args(["--log", log, "start", "--listen", "127.0.0.1:0", "--quiet"]);
     command.arg("--data").arg(folder.path().join("data"));
@@ -48,16 +48,16 @@ pub fn command_logging(folder: &Folder, overrides: &[&str], log: &str) -> Comman
 }
 
 impl Node {
-    pub fn start(folder: &Folder) -> Node {
+    pub fn start(folder: &TestDir) -> Node {
         Node::start_with(folder, &[])
     }
 
-    pub fn start_with(folder: &Folder, overrides: &[&str]) -> Node {
+    pub fn start_with(folder: &TestDir, overrides: &[&str]) -> Node {
         Node::start_as(folder, command(folder, overrides))
     }
 
     /// Starts a node with a limit of `files` open files.
-    pub fn start_limited(folder: &Folder, files: usize) -> Node {
+    pub fn start_limited(folder: &TestDir, files: usize) -> Node {
         let whole = command(folder, &[]);
         let mut limited = Command::new("sh");
         limited.args(["-c", &format!("ulimit -n {files}; exec \"$0\" \"$@\"")]).arg(whole.get_program());
@@ -66,12 +66,12 @@ impl Node {
     }
 
     /// Starts a node with this log filter.
-    pub fn start_logging(folder: &Folder, filter: &str) -> Node {
+    pub fn start_logging(folder: &TestDir, filter: &str) -> Node {
         Node::start_as(folder, command_logging(folder, &[], filter))
     }
 
     /// Runs `command` and waits until the node is ready.
-    pub fn start_as(folder: &Folder, mut command: Command) -> Node {
+    pub fn start_as(folder: &TestDir, mut command: Command) -> Node {
         let port_file = folder.path().join("port");
         let _ = std::fs::remove_file(&port_file);
         let log = std::fs::File::options().create(true).append(true).open(folder.path().join("log")).unwrap();
@@ -91,7 +91,7 @@ impl Node {
     }
 
     /// Runs `headwater server` on a formatted directory.
-    pub fn serve(folder: &Folder, properties: &Path, address: SocketAddr) -> Node {
+    pub fn serve(folder: &TestDir, properties: &Path, address: SocketAddr) -> Node {
         let log = std::fs::File::options().create(true).append(true).open(folder.path().join("log")).unwrap();
         let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
         command.args(["--log", "warn", "server", "--config"]).arg(properties);
@@ -107,7 +107,7 @@ impl Node {
     }
 
     /// The metrics address from the node's log. It polls, because the line appears shortly after the node is ready.
-    pub fn metrics(&self, folder: &Folder) -> SocketAddr {
+    pub fn metrics(&self, folder: &TestDir) -> SocketAddr {
         for _ in 0..500 {
             let log = log_of(folder);
             let found = log.lines().rev().find_map(|line| line.split("metrics=\"").nth(1)?.split('"').next());
@@ -168,6 +168,6 @@ impl Drop for Node {
     }
 }
 
-pub fn log_of(folder: &Folder) -> String {
+pub fn log_of(folder: &TestDir) -> String {
     std::fs::read_to_string(folder.path().join("log")).unwrap_or_default()
 }

@@ -13,7 +13,7 @@ use headwater_broker::node;
 use headwater_runtime::{RealConfig, RealGround, install_panic_policy};
 
 use crate::client::{Client, batch};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 const CASE: &str = "HEADWATER_PANIC_AT";
 const DATA: &str = "HEADWATER_PANIC_DATA";
@@ -71,7 +71,7 @@ fn x4_a_panic_in_any_task_ends_the_process_and_nothing_acknowledged_is_lost() {
         ("partition", "a bug beside t-0"),
         ("control", "a bug on the control core"),
     ] {
-        let folder = Folder::new();
+        let folder = TestDir::new();
         let node = Node::start(&folder);
         node.client().create_topic("t", 1, &[]);
         node.stop();

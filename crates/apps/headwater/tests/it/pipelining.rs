@@ -11,13 +11,13 @@ use headwater_protocol::messages::metadata_response::MetadataResponse;
 use headwater_protocol::messages::produce_response::ProduceResponse;
 
 use crate::client::{batch, frame, produce_request};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 #[test]
 fn p8_unread_responses_mute_the_connection_and_keep_their_order() {
     // The responses total twice the allowed growth of the node's memory.
     const REQUESTS: i32 = 25_000;
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut healthy = node.client();
     healthy.create_topic("wide", 50, &[]);
@@ -73,7 +73,7 @@ fn p8_unread_responses_mute_the_connection_and_keep_their_order() {
 fn a_produce_to_many_new_partitions_stays_ahead_of_the_next_request() {
     const PARTITIONS: i32 = 40;
     const ROUNDS: i64 = 3;
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", PARTITIONS, &[]);
@@ -107,7 +107,7 @@ fn a_long_poll_of_many_partitions_is_woken_by_the_last_one() {
 }
 
 fn a_poll_of(partitions: i32) {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", partitions, &[]);
@@ -142,7 +142,7 @@ fn a_poll_of(partitions: i32) {
 
 #[test]
 fn e3_more_requests_than_memory_wait_for_their_turn() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node =
         Node::start_with(&folder, &["queued.max.request.bytes=4194304", "socket.request.max.bytes=4194304"]);
     let mut client = node.client();

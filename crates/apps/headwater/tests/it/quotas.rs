@@ -21,7 +21,7 @@ use headwater_protocol::{ApiKey, Message, Reader};
 
 use crate::client::{Client, batch, frame_of, produce_request};
 use crate::metrics::scrape;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// Sets a quota; the default entity has no name.
 fn set(node: &Node, entity: &[(&str, Option<&str>)], key: &str, value: f64) {
@@ -62,7 +62,7 @@ fn is_muted(client: &mut Client, name: &str) -> bool {
 
 #[test]
 fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let metrics = node.metrics(&folder);
     let mut neighbour = node.client();
@@ -98,7 +98,7 @@ fn e2_a_client_over_its_quota_is_muted_and_others_are_served() {
 #[test]
 fn a_writer_gets_its_quota_within_a_tenth_and_its_neighbour_is_not_held_back() {
     const BYTES_A_SECOND: f64 = 20_000.0;
-    let folder = Folder::new();
+    let folder = TestDir::new();
     // Use few quota windows, because the first ones allow a burst.
     let node = Node::start_with(&folder, &["quota.window.num=2"]);
     let (mut writer, mut neighbour) = (node.client(), node.client());
@@ -122,7 +122,7 @@ fn a_writer_gets_its_quota_within_a_tenth_and_its_neighbour_is_not_held_back() {
 
 #[test]
 fn a_client_over_its_request_quota_is_throttled() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     // One microsecond of request time per second.
@@ -135,7 +135,7 @@ fn a_client_over_its_request_quota_is_throttled() {
 
 #[test]
 fn e4_changes_beyond_a_quota_are_refused() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["controller.quota.window.num=1"]);
     set(&node, &[("user", None)], "controller_mutation_rate", 0.1);
     let mut client = node.client();
@@ -170,7 +170,7 @@ fn e4_changes_beyond_a_quota_are_refused() {
 
 #[test]
 fn quotas_apply_after_a_restart_unless_disabled() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     set(&node, &[("client-id", None)], "producer_byte_rate", 10.0);

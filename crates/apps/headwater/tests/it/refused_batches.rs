@@ -9,7 +9,7 @@ use headwater_protocol::messages::produce_response::{PartitionProduceResponse, P
 use headwater_records::{BatchBuilder, BatchOptions, Codec, Compression, patch};
 
 use crate::client::{Client, batch, batch_of, frame_of, now_ms, produce_request};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 fn code(part: &PartitionProduceResponse) -> ErrorCode {
     ErrorCode::from_code(part.error_code)
@@ -17,7 +17,7 @@ fn code(part: &PartitionProduceResponse) -> ErrorCode {
 
 #[test]
 fn r1_a_wrong_checksum_refuses_its_partition_alone() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 3, &[]);
@@ -34,7 +34,7 @@ fn r1_a_wrong_checksum_refuses_its_partition_alone() {
 
 #[test]
 fn r2_wrong_batch_lengths_are_refused() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -61,7 +61,7 @@ fn changed(mut batch: Vec<u8>, change: impl FnOnce(&mut [u8])) -> Vec<u8> {
 
 /// Checks that each batch is rejected with an expected error, and that the next valid batch gets offset 0.
 fn all_refused(topic: &str, configs: &[(&str, &str)], cases: Vec<(&str, Vec<u8>, &[ErrorCode])>) {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic(topic, 1, configs);
@@ -169,7 +169,7 @@ fn transactional(base_sequence: i32) -> Vec<u8> {
 
 #[test]
 fn a_batch_of_a_transaction_that_no_coordinator_knows_holds_up_no_reader() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 2, &[]);
@@ -209,7 +209,7 @@ fn a_batch_of_a_transaction_that_no_coordinator_knows_holds_up_no_reader() {
 
 #[test]
 fn internal_topics_are_written_by_the_admin_client_alone() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     let find = FindCoordinatorRequest { coordinator_keys: vec!["g".to_owned()], ..Default::default() };
@@ -275,7 +275,7 @@ fn r8_keys_sizes_and_formats() {
 
 #[test]
 fn a_batch_above_the_topics_limit_is_too_large() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[("max.message.bytes", "1000")]);
@@ -285,7 +285,7 @@ fn a_batch_above_the_topics_limit_is_too_large() {
 
 #[test]
 fn acks_that_do_not_exist_and_topics_that_do_not_exist() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);

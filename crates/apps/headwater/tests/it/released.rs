@@ -15,7 +15,7 @@ use headwater_client::{ConsumedRecord, Consumer, ErrorCode, PartitionIndex, Topi
 use headwater_records::{Codec, crc32c, decompress};
 
 use crate::living::Home;
-use crate::node::{Folder, Node, command};
+use crate::node::{Node, TestDir, command};
 use crate::status::{line, said, status};
 
 /// The maximum unpacked size of an archive, in bytes.
@@ -41,7 +41,7 @@ pub fn unpack(archive: &Path, into: &Path) {
 }
 
 /// Starts a node on the stored directory: with `headwater server` if it has a `server.properties`, otherwise with `headwater start`.
-fn open(folder: &Folder, name: &str) -> Node {
+fn open(folder: &TestDir, name: &str) -> Node {
     let stored = folder.path().join(name);
     let properties = stored.join("server.properties");
     if !properties.exists() {
@@ -223,7 +223,7 @@ fn name_of(archive: &Path) -> &str {
 }
 
 fn check(archive: &Path) {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     unpack(archive, folder.path());
     let node = open(&folder, name_of(archive));
     let is_secured = folder.path().join("data/client.properties").exists();
@@ -238,7 +238,7 @@ fn check(archive: &Path) {
 }
 
 /// `client.properties` as the release wrote it: the copies that clients have must go on working.
-fn copy_client_file(archive: &Path, folder: &Folder) -> PathBuf {
+fn copy_client_file(archive: &Path, folder: &TestDir) -> PathBuf {
     unpack(archive, folder.path());
     folder.path().join(name_of(archive)).join("client.properties")
 }
@@ -280,7 +280,7 @@ fn what_a_release_stored_is_read_by_every_later_build() {
 
 #[test]
 fn metadata_version_33_is_read_and_its_cidr_acls_apply() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/1c28a7d/level-33.tar.zst");
     unpack(&archive, folder.path());
     let node = open(&folder, "level-33");
@@ -319,7 +319,7 @@ pub fn in_namespace(test: &str, body: impl FnOnce()) {
     inner.args(NAMESPACES).args(["sh", "-c", "ip link set lo up && \"$@\"; exit $?", "sh"]);
     inner.arg(std::env::current_exe().unwrap()).env(INSIDE, "1");
     // Temporary directories are named after the process id, which is the same in all these namespaces.
-    let temporary = Folder::new();
+    let temporary = TestDir::new();
     let output = inner.env("TMPDIR", temporary.path()).args(["--exact", test]).output().unwrap();
     let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert!(said.contains("test result: ok. 1 passed"), "{said}");
@@ -343,7 +343,7 @@ fn check_cluster(archive: &Path) {
 fn a_transaction_that_a_release_left_open_is_found_and_ended() {
     const TOPIC: &str = "plain";
     const PARTITION: i32 = 1;
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let name = "start-hanging";
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/ac9e3a4");
     unpack(&root.join(format!("{name}.tar.zst")), folder.path());

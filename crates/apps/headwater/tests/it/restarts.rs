@@ -15,7 +15,7 @@ use headwater_protocol::messages::offset_for_leader_epoch_request::{
 use headwater_protocol::messages::offset_for_leader_epoch_response::OffsetForLeaderEpochResponse;
 
 use crate::client::{Client, batch};
-use crate::node::{Folder, Node, command, log_of};
+use crate::node::{Node, TestDir, command, log_of};
 
 fn fill(client: &mut Client, topic: &str, from: usize, count: usize) {
     for i in from..from + count {
@@ -74,7 +74,7 @@ fn batches_end(bytes: &[u8]) -> usize {
 
 #[test]
 fn d1_a_torn_tail_is_cut_and_nothing_acknowledged_is_lost() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -103,7 +103,7 @@ fn d1_a_torn_tail_is_cut_and_nothing_acknowledged_is_lost() {
 /// consumer resets its position.
 #[test]
 fn an_epoch_ends_where_it_began_if_nothing_was_written_in_it() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -138,7 +138,7 @@ fn an_epoch_ends_where_it_began_if_nothing_was_written_in_it() {
 
 #[test]
 fn d11_missing_and_garbage_side_files_are_built_again() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[("segment.bytes", "1048576"), ("index.interval.bytes", "100")]);
@@ -172,7 +172,7 @@ fn d11_missing_and_garbage_side_files_are_built_again() {
 
 #[test]
 fn d15_a_second_process_on_a_directory_refuses_to_start() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let output = command(&folder, &[]).output().unwrap();
     assert!(!output.status.success());
@@ -185,9 +185,9 @@ fn d15_a_second_process_on_a_directory_refuses_to_start() {
 
 #[test]
 fn a_port_conflict_is_reported_clearly() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
-    let other = Folder::new();
+    let other = TestDir::new();
     let mut command = command(&other, &[]);
     command.args(["--listen", &node.address.to_string()]);
     // `--listen` was given already; the last one must not silently win or lose.
@@ -203,7 +203,7 @@ fn a_port_conflict_is_reported_clearly() {
 
 #[test]
 fn everything_is_there_after_many_stops_and_kills() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     for round in 0..6 {
         let node = Node::start(&folder);
         let mut client = node.client();
@@ -219,7 +219,7 @@ fn everything_is_there_after_many_stops_and_kills() {
 /// A single node is killed after writes with acks=1 and without waiting for a sync.
 #[test]
 fn x5_a_killed_node_serves_at_once_and_has_everything() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let memory = [("headwater.acks.all", "memory")];
     let node = Node::start(&folder);
     let mut client = node.client();
@@ -241,7 +241,7 @@ fn x5_a_killed_node_serves_at_once_and_has_everything() {
 
 #[test]
 fn nothing_is_written_while_nothing_happens() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 3, &[]);
     let log = folder.path().join("data/__cluster_metadata-0/00000000000000000000.log");
@@ -253,7 +253,7 @@ fn nothing_is_written_while_nothing_happens() {
 
 #[test]
 fn d9_damage_in_the_middle_is_no_torn_tail() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -280,7 +280,7 @@ fn d9_damage_in_the_middle_is_no_torn_tail() {
 /// the damage, or mistake the preallocated space after the last batch for damage.
 #[test]
 fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("small", 1, &[]);
@@ -325,7 +325,7 @@ fn d9_damage_is_remembered_across_clean_shutdowns_until_repaired() {
 /// clean shutdown, when no recovery runs.
 #[test]
 fn a_stray_directory_from_a_kill_can_be_restored_after_a_clean_shutdown() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 2, &[]);
@@ -352,7 +352,7 @@ fn a_stray_directory_from_a_kill_can_be_restored_after_a_clean_shutdown() {
 
 #[test]
 fn b4_a_new_topic_finds_nothing_of_an_old_one() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);
@@ -383,7 +383,7 @@ fn b4_a_new_topic_finds_nothing_of_an_old_one() {
 /// A topic is deleted and recreated, and the node dies before the old topic's directory is renamed.
 #[test]
 fn a_recreated_topic_replaces_the_directory_of_the_deleted_one() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     client.create_topic("t", 1, &[]);

@@ -20,7 +20,7 @@ use headwater_records::{BatchBuilder, BatchOptions, Scratch, batches};
 use headwater_testkit::wait_until;
 
 use crate::client::{Client, batch, now_ms};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 const QUICK: [&str; 3] =
     ["log.retention.check.interval.ms=50", "log.initial.task.delay.ms=0", "log.segment.delete.delay.ms=200"];
@@ -51,7 +51,7 @@ fn fill(client: &mut Client, topic: &str, count: usize) {
     }
 }
 
-fn files(folder: &Folder, partition: &str, ending: &str) -> Vec<PathBuf> {
+fn files(folder: &TestDir, partition: &str, ending: &str) -> Vec<PathBuf> {
     let mut files: Vec<PathBuf> = std::fs::read_dir(folder.path().join("data").join(partition))
         .unwrap()
         .map(|entry| entry.unwrap().path())
@@ -65,7 +65,7 @@ const SMALL: (&str, &str) = ("internal.segment.bytes", "1000");
 
 #[test]
 fn segments_expire_by_size_and_time_and_their_files_are_deleted_later() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &QUICK);
     let mut client = node.client();
     client.create_topic("size", 1, &[SMALL, ("retention.bytes", "3000")]);
@@ -137,7 +137,7 @@ fn dates(client: &mut Client, topic: &str) -> Vec<(i64, i64, String)> {
 fn records_of_before_1970_are_kept_found_and_compacted() {
     // Go's zero time, which Go programs send if they set no timestamp.
     const YEAR_1: i64 = -62_135_596_800_000;
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let quick = [&QUICK[..], &["log.cleaner.backoff.ms=10"]].concat();
     let node = Node::start_with(&folder, &quick);
     let mut client = node.client();
@@ -184,7 +184,7 @@ fn records_of_before_1970_are_kept_found_and_compacted() {
 
 #[test]
 fn deleted_records_stay_deleted_after_a_kill() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &QUICK);
     let mut client = node.client();
     client.create_topic("t", 1, &[SMALL]);
@@ -210,7 +210,7 @@ fn deleted_records_stay_deleted_after_a_kill() {
     assert_eq!(offset_at(&mut client, "t", -1), (401, 0));
     // The segments before the log start offset are deleted.
     let first =
-        |folder: &Folder| files(folder, "t-0", ".log")[0].file_stem().unwrap().to_str().unwrap().parse();
+        |folder: &TestDir| files(folder, "t-0", ".log")[0].file_stem().unwrap().to_str().unwrap().parse();
     wait_until("the old segments being gone", || matches!(first(&folder), Ok(200..=250)));
     assert_eq!(delete_records(&mut client, "t", 0, -1), (401, 0));
     assert_eq!(offset_at(&mut client, "t", -2), (401, 0));
@@ -224,7 +224,7 @@ fn deleted_records_stay_deleted_after_a_kill() {
 
 #[test]
 fn a_recreated_topic_starts_at_offset_zero() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let mut client = node.client();
     for round in 0..3 {
@@ -255,7 +255,7 @@ fn end_of(client: &mut Client, leader_epoch: i32) -> (i16, i32, i64) {
 
 #[test]
 fn epochs_end_where_the_log_begins_now() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     for _ in 0..3 {
@@ -283,7 +283,7 @@ fn produce_at_one(client: &mut Client, topic: &str, count: usize) -> Duration {
 
 #[test]
 fn flush_messages_and_flush_ms_sync_in_both_modes() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["log.flush.scheduler.interval.ms=50", "log.preallocate=true"]);
     let mut client = node.client();
     let memory = ("headwater.acks.all", "memory");

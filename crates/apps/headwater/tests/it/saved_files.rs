@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::node::Folder;
+use crate::node::TestDir;
 
 fn storage(file: &Path, words: &[&str]) -> (bool, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
@@ -14,7 +14,7 @@ fn storage(file: &Path, words: &[&str]) -> (bool, String) {
 
 #[test]
 fn a_configuration_names_the_same_directory_in_every_encoding() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let data = folder.path().join("Größe");
     let text = format!(
         "node.id=1\r\n# Größe\r\nprocess.roles=broker,controller\r\ncontroller.listener.names=CONTROLLER\r\n\
@@ -46,7 +46,7 @@ fn a_configuration_names_the_same_directory_in_every_encoding() {
 
 #[test]
 fn a_file_that_is_no_text_is_refused_with_the_cause() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let file = folder.path().join("server.properties");
     std::fs::write(&file, "node.id=1\n".encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>())
         .unwrap();

@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use headwater_testkit::wait_until;
 
-use crate::node::Folder;
+use crate::node::TestDir;
 
 /// A command that runs a script through its link, in an isolated environment.
 fn script(folder: &Path, name: &str) -> Command {
@@ -28,8 +28,8 @@ fn said(output: &Output) -> String {
 }
 
 /// A directory with the links, and a configuration whose storage is formatted.
-fn prepared() -> (Folder, String) {
-    let folder = Folder::new();
+fn prepared() -> (TestDir, String) {
+    let folder = TestDir::new();
     let root = folder.path().to_path_buf();
     let installed = Command::new(env!("CARGO_BIN_EXE_headwater"))
         .args(["tools", "install"])

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::process::{Command, Output, Stdio};
 
 use crate::client::batch;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 pub fn status(arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater"));
@@ -24,7 +24,7 @@ pub fn line<'a>(text: &'a str, word: &str) -> &'a str {
 
 #[test]
 fn a_node_that_serves_is_healthy() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let metrics = node.metrics(&folder).to_string();
     let mut client = node.client();
@@ -66,7 +66,7 @@ fn a_node_that_serves_is_healthy() {
 #[test]
 fn an_address_without_a_response_is_reported() {
     let closed = headwater_testkit::unused_address().to_string();
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let cases = [
         (["--metrics", &closed], "Is a node running, with its metrics there?"),

@@ -8,7 +8,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::node::Folder;
+use crate::node::TestDir;
 
 const CLUSTER: &str = "4L6g3nShT-eMCtK--X86sw";
 
@@ -180,7 +180,7 @@ fn reference_storage_commands_say_and_write_the_same() {
         return;
     };
     // Run both tools at the same path, one after the other, because the reported directory depends on the hashes of the paths.
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (here, there) = (folder.path().join("place"), folder.path().join("theirs"));
     prepare(&here);
     let theirs = theirs(&jars, &here);

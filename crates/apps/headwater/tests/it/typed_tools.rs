@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use headwater_testkit::wait_for;
 
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// A tool's exit code and output.
 struct ToolOutput {
@@ -101,7 +101,7 @@ fn produce(node: &Node, name: &str, count: usize) -> Vec<String> {
 
 #[test]
 fn topics_are_made_listed_and_described() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     assert_eq!(tool(&node, "kafka-topics --create --topic=test --partitions=3"), "Created topic test.\n");
     assert_eq!(tool(&node, "kafka-topics --list"), "test\n");
@@ -131,7 +131,7 @@ fn topics_are_made_listed_and_described() {
 
 #[test]
 fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     tool(&node, "kafka-topics --create --topic=test --partitions=3");
     let consumer = "kafka-console-consumer --topic=test --group=x";
@@ -187,7 +187,7 @@ fn console_consumers_share_a_topic_and_reread_it_after_a_reset() {
 
 #[test]
 fn a_consumer_that_waits_commits_what_it_has_shown() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     tool(&node, "kafka-topics --create --topic=test --partitions=3");
     let consumer = "kafka-console-consumer --topic=test --from-beginning --group=x --consumer-property=auto.commit.interval.ms=100";

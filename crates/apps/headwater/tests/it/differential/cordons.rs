@@ -18,10 +18,10 @@ use super::controllers::quorum;
 use super::reference_node::ReferenceNode;
 use super::state::creatable;
 use super::target::{MAX_POLLS, Target};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// The `log.dirs` and `cordoned.log.dirs` settings for a node.
-fn overrides(folder: &Folder, cordoned: &str) -> [String; 2] {
+fn overrides(folder: &TestDir, cordoned: &str) -> [String; 2] {
     let dirs = ["a", "b", "c"].map(|name| format!("{}/{name}", folder.path().display()));
     let cordoned = cordoned.replace('~', &folder.path().display().to_string());
     [format!("log.dirs={}", dirs.join(",")), format!("cordoned.log.dirs={cordoned}")]
@@ -29,14 +29,14 @@ fn overrides(folder: &Folder, cordoned: &str) -> [String; 2] {
 
 /// Runs the steps on both nodes and compares the results, one line for each step.
 fn compare(cordoned: &str, walk: fn(&mut Steps)) {
-    let folders = [Folder::new(), Folder::new()];
+    let folders = [TestDir::new(), TestDir::new()];
     let [theirs, ours] = [0, 1].map(|number| overrides(&folders[number], cordoned));
     let theirs: Vec<&str> = theirs.iter().map(String::as_str).collect();
     let ours: Vec<&str> = ours.iter().map(String::as_str).collect();
     let Some(reference) = ReferenceNode::start(&theirs) else { return };
-    let own = Folder::new();
+    let own = TestDir::new();
     let node = Node::start_with(&own, &ours);
-    let run = |address: SocketAddr, folder: &Folder| {
+    let run = |address: SocketAddr, folder: &TestDir| {
         let mut steps = Steps {
             target: Target::new(address),
             root: folder.path().display().to_string(),

@@ -13,7 +13,7 @@ use m::update_features_request::{FeatureUpdateKey, UpdateFeaturesRequest};
 use super::controllers::quorum;
 use super::reference_node::ReferenceNode;
 use super::target::{Target, body};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 const OVERRIDES: &[&str] = &[
     "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
@@ -54,7 +54,7 @@ const HOSTS: &[&str] = &[
 #[test]
 fn same_levels_as_the_reference() {
     let Some(reference) = ReferenceNode::start(OVERRIDES) else { return };
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, OVERRIDES);
     let [expected, found] = [reference.address, node.address].map(|address| {
         let mut target = Target::new(address);

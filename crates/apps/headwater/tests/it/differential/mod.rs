@@ -51,7 +51,7 @@ mod voters;
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 use reference_node::ReferenceNode;
 use target::Target;
 
@@ -120,7 +120,7 @@ const OVERRIDES: &[&str] = &[
 #[test]
 fn same_answers_as_the_reference() {
     let Some(reference) = ReferenceNode::start(OVERRIDES) else { return };
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, OVERRIDES);
     let begun = Instant::now();
     // The two nodes are independent, so the corpus runs against both in parallel.

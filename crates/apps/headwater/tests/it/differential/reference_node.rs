@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use crate::node::Folder;
+use crate::node::TestDir;
 
 /// The feature levels of `headwater start`, so that both clusters match.
 const FEATURES: &str = "--feature eligible.leader.replicas.version=0";
@@ -12,7 +12,7 @@ const FEATURES: &str = "--feature eligible.leader.replicas.version=0";
 /// A running reference broker; stopped when dropped.
 pub struct ReferenceNode {
     pub address: SocketAddr,
-    folder: Folder,
+    folder: TestDir,
 }
 
 fn jars() -> Option<PathBuf> {
@@ -33,7 +33,7 @@ impl ReferenceNode {
             eprintln!("skipped: the reference's jars are absent");
             return None;
         }
-        let folder = Folder::new();
+        let folder = TestDir::new();
         let start = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/lib/start-kafka-4.4");
         let address = headwater_testkit::unused_address();
         let output = Command::new(start)

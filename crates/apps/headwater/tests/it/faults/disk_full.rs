@@ -11,11 +11,11 @@ use headwater_base::ErrorCode;
 
 use crate::client::{Client, batch};
 use crate::groups::member::Member;
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 /// A node on a file system of its own.
 struct OnSmallDisk {
-    folder: Folder,
+    folder: TestDir,
     node: Node,
 }
 
@@ -28,7 +28,7 @@ impl OnSmallDisk {
             eprintln!("skipped: this system gives no mount namespaces");
             return None;
         }
-        let folder = Folder::new();
+        let folder = TestDir::new();
         let disk = folder.path().join("disk");
         std::fs::create_dir(&disk).unwrap();
         let mut command = Command::new("unshare");

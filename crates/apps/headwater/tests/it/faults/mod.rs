@@ -13,7 +13,7 @@ use headwater_protocol::messages::metadata_response::{MetadataResponse, Metadata
 use headwater_testkit::{wait_for, wait_until};
 
 use crate::client::{Client, batch};
-use crate::node::{Folder, Node, command};
+use crate::node::{Node, TestDir, command};
 use shim::Shim;
 
 const STORAGE_ERROR: i16 = 56;
@@ -21,7 +21,7 @@ const LEADER_NOT_AVAILABLE: i16 = 5;
 
 /// A node with the log directories `a` (which also has the metadata log) and `b`, each with one partition of `t`.
 struct TwoDirectories {
-    folder: Folder,
+    folder: TestDir,
     shim: Shim,
     node: Node,
     /// The partition of `t` in `a`, and the one in `b`.
@@ -39,8 +39,8 @@ impl TwoDirectories {
         Self::start_with(|folder, shim| start_with_checkpoints(folder, shim, 500))
     }
 
-    fn start_with(start: impl Fn(&Folder, &Shim) -> Node) -> TwoDirectories {
-        let folder = Folder::new();
+    fn start_with(start: impl Fn(&TestDir, &Shim) -> Node) -> TwoDirectories {
+        let folder = TestDir::new();
         let shim = Shim::new(&folder);
         // A first startup is followed by a checkpoint, which syncs and closes the logs' files. One after a clean shutdown is not.
         start(&folder, &shim).stop();
@@ -66,11 +66,11 @@ impl TwoDirectories {
     }
 }
 
-fn start(folder: &Folder, shim: &Shim) -> Node {
+fn start(folder: &TestDir, shim: &Shim) -> Node {
     start_with_checkpoints(folder, shim, 600_000)
 }
 
-fn start_with_checkpoints(folder: &Folder, shim: &Shim, interval_ms: u32) -> Node {
+fn start_with_checkpoints(folder: &TestDir, shim: &Shim, interval_ms: u32) -> Node {
     let interval = format!("log.flush.offset.checkpoint.interval.ms={interval_ms}");
     let (a, b) = (folder.path().join("a"), folder.path().join("b"));
     let log_dirs = format!("log.dirs={},{}", a.display(), b.display());

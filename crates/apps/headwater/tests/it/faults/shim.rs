@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::Command;
 
-use crate::node::Folder;
+use crate::node::TestDir;
 
 pub const EIO: i32 = 5;
 pub const ENOSPC: i32 = 28;
@@ -11,7 +11,7 @@ pub const EMFILE: i32 = 24;
 pub const EROFS: i32 = 30;
 
 /// Compiles the library into the test's directory.
-fn compile(folder: &Folder) -> PathBuf {
+fn compile(folder: &TestDir) -> PathBuf {
     let path = folder.path().join("shim.so");
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/faults/shim.c");
     let compiler = std::env::var("CC").unwrap_or_else(|_| "cc".to_owned());
@@ -34,7 +34,7 @@ pub struct Shim {
 }
 
 impl Shim {
-    pub fn new(folder: &Folder) -> Shim {
+    pub fn new(folder: &TestDir) -> Shim {
         Shim {
             library: compile(folder),
             rules: folder.path().join("rules"),

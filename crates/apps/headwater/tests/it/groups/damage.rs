@@ -9,7 +9,7 @@ use headwater_protocol::messages::list_groups_request::ListGroupsRequest;
 use headwater_protocol::messages::list_groups_response::ListGroupsResponse;
 
 use super::member::Member;
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 /// The partition of group `g`: 103 modulo 50.
 const LOG: &str = "data/__consumer_offsets-3/00000000000000000000.log";
@@ -36,7 +36,7 @@ fn starts(bytes: &[u8]) -> Vec<usize> {
 /// The coordinator must not serve the offsets from before the damage, which would silently revert commits. Other groups keep working,
 /// and the group continues when an operator accepts the loss.
 fn check(damage: impl Fn(&mut [u8], usize), said: &str) {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     // Old segments are not checked at startup.
     let node = Node::start_with(&folder, &["offsets.topic.segment.bytes=1048576"]);
     node.client().create_topic("t", PARTITIONS, &[]);

@@ -14,14 +14,14 @@ use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 
 use super::member::{Member, find, offsets};
 use crate::client::Client;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 const PARTITIONS: i32 = 40;
 
 /// A commit is atomic, and acknowledged commits survive.
 #[test]
 fn t3_killed_in_the_middle_of_commits() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = Node::start(&folder);
     node.client().create_topic("t", PARTITIONS, &[]);
     let mut member = Member::new(&node, "g");
@@ -59,7 +59,7 @@ fn t3_killed_in_the_middle_of_commits() {
 /// A generation survives a kill only if a member has received its assignment. The members then rejoin.
 #[test]
 fn t3_killed_in_the_middle_of_a_rebalance() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = Node::start(&folder);
     node.client().create_topic("t", 2, &[]);
     let mut leader = Member::new(&node, "g");
@@ -142,7 +142,7 @@ fn copy(from: &Path, to: &Path) {
 /// The offsets logs are restored to their state before the topic's deletion, which simulates a kill right after it.
 #[test]
 fn t3_killed_before_the_offsets_of_a_deleted_topic_are_forgotten() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let mut node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     let mut member = Member::new(&node, "g");

@@ -3,11 +3,11 @@
 use headwater_base::ErrorCode;
 
 use super::member::Member;
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 #[test]
 fn p14_malformed_metadata_and_assignments_are_stored_unchanged() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     // Truncated, with lengths beyond the end, with negative versions and lengths, and nothing at all.

@@ -5,7 +5,7 @@ use headwater_protocol::ApiKey;
 use headwater_protocol::messages::offset_commit_response::OffsetCommitResponse;
 
 use super::member::{Member, code, committed, offsets};
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// The number of requests in flight.
 const WINDOW: usize = 100;
@@ -13,7 +13,7 @@ const WINDOW: usize = 100;
 #[test]
 fn t9_many_groups_of_one_client_take_little_memory_each() {
     const GROUPS: usize = 10_000;
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     let mut member = Member::new(&node, "g");
@@ -49,7 +49,7 @@ fn t9_many_groups_of_one_client_take_little_memory_each() {
 
 #[test]
 fn t9_a_group_is_limited_to_its_maximum_size() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["group.max.size=3"]);
     node.client().create_topic("t", 1, &[]);
     let mut first = Member::new(&node, "g");

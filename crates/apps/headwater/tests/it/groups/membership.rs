@@ -6,7 +6,7 @@ use headwater_base::ErrorCode;
 
 use super::member::{self, Member};
 use crate::administration::static_voters;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 const SHORT_SESSIONS: &[&str] = &["group.min.session.timeout.ms=100"];
 
@@ -28,7 +28,7 @@ fn two(first: &mut Member, second: &mut Member) {
 
 #[test]
 fn t1_a_member_that_paused_too_long_commits_nothing() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, SHORT_SESSIONS);
     node.client().create_topic("t", 2, &[]);
     let mut stays = Member::new(&node, "g");
@@ -60,7 +60,7 @@ fn t1_a_member_that_paused_too_long_commits_nothing() {
 
 #[test]
 fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     let mut older = Member::with_instance(&node, "g", "i");
@@ -98,7 +98,7 @@ fn t2_the_older_of_two_with_one_instance_id_is_fenced() {
 
 #[test]
 fn the_first_find_coordinator_request_fails_as_in_kafka() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (properties, address) = static_voters(&folder);
     let node = Node::serve(&folder, &properties, address);
     let mut client = node.client();
@@ -106,7 +106,7 @@ fn the_first_find_coordinator_request_fails_as_in_kafka() {
     member::find(&mut client, "g");
     node.stop();
     // Without an initial rebalance delay, as with `headwater start`, the first request succeeds without a retry.
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &[]);
     assert_eq!(member::look(&mut node.client(), "g"), ErrorCode::None);
 }

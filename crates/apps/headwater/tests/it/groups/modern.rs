@@ -14,7 +14,7 @@ use headwater_protocol::messages::offset_commit_request::{
 
 use super::member::{code, committed, find, offsets};
 use crate::client::Client;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 struct Member {
     client: Client,
@@ -105,7 +105,7 @@ const SHORT: &[&str] = &[
 
 #[test]
 fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, SHORT);
     node.client().create_topic("t", 4, &[]);
     let mut one = Member::new(&node, "one");
@@ -140,7 +140,7 @@ fn t1_a_member_of_an_old_epoch_commits_nothing_and_one_that_paused_is_out() {
 
 #[test]
 fn p11_pathological_regexes_are_refused_or_cheap() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 1, &[]);
     node.client().create_topic(&"a".repeat(240), 1, &[]);
@@ -184,7 +184,7 @@ fn p11_pathological_regexes_are_refused_or_cheap() {
 
 #[test]
 fn the_groups_command_reports_assigned_partitions_without_a_commit() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 2, &[]);
     let input = folder.path().join("input");

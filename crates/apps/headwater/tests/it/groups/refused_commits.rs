@@ -3,12 +3,12 @@
 use headwater_base::ErrorCode;
 
 use super::member::Member;
-use crate::node::{Folder, Node, log_of};
+use crate::node::{Node, TestDir, log_of};
 
 /// The coordinator's batch exceeds the log's size limit.
 #[test]
 fn records_that_are_too_large_are_refused_alone() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     node.client().create_topic("t", 300, &[]);
     let mut member = Member::new(&node, "g");

@@ -16,7 +16,7 @@ use headwater_protocol::messages::offset_commit_response::OffsetCommitResponse;
 use super::scrape;
 use crate::client::{Client, batch};
 use crate::groups::member::find;
-use crate::node::{Folder, Node, command_logging, log_of};
+use crate::node::{Node, TestDir, command_logging, log_of};
 
 fn beat(client: &mut Client, member_epoch: i32) -> ConsumerGroupHeartbeatResponse {
     let joins = member_epoch == 0;
@@ -49,7 +49,7 @@ fn commit(client: &mut Client, epoch: i32) {
 
 #[test]
 fn groups_and_evictions_are_counted() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let short = ["group.consumer.min.session.timeout.ms=1000", "group.consumer.session.timeout.ms=4000"];
     let often = ["group.consumer.min.heartbeat.interval.ms=100", "group.consumer.heartbeat.interval.ms=200"];
     let overrides = [short, often].concat();

@@ -10,7 +10,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::time::{Duration, Instant};
 
 use crate::client::{batch, sequenced};
-use crate::node::{Folder, Node, command, log_of};
+use crate::node::{Node, TestDir, command, log_of};
 use exposition::Exposition;
 
 pub fn scrape(address: SocketAddr) -> Exposition {
@@ -21,7 +21,7 @@ pub fn scrape(address: SocketAddr) -> Exposition {
 
 #[test]
 fn numbers_are_those_of_a_known_load() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let address = node.metrics(&folder);
     let mut client = node.client();
@@ -94,7 +94,7 @@ fn numbers_are_those_of_a_known_load() {
 
 #[test]
 fn both_formats_say_the_same() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let address = node.metrics(&folder);
     let mut client = node.client();
@@ -120,7 +120,7 @@ fn both_formats_say_the_same() {
 
 #[test]
 fn other_requests_are_refused() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let address = node.metrics(&folder);
     let status = |request: &str| http::ask(address, request).status;
@@ -138,7 +138,7 @@ fn other_requests_are_refused() {
 
 #[test]
 fn s8_without_the_token_no_path_gives_metrics() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["headwater.metrics.token=right-token"]);
     let address = node.metrics(&folder);
     let bearer = |token: &str| format!("Authorization: Bearer {token}\r\n");
@@ -157,7 +157,7 @@ fn s8_without_the_token_no_path_gives_metrics() {
 
 #[test]
 fn slow_clients_do_not_affect_others() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let address = node.metrics(&folder);
     // Exceed the connection limit. The excess connections are closed at once, and the others after the header timeout.
@@ -186,7 +186,7 @@ fn slow_clients_do_not_affect_others() {
 
 #[test]
 fn ten_thousand_partitions_fit_in_a_scrape() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start_with(&folder, &["headwater.metrics.partitions.max=10000"]);
     let address = node.metrics(&folder);
     let mut client = node.client();
@@ -207,7 +207,7 @@ fn ten_thousand_partitions_fit_in_a_scrape() {
 
 #[test]
 fn an_address_that_is_taken() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let listener = format!("headwater.metrics.listener={}", taken.local_addr().unwrap());
     let output = command(&folder, &[&listener]).output().unwrap();

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::http;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 
 /// The services have an endpoint of their own; `conformance/scenarios/packages` evaluates the queries on both.
 const OF_SERVICES: [&str; 4] =
@@ -18,7 +18,7 @@ fn names(text: &str) -> BTreeSet<&str> {
 
 #[test]
 fn rules_and_dashboard_name_metrics_that_exist() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let node = Node::start(&folder);
     let answer = http::get(node.metrics(&folder), "/metrics", "");
     let packaging = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../packaging/prometheus");

@@ -13,14 +13,14 @@ use headwater_protocol::messages::offset_fetch_response::OffsetFetchResponse;
 
 use crate::client::Client;
 use crate::everyday;
-use crate::node::{Folder, Node};
+use crate::node::{Node, TestDir};
 use crate::released::unpack;
 use crate::status::{line, said, status};
 use producer::{NAME, Producer, Protocol, Step, committed};
 
 const MINUTE_MS: i32 = 60_000;
 
-fn started(folder: &Folder, overrides: &[&str]) -> (Node, Client) {
+fn started(folder: &TestDir, overrides: &[&str]) -> (Node, Client) {
     let node = Node::start_with(folder, overrides);
     let client = node.client();
     (node, client)
@@ -65,7 +65,7 @@ fn offset(client: &mut Client) -> Option<i64> {
 /// Kills the node after each step. The producer repeats the step whose response it may have missed, and continues.
 #[test]
 fn t6_killed_after_each_step_of_a_transaction() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (mut node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);
     let mut number = 0;
@@ -93,7 +93,7 @@ fn t6_killed_after_each_step_of_a_transaction() {
 /// Kills the node before the EndTxn response, and starts a new producer. Records and offsets must have the same outcome.
 #[test]
 fn t6_killed_while_a_transaction_ends() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (mut node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);
     let mut expected = Vec::new();
@@ -120,7 +120,7 @@ fn t6_killed_while_a_transaction_ends() {
 
 #[test]
 fn t4_t7_the_older_of_two_producers_is_fenced() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (_node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);
     for protocol in [Protocol::First, Protocol::Second] {
@@ -143,7 +143,7 @@ fn t4_t7_the_older_of_two_producers_is_fenced() {
 
 #[test]
 fn t5_an_abandoned_transaction_times_out_and_unblocks_consumers() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let often = ["transaction.abort.timed.out.transaction.cleanup.interval.ms=50"];
     let (node, mut client) = started(&folder, &often);
     client.create_topic(NAME, 1, &[]);
@@ -163,7 +163,7 @@ fn t5_an_abandoned_transaction_times_out_and_unblocks_consumers() {
 /// `status` names the producer whose transaction blocks consumers.
 #[test]
 fn the_producer_that_blocks_a_partition_is_reported() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);
     let mut producer = Producer::new(&mut client, Protocol::Second, MINUTE_MS);
@@ -194,7 +194,7 @@ fn the_producer_that_blocks_a_partition_is_reported() {
 /// With KIP-890 each transaction has its own epoch, which identifies late requests of an earlier one.
 #[test]
 fn n5_a_late_request_does_no_harm_to_the_next_transaction() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);
     let mut producer = Producer::new(&mut client, Protocol::Second, MINUTE_MS);
@@ -211,7 +211,7 @@ fn n5_a_late_request_does_no_harm_to_the_next_transaction() {
 
 #[test]
 fn consume_shows_only_committed_records_by_default() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let (node, mut client) = started(&folder, &[]);
     client.create_topic(NAME, 1, &[]);
     let mut producer = Producer::new(&mut client, Protocol::Second, 10 * MINUTE_MS);
@@ -227,7 +227,7 @@ fn consume_shows_only_committed_records_by_default() {
 
 #[test]
 fn a_released_node_is_raised_to_the_second_protocol() {
-    let folder = Folder::new();
+    let folder = TestDir::new();
     let released = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released/ac9e3a4");
     unpack(&released.join("start-clean.tar.zst"), folder.path());
     std::fs::rename(folder.path().join("start-clean"), folder.path().join("data")).unwrap();
