@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 const PACK_RELOCATIONS: &str = "-Wl,-z,pack-relative-relocs";
-/// Many generic functions compile to the same code. A backtrace names one of them for all.
+/// Many generic functions compile to the same code. After folding, a backtrace shows the same function name for all of them.
 const FOLD_IDENTICAL_CODE: &str = "-Wl,--icf=all";
 
 fn main() {

@@ -5,7 +5,7 @@ use std::io;
 
 use headwater_connect_data::{ConnectError, Properties, Result};
 
-/// A copy, so that tests need not change the process's.
+/// A copy of the environment variables, so that tests need not change the process's environment.
 pub(crate) struct Environment(pub BTreeMap<String, String>);
 
 impl Environment {

@@ -23,7 +23,8 @@ const TRANSIENT_CODES: [&str; 7] = [
 ];
 const MAX_MESSAGE_CHARS: usize = 400;
 
-/// `object_store` does not expose the status of most errors, so a refusal becomes a [`ConnectError`] here.
+/// The HTTP transport of `object_store`. It converts error responses to [`ConnectError`], because `object_store` does not expose the
+/// status of most errors.
 #[derive(Debug)]
 pub(crate) struct Transport(pub Client);
 
@@ -38,7 +39,7 @@ impl HttpService for Transport {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
         let response = HttpService::call(self.0.reqwest(), request).await?;
         let status = response.status();
-        // `object_store` repeats the first kind, and has its own errors for conditional writes.
+        // Pass these responses on: `object_store` retries the retriable statuses, and has its own errors for conditional writes.
         if status.is_success() || is_retriable(status.as_u16()) || matches!(status.as_u16(), 304 | 409 | 412)
         {
             return Ok(response);

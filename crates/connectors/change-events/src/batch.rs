@@ -9,7 +9,8 @@ const BATCH_RECORDS: usize = 1024;
 const BATCH_BYTES: usize = 1 << 20;
 /// How long a poll waits for its first record.
 pub const POLL_WAIT: Duration = Duration::from_millis(200);
-/// The server sends each row by itself. A reader that keeps up would pay for a batch with each few rows, so it pauses after a small one.
+/// The pause after a small batch. The database sends rows one at a time, so a caught-up reader would otherwise pay the per-batch
+/// overhead for every few rows.
 const LINGER: Duration = Duration::from_millis(5);
 
 /// The records of one poll.

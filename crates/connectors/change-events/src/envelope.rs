@@ -50,7 +50,7 @@ pub struct Change {
     pub key: SchemaAndValue,
     pub before: Value,
     pub after: Value,
-    /// The other key, if this is a half of an update of the key.
+    /// For the delete or create event of a primary key update, the header with the new or old key.
     pub header: Option<Header>,
 }
 
@@ -296,7 +296,7 @@ pub fn times(us: i64) -> [Value; 3] {
 }
 
 fn context_headers(connector: &str, prefix: &str, context: &Context) -> Vec<Header> {
-    // A version 7 UUID: milliseconds, then random bits. Without those it still tells two runs apart.
+    // The run id is a version 7 UUID. If the random generator fails, its millisecond timestamp still distinguishes runs.
     let mut run_id = [0; 16];
     let _ = SystemRandom::new().fill(&mut run_id);
     run_id[..6].copy_from_slice(&(now_us() / 1000).to_be_bytes()[2..]);

@@ -11,7 +11,8 @@ use tracing::info;
 use crate::definitions::KafkaSignalConfig;
 use crate::patterns::Patterns;
 
-/// Debezium has this field too. Its key is a serialized Java object, so after a handover the current table is read again.
+/// The offset field with the queued tables, which Debezium has too. Debezium stores the last row key as a serialized Java object, so
+/// after a switch of connectors the current table is read again.
 const QUEUE: &str = "incremental_snapshot_collections";
 const LAST_KEY: &str = "headwater_incremental_snapshot_key";
 const SIGNAL_POSITION: &str = "headwater_signal_position";

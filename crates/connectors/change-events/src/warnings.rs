@@ -25,7 +25,7 @@ pub fn null_default_warning(properties: &Properties) -> Option<String> {
     let setting = match class.trim_end_matches("Converter") {
         "Json" => missing(JSON)?,
         "Avro" | "Protobuf" | "JsonSchema" => missing(REGISTRY)?,
-        // The worker's converter, whose settings a connector cannot see.
+        // No converter is set, so the worker's default applies, whose settings a connector cannot see.
         "" => format!(
             "value.converter with {}={} (JSON) or {}={} (Schema Registry)",
             JSON.0, JSON.1, REGISTRY.0, REGISTRY.1

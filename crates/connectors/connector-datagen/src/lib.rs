@@ -45,7 +45,7 @@ impl Connector for DatagenSource {
         Settings::parse(properties, context).err().into_iter().collect()
     }
 
-    /// The Java task needs its number as a setting.
+    /// Passes each task its id as a setting, which the Java connector's task requires.
     async fn task_configs(&self, _: &Properties, max_tasks: usize, _: &Context) -> Result<Vec<Properties>> {
         Ok((0..max_tasks).map(|task| [(TASK_ID.to_owned(), task.to_string())].into()).collect())
     }

@@ -78,7 +78,8 @@ impl<'a> Expansion<'a> {
     }
 }
 
-/// The properties that apply together. The first one that is given decides.
+/// Checks that a type's `arg.properties` can be combined. `options`, then `iteration`, then `regex` determines which others are
+/// allowed.
 fn check_properties(kind: &str, properties: &Json) -> Result<()> {
     let has = |name| properties.get(name).is_some();
     let allowed: &[&str] = match kind {

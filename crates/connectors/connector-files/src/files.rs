@@ -34,7 +34,7 @@ pub(crate) async fn blocking<R: Send + 'static>(
         .map_err(|error| ConnectError::fatal(format!("File access failed: {error}")).with_source(error))?
 }
 
-/// A full disk or a lost mount can pass; the other causes need a person.
+/// Converts an I/O error. Temporary causes, such as a full disk or a lost mount, are retriable; the others need an operator.
 pub(crate) fn io_error(action: &str, path: impl std::fmt::Display) -> impl FnOnce(io::Error) -> ConnectError {
     use io::ErrorKind::{QuotaExceeded, ResourceBusy, StaleNetworkFileHandle, StorageFull, TimedOut};
     move |error| {
@@ -62,7 +62,8 @@ pub(crate) fn open(path: &std::path::Path) -> io::Result<Option<(File, Metadata)
     }
 }
 
-/// Checks the setting `file`. Without it the connector uses the worker's `device`, which is a file like any other.
+/// Checks the setting `file`. Without it the connector uses `device`, the worker's standard input or output, which must also be an
+/// allowed path.
 pub(crate) fn check_file_setting(file: Option<&FilePath>, context: &Context, device: &str) -> Result<()> {
     match file {
         Some(file) => file.resolve(context).map(drop).map_err(ConnectError::from),

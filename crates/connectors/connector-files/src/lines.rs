@@ -30,7 +30,8 @@ impl<R: BufRead> Lines<R> {
         Self { input, units, is_complete, position, is_unterminated: false, line: Vec::new() }
     }
 
-    /// The next line without its end. After none, the reader must not be used again: it has consumed an unfinished line.
+    /// The next line without its terminator. After `None`, the reader must not be used again, because it has consumed an unfinished
+    /// line.
     pub fn next(&mut self) -> io::Result<Option<&[u8]>> {
         let (cr, lf): (&[u8], &[u8]) = match self.units {
             Units::Bytes => (b"\r", b"\n"),

@@ -68,7 +68,7 @@ impl Connector for FileStreamSource {
         })
         .await
         {
-            // The whole path, because a relative one does not start at the user's working directory.
+            // Report the full path, because a relative path is not resolved against the user's working directory.
             Ok(Some(missing)) => vec![Problem::warning(FILE, waiting_for(&missing.to_string_lossy()))],
             outcome => files::problems(FILE, outcome.map(drop)),
         }

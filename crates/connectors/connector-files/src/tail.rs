@@ -58,7 +58,8 @@ impl Cursor {
         Fields::new().with("position", self.position).with(CHECKSUM, self.checksum).with(INODE, self.inode)
     }
 
-    /// Whether the file has what was read. The inode does not decide: `copytruncate` keeps it, and an editor changes it.
+    /// Whether the file still contains the bytes already read. The inode is not used: `copytruncate` keeps it, and an editor changes
+    /// it.
     fn matches(&self, file: &File) -> io::Result<bool> {
         Ok(match self.checksum {
             _ if file.metadata()?.len() < self.position => false,
@@ -131,7 +132,8 @@ impl Tail {
         self.read_lines(file, false)
     }
 
-    /// Every file matches the position 0, so `file` is compared with the content of the file that was last opened.
+    /// Detects a rotation before any line was read. Every file matches position 0, so `file` is compared with the content of the last
+    /// opened file.
     fn is_rotated_before_first_line(&self, file: &File) -> io::Result<bool> {
         let Some(last) = self.last.as_ref().filter(|_| self.cursor.position == 0) else { return Ok(false) };
         let metadata = file.metadata()?;
@@ -143,7 +145,8 @@ impl Tail {
         Ok(metadata.len() == 0 || !end.matches(file)?)
     }
 
-    /// The file beside `path` that has what was read: the one with the stored inode, or else the newest whose name extends that of `path`.
+    /// Finds the rotated file that contains the bytes already read, in the directory of `path`: the one with the stored inode, or else
+    /// the newest whose name starts with that of `path`.
     fn find_rotated(&self, path: &Path) -> Option<File> {
         self.cursor.checksum?;
         let name = path.file_name()?.as_encoded_bytes();

@@ -71,7 +71,8 @@ impl UrlTemplate {
         if text.len() > MAX_URL_BYTES {
             return Err(ConnectError::data(format!("The URL would be longer than {MAX_URL_BYTES} bytes")));
         }
-        // No encoding keeps `..` from naming the parent, and `/items/` with an empty key would name all items.
+        // Reject values that give an empty or dot path segment: `..` means the parent even if percent-encoded, and `/items/` with an
+        // empty key would address all items.
         let sample = self.0.render(&|_| Some("x".to_owned()), push_encoded)?;
         if segments(&text)
             .zip(segments(&sample))

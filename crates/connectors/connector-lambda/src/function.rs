@@ -98,7 +98,7 @@ fn refusal(response: &Response) -> ConnectError {
     )
 }
 
-/// After the first line, the message about a wrong signature quotes the session token.
+/// Keeps only the first line of an error message, because later lines of a signature error quote the session token.
 fn first_line(text: &str) -> String {
     text.lines().next().unwrap_or_default().chars().take(MAX_MESSAGE_CHARS).collect()
 }

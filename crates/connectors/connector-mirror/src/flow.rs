@@ -208,7 +208,7 @@ impl Flow {
         spec: OffsetSpec,
     ) -> Result<BTreeMap<TopicPartition, i64>> {
         let requests = Vec::from_iter(partitions.into_iter().map(|partition| (partition, spec)));
-        // The high watermark: a mirror has not caught up while a transaction is open.
+        // Use the high watermark, not the last stable offset, because a mirror has not caught up while a transaction is open.
         let listed =
             admin.run(async move |admin| admin.list_offsets(requests, IsolationLevel::ReadUncommitted).await);
         let mut offsets = BTreeMap::new();
@@ -275,7 +275,8 @@ pub(crate) fn client_settings(properties: &Properties, cluster: Cluster, role: &
             |(name, value): (&String, &String)| Some((name.strip_prefix(&prefix)?.to_owned(), value.clone()));
         settings.extend(properties.iter().filter_map(strip));
     }
-    // Overrides belong to the worker's clients. Providers would read files without the worker's check.
+    // `override.*` settings are for the worker's own clients. `config.providers` would read files without the worker's allowed-path
+    // check.
     settings.retain(|name, _| {
         !NOT_OF_CLIENTS.contains(&name.as_str())
             && !name.starts_with("override.")

@@ -40,7 +40,7 @@ impl Naming {
         }
     }
 
-    /// `other_alias` is that of the cluster which does not have the topic.
+    /// The name of the offset syncs topic. `other_alias` is the alias of the cluster that does not store it.
     pub(crate) fn offset_syncs_topic(&self, other_alias: &str) -> String {
         ["mm2-offset-syncs", other_alias, "internal"].join(&self.internal_separator)
     }

@@ -58,7 +58,7 @@ pub(crate) enum Location {
 pub(crate) struct OffsetMap {
     /// The mirrored offset ranges, in ascending order of both source and target offset.
     runs: Vec<Run>,
-    /// The target has given the offsets of mirrored records to later ones.
+    /// Whether the target log has reused offsets of mirrored records, after a truncation or recreation.
     pub was_truncated: bool,
 }
 

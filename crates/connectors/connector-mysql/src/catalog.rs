@@ -46,7 +46,7 @@ impl Catalog {
             match connection.definition(&id).await {
                 Ok((sql, definition)) => catalog.tables.push(Entry { id, definition, estimated_rows, sql }),
                 Err(error) if error.is_retriable() || settings.captures(&id) => return Err(error),
-                // The user need not have privileges on it.
+                // Skip an uncaptured table, because the user may have no privileges on it.
                 Err(_) => {}
             }
         }

@@ -58,7 +58,7 @@ impl SourceConnector for BinlogConnector {
         Ok(Box::new(Task::start(Settings::parse(*self, properties, &context)?, offsets, context).await?))
     }
 
-    /// As in Debezium, this is a promise about the stream. An interrupted snapshot can repeat rows.
+    /// As in Debezium, exactly-once delivery covers only streaming. An interrupted snapshot can repeat rows.
     fn supports_exactly_once(&self, _properties: &Properties) -> bool {
         true
     }

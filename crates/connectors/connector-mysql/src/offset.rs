@@ -21,7 +21,8 @@ pub struct Position {
 }
 
 impl Position {
-    /// Whether it is not after this place in the same server's log. The number in a file's name can get more digits.
+    /// Whether this position is at or before `file` and `offset` in the same server's binlog. Names are compared by length first,
+    /// because the file number can gain digits.
     pub fn is_reached_at(&self, file: &str, offset: u64) -> bool {
         (self.file.len(), &*self.file, self.offset) <= (file.len(), file, offset)
     }

@@ -39,12 +39,12 @@ impl<'a> Reader<'a> {
         length.try_into().ok()
     }
 
-    /// Bytes after their number, which is length-encoded.
+    /// Reads a byte string whose length prefix is a length-encoded integer.
     pub fn string(&mut self) -> Option<&'a [u8]> {
         self.length().and_then(|length| self.take(length))
     }
 
-    /// Bytes after their number, which has `width` bytes.
+    /// Reads a byte string with a length prefix of `width` bytes.
     pub fn prefixed(&mut self, width: usize) -> Option<&'a [u8]> {
         self.little_endian(width).and_then(|length| self.take(length as usize))
     }

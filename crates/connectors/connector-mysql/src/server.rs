@@ -14,7 +14,7 @@ use crate::offset::Position;
 use crate::schema::{Definition, TableId};
 use crate::settings::Settings;
 
-/// The empty mode gives SHOW CREATE TABLE its usual form, and CHAR no padding.
+/// With an empty `sql_mode`, SHOW CREATE TABLE has its standard format and CHAR values are not padded.
 const SETUP: &str = "SET sql_mode = '', sql_quote_show_create = 1";
 const VARIABLES: &str = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'server_id', 'log_bin', 'gtid_mode', 'binlog_format', \
     'binlog_row_image', 'binlog_row_value_options', 'log_bin_compress', 'binlog_transaction_compression', 'lower_case_table_names', \

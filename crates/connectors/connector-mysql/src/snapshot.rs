@@ -40,7 +40,8 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
-    /// `connection` is in the snapshot's transaction, which sees the log up to `seen`. `lock` stays open until the last row is read.
+    /// Starts the snapshot. `connection` is in the snapshot transaction, which sees the changes up to binlog position `seen`. The
+    /// `lock` connection stays open until the last row is read.
     pub fn start(
         connection: Connection,
         lock: Option<Connection>,
@@ -204,7 +205,8 @@ impl Reader {
         Ok(())
     }
 
-    /// A table that was renamed into place after the transaction began shows the rows that it had before, without an error.
+    /// Locks the table and checks that no DDL has changed it since the snapshot began. A table renamed into its place would return its
+    /// own earlier rows without an error.
     async fn lock_unchanged(&mut self, connection: &mut Connection, scan: &Scan) -> Result<()> {
         let id = &scan.table.id;
         // This query takes a metadata lock on the table, which lasts until the transaction ends.

@@ -98,7 +98,7 @@ async fn missing(connection: &mut Connection, session: &Session, offset: &Offset
             server.identity()
         )));
     }
-    // MySQL itself checks only the transactions of its own UUID.
+    // Check for GTIDs that the server lacks, because MySQL itself checks only those with its own server UUID.
     if let Some(gtids) = server.usable_gtids(settings, position).filter(|_| !server.is_mariadb) {
         let [unknown] =
             connection.row(&format!("SELECT GTID_SUBTRACT('{gtids}', @@global.gtid_executed)")).await?;
@@ -190,7 +190,7 @@ async fn lock(session: &Session) -> Result<Connection> {
     let Session { settings, server, .. } = session;
     let mut connection = Connection::open(settings).await?;
     tracing::info!(connector = session.context.connector_name(), "blocking writers for the snapshot");
-    // Writers already wait while the lock is waited for.
+    // Limit the wait, because a pending lock request already blocks writers.
     let timeout_s = settings.config.lock_timeout.as_secs().max(1);
     connection.run(&format!("SET lock_wait_timeout = {timeout_s}")).await?;
     let outcome = match connection.0.query_drop("FLUSH TABLES WITH READ LOCK").await {

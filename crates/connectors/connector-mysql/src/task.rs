@@ -108,7 +108,8 @@ impl Task {
                     stream.offset(),
                     if stream.is_in_transaction() { Boundary::Continue } else { Boundary::Commit },
                 );
-                // A Kafka transaction that follows the database's must not wait for the next record to end.
+                // If Kafka transactions follow database transactions, emit even an empty batch at a commit, so that the Kafka
+                // transaction does not stay open until the next record.
                 let ends_transaction = boundary == Boundary::Commit
                     && self.reported.as_ref().is_some_and(|it| it.progress.events > 0);
                 if !batch.is_empty() || is_offset_due || ends_transaction {

@@ -6,7 +6,7 @@ use headwater_connector_api::{Connector as _, Context, FileAccess};
 use crate::settings::{Settings, config_def};
 use crate::{OutboxSource, create_table};
 
-/// The starts of the settings that the worker reads for any source.
+/// The name prefixes of the settings that the worker reads for any source connector.
 const WORKER_SETTINGS: [&str; 9] = [
     "name",
     "key.converter",

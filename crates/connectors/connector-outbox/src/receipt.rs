@@ -14,8 +14,8 @@ const MAX_ROWS: usize = 10_000;
 pub(crate) struct Receipt {
     /// The sequence numbers of the outbox rows, in ascending order.
     pub sequences: Vec<i64>,
-    /// Of the rows' contents. Sequence numbers are used again after a table is made anew or restored from a backup, and the new
-    /// rows must not be taken for sent.
+    /// A digest of the rows' contents. Sequence numbers are reused after a table is recreated or restored from a backup, and the new
+    /// rows must not be treated as sent.
     digest: String,
 }
 

@@ -114,7 +114,8 @@ impl Relay {
         Ok(events)
     }
 
-    /// The batch of these rows; `None` if some of them are invalid, because they may hold back others.
+    /// Builds the batch for these rows. If some are invalid, postpones those and returns `None`, because they may block later rows of
+    /// their aggregates.
     async fn batch(&mut self, events: Vec<Event>) -> Result<Option<SourceBatch>> {
         let (mut records, mut failures) = (Vec::with_capacity(events.len()), Vec::new());
         for (index, event) in events.iter().enumerate() {

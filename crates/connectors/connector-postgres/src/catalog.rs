@@ -41,7 +41,7 @@ impl fmt::Display for TableId {
 pub struct TableEntry {
     pub id: TableId,
     pub estimated_rows: u64,
-    /// Changes when the table is rewritten or truncated.
+    /// The table's `relfilenode`, which changes when the table is rewritten or truncated.
     pub file: u32,
     /// Whether a query returns rows of one heap only, and may read their `ctid`.
     pub has_row_addresses: bool,
@@ -206,8 +206,8 @@ impl Catalog {
         Ok(TableDefinition { id, columns, key, has_primary_key: rows.iter().any(|row| row.flag(1)) })
     }
 
-    /// The columns, types and key are those of the message, because the table may have changed since. The message lacks NOT NULL,
-    /// defaults and the order of the key, so those are the current ones.
+    /// Builds a table definition from a Relation message. Columns, types and key come from the message, because the table may have
+    /// changed since. NOT NULL, defaults and key order are not in the message, and come from the current catalog.
     pub async fn define_relation(&mut self, id: TableId, relation: &Relation<'_>) -> Result<TableDefinition> {
         let mut table = self.define(id).await?;
         let mut columns = Vec::new();

@@ -11,8 +11,8 @@ const FLUSH_MARGIN_US: i64 = 2_000_000;
 /// The field of an end position that has [`server_identity`].
 pub const SERVER: &str = "server";
 
-/// Queries see an asynchronous commit before it is flushed, so this is the end of the log in memory. Other records may stay there, but
-/// a commit is flushed within three times `wal_writer_delay`.
+/// The WAL position that the stream must reach. It is the insert LSN, because queries see an asynchronous commit before it is flushed.
+/// Other WAL records may stay unflushed, but a commit is flushed within three times `wal_writer_delay`.
 pub async fn end_position(catalog: &mut Catalog) -> Result<Fields> {
     let sql = "SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END, setting::int8 * 3000
         FROM pg_settings WHERE name = 'wal_writer_delay'";

@@ -84,7 +84,7 @@ impl Incremental {
         Ok(captured.map(|table| table.id.to_string()).collect())
     }
 
-    /// `streamed` has the latest transactions of the stream.
+    /// Reads the incremental snapshot's next chunk, once the recently streamed transactions in `streamed` are visible to queries.
     pub async fn read_chunk(&mut self, session: &mut Session, streamed: &[u32]) -> Result<()> {
         let Some(request) = self.queue.active().filter(|_| self.chunk.is_none()).cloned() else {
             return Ok(());
@@ -217,7 +217,7 @@ async fn open(request: &SnapshotRequest, session: &mut Session) -> Result<TableS
     let (definition, row_filter) = published_part(&mut session.catalog, &session.settings, &entry.id).await?;
     let table = Table::new(definition, Columns::Needed, &session.settings, &session.context)?;
     let order: Vec<usize> = match request.surrogate_key.as_deref().filter(|name| !name.is_empty()) {
-        // The key follows, in case the values of this column repeat.
+        // Sort by the unique columns after the surrogate key, whose values may repeat.
         Some(name) => {
             table.column(name).map(|first| [&[first], &table.unique_columns[..]].concat()).unwrap_or_default()
         }

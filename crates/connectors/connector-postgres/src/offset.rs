@@ -101,7 +101,7 @@ impl Position {
         Self { complete: lsn, is_snapshot_end: true, transaction: None }
     }
 
-    /// No transaction that has not been sent committed before this.
+    /// The LSN before which every committed transaction has been sent.
     pub fn end(&self) -> Lsn {
         self.transaction.iter().fold(self.complete, |end, transaction| end.max(transaction.last.lsn))
     }

@@ -44,7 +44,8 @@ pub struct Member {
 pub struct Delivery<'a> {
     /// The table under whose name the changes arrive.
     pub table: &'a TableId,
-    /// The OID of the oldest catalog row that publishes them. It changes if the table is removed and added again.
+    /// The OID of the oldest catalog row that publishes the table's changes. It changes if the table is removed from the publication
+    /// and added again.
     pub since: u32,
 }
 
@@ -127,7 +128,7 @@ impl Publication {
             && (settings.config.publication_mode.value == PublicationMode::Filtered || is_fallback)
     }
 
-    /// The operations that it must publish: its present ones, and those that the connector does not skip.
+    /// The operations that the publication must publish: its current ones, and those that the connector does not skip.
     pub fn required_operations(&self, settings: &Settings) -> Vec<&'static str> {
         let is_required =
             |(code, name): &(char, &str)| self.operations.contains(name) || !settings.common.skips(*code);

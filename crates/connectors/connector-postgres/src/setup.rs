@@ -25,7 +25,7 @@ pub struct Setup<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum SetupPhase {
     Start,
-    /// A running task removes no table, and alters only those that it adds.
+    /// The periodic check of a running task. It removes no table from the publication, and alters only the tables that it adds.
     Interval,
 }
 
@@ -37,7 +37,7 @@ pub struct Plan {
 
 impl<'a> Setup<'a> {
     pub async fn read(catalog: &mut Catalog, settings: &'a Settings) -> Result<Self> {
-        // One view of both, or a migration in between would look like a table that is not published.
+        // Read the tables and the publication in one snapshot, or a concurrent schema migration could make a table appear unpublished.
         catalog
             .connection
             .query("BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ; SET LOCAL jit = off")
@@ -64,7 +64,8 @@ impl<'a> Setup<'a> {
         if statements.is_empty() {
             return Ok(());
         }
-        // One transaction. While it waits for a lock, the application's statements would queue after it.
+        // Run the statements in one transaction with a lock timeout, because a pending lock request blocks the application's
+        // statements.
         let sql = statements.join("; ");
         let outcome = catalog.connection.query(&format!("SET LOCAL lock_timeout = '10s'; {sql}")).await;
         let new_tables = self.new_tables.clone();
@@ -77,7 +78,7 @@ impl<'a> Setup<'a> {
                     self.settings.publication
                 )));
             }
-            // Another connector has done the same at the same time.
+            // Retry, because another connector has made the same change concurrently.
             Err(error) => return Err(ConnectError::retriable(error.message())),
         }
         Ok(())

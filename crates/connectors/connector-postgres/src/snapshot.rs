@@ -211,7 +211,7 @@ impl Snapshot {
         }
     }
 
-    /// A user's own query has taken its locks only now.
+    /// Ends a table's scan and checks the table for DDL again, because a custom snapshot query takes its locks only when it runs.
     async fn end_scan(&mut self) -> Result<()> {
         check_unchanged(&mut self.catalog.connection, &self.tables[self.next_table].id).await?;
         (self.scan, self.next_table) = (None, self.next_table + 1);
@@ -290,8 +290,9 @@ async fn lock(connection: &mut Connection, id: &TableId) -> Result<()> {
     Err(error.context(format_args!("Cannot read {id}")))
 }
 
-/// Names are resolved in the present, but rows are read as of the transaction's start. So a table that was rewritten or swapped since
-/// then can appear empty, and a swapped column NULL. The catalog's tables show the start, and its functions the present.
+/// Fails if the table was rewritten or swapped, or a column swapped, since the snapshot began. Names resolve to current objects but
+/// rows are read from the snapshot, so the table could appear empty or the column NULL. Catalog tables show the snapshot's state, and
+/// catalog functions the current state.
 async fn check_unchanged(connection: &mut Connection, id: &TableId) -> Result<()> {
     let sql = format!(
 "SELECT CASE WHEN to_regclass({name})::oid IS DISTINCT FROM {oid} THEN true ELSE

@@ -122,7 +122,7 @@ impl Table {
         for (field, declared) in projection.fields.iter().zip(projection.schema.fields()) {
             let value = match (row[field.column], &field.placeholder) {
                 (Cell::Unchanged, Some(placeholder)) => {
-                    // A consumer must be able to recognize it, so it is not truncated or hashed.
+                    // The placeholder is not truncated or hashed, because consumers must recognize it.
                     values.push(placeholder.clone());
                     continue;
                 }

@@ -121,7 +121,7 @@ impl Task {
         })
     }
 
-    /// Adds the identities of the log and of the tables.
+    /// Builds the source offsets, adding the server's WAL timeline and the identities of the captured tables.
     async fn offsets(&mut self, offset: Option<Fields>) -> Result<SourceOffsets> {
         let mut offsets = SourceOffsets::new();
         let Some(mut offset) = offset else { return Ok(offsets) };

@@ -7,7 +7,8 @@ use crate::wire::{Connection, Lsn};
 
 const SYSTEM_ID: &str = "headwater_system_id";
 const TIMELINE: &str = "headwater_timeline";
-/// Two standbys that are promoted independently choose the same number.
+/// The offset field with the timeline's start LSN. It is needed because two independently promoted standbys choose the same timeline
+/// id.
 const TIMELINE_START: &str = "headwater_timeline_start";
 
 /// A server's timeline and its ancestors.
@@ -48,7 +49,8 @@ impl Timeline {
         self.history.iter().rfind(|(earlier, _)| *earlier < number).map(|(_, end)| *end)
     }
 
-    /// Why the log up to `lsn` is not the one that the offset was read from. Debezium's offsets have no identity, and pass.
+    /// Why the server's WAL up to `lsn` differs from the WAL that the offset came from, if it does. Debezium's offsets have no system
+    /// identifier, and are accepted.
     pub fn divergence(&self, offset: &Fields, lsn: Lsn) -> Option<String> {
         let system_id = offset.text(SYSTEM_ID)?;
         if system_id != self.system_id {

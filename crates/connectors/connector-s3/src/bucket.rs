@@ -231,7 +231,8 @@ impl Bucket {
         let lacks_parts = connect_error(&error)
             .find_source::<ErrorCode>()
             .is_some_and(|ErrorCode(code)| code == "InvalidPart");
-        // An earlier request may have succeeded. `object_store` also takes a success for an error if the key contains "SlowDown".
+        // Check whether the object exists: an earlier attempt may have succeeded, and `object_store` misreads a successful response as
+        // an error if the key contains "SlowDown".
         match (self.0.head(&path).await, error) {
             (Ok(object), _) if object.size == upload.size => Ok(Completion::Visible),
             (Err(Error::NotFound { .. }), _) if lacks_parts => Ok(Completion::PartsLost),

@@ -53,7 +53,7 @@ impl Grant {
         Ok(Self::Fixed(form))
     }
 
-    /// The form of a token request to `audience`.
+    /// The form fields of an OAuth token request to `audience`.
     pub(crate) fn form(&self, audience: &str) -> Result<Form> {
         let (client, user, signer) = match self {
             Self::Fixed(form) => return Ok(form.clone()),

@@ -35,7 +35,7 @@ pub(crate) fn time_text(ms: i64) -> String {
     if ms % 1000 == 0 { SECONDS.format(ms) } else { MILLISECONDS.format(ms) }
 }
 
-/// Everything before this time has been written, and at this time everything up to this id.
+/// A read position: all records before `time_ms` have been produced, and those at `time_ms` up to and including `id`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Cursor {
     pub time_ms: i64,
@@ -48,7 +48,7 @@ impl Cursor {
         Self { time_ms, id: String::new() }
     }
 
-    /// The SOQL condition for what follows. Its first term lets Salesforce use the index.
+    /// The SOQL condition for records after the cursor. Its first term lets Salesforce use the index.
     pub(crate) fn condition(&self, time_field: &str) -> String {
         let (time, id) = (time_text(self.time_ms), &self.id);
         let ties = if id.is_empty() {

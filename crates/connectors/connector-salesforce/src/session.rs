@@ -40,7 +40,7 @@ pub(crate) struct Session {
     root: String,
     context: Context,
     max_usage_percent: i64,
-    /// Whether the last response has reported more usage than that.
+    /// Whether the last response reported API usage above `max_usage_percent`.
     pub is_over_budget: bool,
     /// Salesforce's time at the last response.
     pub now_ms: i64,

@@ -25,7 +25,7 @@ const FIRST_SPAN_MS: i64 = 60 * MINUTE_MS;
 const WARNING_LAG_MS: i64 = 60 * MINUTE_MS;
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(300);
-/// The start of 2000. The first query's range is halved from here, but it has no lower bound.
+/// 2000-01-01. The first query has no lower bound, so this is the assumed start when its time range is halved.
 const EARLIEST_MS: i64 = 946_684_800_000;
 /// The precision of `SystemModstamp`.
 const SECOND_MS: i64 = 1000;
@@ -142,7 +142,8 @@ impl Task {
         Ok(batch)
     }
 
-    /// Other applications share the organization's daily limit.
+    /// Pauses polling while API usage is over budget, because other applications share the organization's daily limit. Returns whether
+    /// it paused.
     fn pauses(&mut self) -> bool {
         if self.session.is_over_budget {
             self.context.warn(format!(
@@ -183,7 +184,7 @@ impl Task {
     /// The end of the round, and the new deletes before it.
     async fn read_delete_log(&mut self, now_ms: i64) -> Result<(i64, Vec<Cursor>)> {
         let cursor = self.position.deletes.clone();
-        // The resource ignores seconds. The first round needs only `latestDateCovered`.
+        // Round down to minutes, because the delete log API ignores seconds. The first round needs only `latestDateCovered`.
         let minute = |ms: i64| ms - ms.rem_euclid(MINUTE_MS);
         let (start_ms, mut end_ms) =
             (minute(cursor.as_ref().map_or(now_ms - FIRST_SPAN_MS, |it| it.time_ms)), minute(now_ms));

@@ -30,7 +30,7 @@ pub(crate) struct Target {
     pub epoch: Epoch,
 }
 
-/// The origin of a version that is made from an offset.
+/// The index epoch and Kafka partition of a document version that is derived from an offset.
 pub(crate) struct Version {
     pub epoch: Epoch,
     pub partition: Partition,
@@ -126,7 +126,7 @@ fn id(settings: &Settings, source: &SinkRecord) -> Result<Option<String>> {
     let SinkRecord { record, partition, offset } = source;
     let id = match (settings.id_source(&record.topic), &record.key.value) {
         (IdSource::Server, _) => return Ok(None),
-        // The consumed topic: a transform may route several topics to one index.
+        // Use the consumed topic in the id, because a transform may route several topics to one index.
         (IdSource::Position, _) => format!("{}+{}+{offset}", partition.topic, partition.index),
         (IdSource::Key, key) if key.as_str().is_some() || key.as_i64().is_some() => key.to_string(),
         (IdSource::Key, key) => {

@@ -51,7 +51,7 @@ impl Cluster {
     /// Checks the credentials and the server's version.
     pub(crate) async fn check(&mut self) -> Result<()> {
         let response = self.send(Method::GET, &[""], None).await?;
-        // A user who may only write is refused, and serverless collections do not have this resource.
+        // Skip the version check: a write-only user gets 403, and serverless collections have no root endpoint.
         if matches!(response.status, StatusCode::FORBIDDEN | StatusCode::NOT_FOUND) {
             return Ok(());
         }

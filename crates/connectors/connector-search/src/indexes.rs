@@ -51,7 +51,7 @@ impl Epoch {
         (self.number << OFFSET_BITS).saturating_add(offset)
     }
 
-    /// The offset in a version, if only the sink writes versions of its epoch.
+    /// The Kafka offset encoded in a document version; `None` if the version has another epoch or may come from another writer.
     pub(crate) fn own_offset(self, version: i64) -> Option<i64> {
         (version >> OFFSET_BITS == self.number && !self.is_inherited).then(|| version - self.version(0))
     }
@@ -60,18 +60,18 @@ impl Epoch {
 #[derive(Default)]
 pub(crate) struct Indexes {
     topics: HashMap<String, TopicInfo>,
-    /// By the topic that was consumed and the topic after the transforms; with whether a document was seen.
+    /// The cached targets, keyed by the consumed topic and the topic after transforms. The flag shows whether a document was seen.
     targets: HashMap<(Arc<str>, Arc<str>), (Target, bool)>,
 }
 
 impl Indexes {
     pub(crate) fn set_topic(&mut self, topic: TopicInfo) {
-        // Even if the topic is unchanged, because another task may have raised the epoch.
+        // Drop the cached targets even if the topic is unchanged, because another task may have raised the index epoch.
         self.targets.retain(|(consumed, _), _| **consumed != *topic.name);
         self.topics.insert(topic.name.clone(), topic);
     }
 
-    /// Moves to a later epoch after `refused` has lost to a stored version that is no replay.
+    /// Raises the index epoch after a version conflict between `refused` and `stored` that a replay does not explain.
     pub(crate) async fn supersede(
         &mut self,
         cluster: &mut Cluster,
@@ -185,7 +185,7 @@ fn newest(mappings: &Value) -> Option<(&String, &Value)> {
     concrete(mappings).max_by_key(|(_, mapping)| mapping["_meta"][META]["epoch"].as_i64())
 }
 
-/// The request replaces all of `_meta`, so it repeats the other entries.
+/// Stores the epoch in the index's `_meta`. The request replaces all of `_meta`, so it includes the other entries.
 async fn store(
     cluster: &mut Cluster,
     index: &str,

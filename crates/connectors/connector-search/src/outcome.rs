@@ -53,7 +53,8 @@ fn is_malformed(error: &Value) -> bool {
         && !INDEX_REASONS.iter().any(|start| reason.starts_with(start))
 }
 
-/// The reason starts with the document's id, which can be any text, so it is searched from its end.
+/// Parses the stored version from a conflict error. The reason is searched from its end, because it starts with the document id, which
+/// can be any text.
 fn stored_version(error: &Value) -> Option<i64> {
     error["reason"].as_str()?.rsplit_once("current version [")?.1.split_once(']')?.0.parse().ok()
 }

@@ -30,7 +30,7 @@ pub(crate) struct Settings {
     pub on_invalid: OnError,
     pub on_malformed: OnError,
     pub on_conflict: OnError,
-    /// For a conflict that no version shows to be a replay, such as a repeated id in a data stream.
+    /// The handling of a conflict that versions cannot identify as a replay, such as a duplicate id in a data stream.
     pub on_unexplained_conflict: OnError,
     pub max_actions: usize,
     pub max_bytes: usize,

@@ -21,7 +21,7 @@ enum Remainder<'a> {
     Nothing,
     /// The server refuses the request as a whole, because of its size or of one action.
     Refused(ConnectError),
-    /// An index has a new epoch, so the records from this index of the `put` need new versions.
+    /// A search index has a new epoch, so the records from this position in the `put` need new versions.
     NewEpoch(usize),
     Retry {
         actions: Vec<&'a Action>,
@@ -153,7 +153,8 @@ impl Task {
                     let first = failed[0].record;
                     put.acknowledge(first);
                     self.context.set_retrying(Some(error.clone()));
-                    // Ending the `put` would repeat the actions that have succeeded after a failed one.
+                    // The `put` may end early only if the failed actions are the last ones; otherwise successful actions after them
+                    // would be repeated.
                     let is_suffix = actions[actions.len() - failed.len()].record == first;
                     let retries = &mut self.remaining_retries;
                     let is_repeated = if is_suffix {

@@ -221,7 +221,7 @@ fn attributes_query(dialect: Dialect, table: &TableName) -> String {
              FROM information_schema.columns WHERE table_schema = {} AND table_name = {name} ORDER BY ordinal_position",
             schema.as_deref().unwrap_or("DATABASE()")
         ),
-        // Only an INTEGER primary key implies NOT NULL here. A table of another schema does not exist.
+        // In SQLite only an INTEGER primary key implies NOT NULL. A table in a schema other than `main` is treated as missing.
         Dialect::Sqlite => format!(
             "SELECT name, `notnull` OR (pk > 0 AND upper(type) = 'INTEGER'), pk > 0, hidden IN (2, 3) \
              FROM pragma_table_xinfo({name}) WHERE {} = 'main' ORDER BY cid",

@@ -46,7 +46,7 @@ impl Session {
         let statement = self.0.prep(sql).await?;
         let columns =
             statement.columns().iter().map(|it| Column::new(&it.name_str(), column_type(it))).collect();
-        // A cached statement would keep describing the table as it is now.
+        // Close the statement, because a cached one would return stale columns after the table changes.
         self.0.close(statement).await?;
         Ok(columns)
     }

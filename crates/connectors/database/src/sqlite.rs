@@ -156,7 +156,8 @@ fn cell(value: ValueRef<'_>) -> Cell {
     }
 }
 
-/// SQLite accepts any name for a type. This follows its rules for affinity, after the usual names that it lacks.
+/// Maps a declared SQLite type, which can be any name. Common names such as BOOLEAN and DATE are matched first, then SQLite's type
+/// affinity rules apply.
 fn column_type(declared: Option<&str>) -> ColumnType {
     let declared = declared.unwrap_or_default().to_ascii_uppercase();
     let has = |words: &[&str]| words.iter().any(|word| declared.contains(word));

@@ -78,7 +78,7 @@ fn server(
         .ok_or_else(|| Error::fatal("the database URL must have //HOST after its scheme"))?;
     let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
     let (authority, database) = rest.split_once('/').unwrap_or((rest, ""));
-    // Otherwise a part of such a password would be taken for a port or a name, and appear in a message.
+    // Reject a password with an unescaped `/` or `?`. Part of it would be parsed as a port or a name, and appear in an error message.
     if database.contains('@') || parameters(query).any(|(name, _)| name.contains('@')) {
         return Err(Error::fatal("in the database URL's password, write / as %2F and ? as %3F"));
     }
@@ -179,7 +179,8 @@ fn apply(
         "currentschema" => settings.search_path = Some(value),
         "options" => settings.options = Some(value),
         "connecttimeout" | "connect_timeout" | "logintimeout" => {
-            // PostgreSQL counts seconds and MySQL milliseconds; no useful limit of either is near 1000.
+            // PostgreSQL uses seconds and MySQL milliseconds. Values below 1000 are read as seconds, because no useful timeout in
+            // either unit is near 1000.
             settings.connect_timeout = match value.parse().map_err(|_| invalid())? {
                 0 => settings.connect_timeout,
                 seconds @ ..1000 => Duration::from_secs(seconds),

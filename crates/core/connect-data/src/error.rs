@@ -25,7 +25,8 @@ pub struct ConnectError {
     source: Option<Arc<Source>>,
 }
 
-/// Makes the pointer to the source one word, because each field of each record returns a `Result`.
+/// Wraps an error's source so that a pointer to it is one word. Errors must be small, because converting each field of each record
+/// returns a `Result`.
 struct Source(Box<dyn Error + Send + Sync>);
 
 pub type Result<T, E = ConnectError> = std::result::Result<T, E>;

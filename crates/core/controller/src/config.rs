@@ -16,8 +16,8 @@ pub struct ControllerConfig {
     pub node_id: NodeId,
     /// Id of the cluster.
     pub cluster_id: String,
-    /// Whether this process is a broker too. A broker that registers under our own id is then the only process that
-    /// can have it, so that a dead incarnation need not time out first.
+    /// Whether this process is also a broker. If so, no other process can have its node id, so that broker's registration need not wait
+    /// for the previous incarnation's session to expire.
     pub is_broker: bool,
     /// The settings in the node's configuration file.
     pub static_config: BTreeMap<String, String>,

@@ -60,7 +60,7 @@ fn complete_replicas(partition: &Partition) -> Vec<NodeId> {
 pub struct RejoinLosses {
     /// Partitions that a stale replica may lead, grouped by those replicas. The node then truncates the records that they lack.
     pub truncated: BTreeMap<Vec<NodeId>, Vec<TopicPartition>>,
-    /// Partitions that the recovered metadata do not assign to the node. It sets their directories aside.
+    /// Partitions that the recovered metadata does not assign to the node. The node renames their directories as stray.
     pub unassigned: Vec<TopicPartition>,
 }
 

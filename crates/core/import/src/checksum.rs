@@ -1,5 +1,5 @@
-//! Tells whether the JSON of an exported key or value still belongs to the bytes beside it. An importer cannot decode the bytes itself: it
-//! may not have their schema.
+//! Checks whether the JSON of an exported key or value still matches the raw bytes exported with it. An importer cannot decode the
+//! bytes itself, because it may not have their schema.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::value::RawValue;

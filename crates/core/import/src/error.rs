@@ -24,7 +24,7 @@ pub enum ErrorKind {
     InvalidExport(String),
     /// An export has only the decoded JSON of a key or value.
     SchemaNeeded,
-    /// The JSON and the Base64 of an exported key, value or header disagree. With the beginning of each.
+    /// The JSON and the Base64 of an exported key, value or header disagree. Holds an excerpt of each.
     TwoReadings {
         part: &'static str,
         json: String,

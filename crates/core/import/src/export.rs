@@ -1,7 +1,7 @@
 //! Reads the console's JSON Lines downloads and the output of `consume --format json`.
 //!
-//! In both, a key or value is a string for text and JSON for decoded content. A second member has its bytes in Base64 where they
-//! do not follow from that, and a third has the checksum of both. Only `consume` names the topic.
+//! In both, a key or value is a string for text and JSON for decoded content. If the raw bytes cannot be derived from that field, a
+//! second field has them in Base64, and a third has a checksum of both. Only `consume` includes the topic.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use headwater_schema::{Frame, RecordError};

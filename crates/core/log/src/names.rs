@@ -84,8 +84,8 @@ pub fn stage_suffix(stage: Stage) -> &'static str {
 pub const LEADER_EPOCH_CHECKPOINT: &str = "leader-epoch-checkpoint";
 /// The file in a partition directory with the offset below which compaction may have left gaps. Kafka has no such file and ignores it.
 pub const COMPACTED: &str = "headwater-compacted";
-/// The list of a log's segments. It has the name of an unfinished compaction's file, so Apache Kafka and releases without manifests
-/// delete it when they open the log, before they can make it outdated. With the highest offset, it invalidates no `.swap` file.
+/// The file that lists a log's segments. Its `.cleaned` suffix makes Apache Kafka and releases without manifests delete it when they
+/// open the log, before it can become stale. The name has the maximum offset, so it invalidates no `.swap` file.
 pub const MANIFEST: &str = "09223372036854775807.snapshot.cleaned";
 /// The name prefix of set-aside files, which preserve data that recovery removed from a log. The names have no suffix that Headwater or
 /// Kafka loads at startup, and no dot, because Kafka parses digits before a dot as a segment's base offset.

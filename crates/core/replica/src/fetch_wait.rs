@@ -4,9 +4,9 @@
 //! cost. An append completes a pending fetch at once. A longer wait delays only the log start offset, the high watermark, and the return
 //! to the ISR of a follower that was removed meanwhile.
 
-/// A fetcher is idle after this many responses without a partition.
+/// A fetcher is idle after this many empty Fetch responses.
 const IDLE_AFTER_ROUNDS: u32 = 10;
-/// An idle fetch waits the configured time once for each of this many brokers.
+/// An idle fetch's wait is the configured wait, multiplied by the broker count divided by this number.
 const BROKERS_PER_WAIT: usize = 4;
 const MAX_IDLE_WAIT_MS: i32 = 5_000;
 /// The minimum number of idle fetches within a replication timeout.

@@ -24,7 +24,7 @@ pub struct Tail {
     pub end: LogEnd,
     /// The follower's high watermark.
     pub high_watermark: Offset,
-    /// Whether the topic is compacted. A topic that was compacted earlier shows only by its gaps.
+    /// Whether the topic is compacted now. Earlier compaction can be detected only by offset gaps.
     pub is_compacted: bool,
 }
 

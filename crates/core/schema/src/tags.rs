@@ -58,7 +58,7 @@ pub(crate) trait Visitor {
     fn visit(&mut self, entity: Entity<'_>) -> Option<Vec<String>>;
 }
 
-/// A walk over the entities of a schema. Every path repeats the names around it, so their size has a budget.
+/// A traversal of a schema's records and fields. Each path repeats the enclosing names, so the total size of the paths is limited.
 pub(crate) struct Walk<'a> {
     visitor: &'a mut dyn Visitor,
     path_bytes: Budget,

@@ -6,7 +6,8 @@ use crate::error::Position;
 use crate::source::{ColumnRole, SourceKind};
 use crate::types::Type;
 
-/// A statement. [`Planner::plan`](crate::Planner::plan) takes those down to `Select`; the others need no planning.
+/// A parsed SQL statement. [`Planner::plan`](crate::Planner::plan) handles the variants up to and including `Select`; the others need
+/// no planning.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Statement {
     Create(Create),

@@ -87,7 +87,7 @@ pub struct Catalog {
     sources: BTreeMap<String, Arc<Source>>,
     queries: BTreeMap<String, Arc<PersistentQuery>>,
     types: Arc<BTreeMap<String, Type>>,
-    /// The queries that were ever started. Ids end in this number, so a new query never finds the state of an old one.
+    /// The number of queries ever started. It is the suffix of query ids, so a new query never reuses the state of an old one.
     pub(crate) started_queries: u64,
 }
 
@@ -116,7 +116,7 @@ impl Catalog {
         self.types.iter().map(|(name, ty)| (name.as_str(), ty))
     }
 
-    /// The catalog in which a plan's sources are as they were when it was made.
+    /// A copy of the catalog with the source definitions that were stored in `plan`.
     pub(crate) fn as_seen_by(&self, plan: &Plan) -> Catalog {
         let mut catalog = self.clone();
         catalog.sources.extend(plan.sources().into_iter().map(|it| (it.name.clone(), Arc::new(it.clone()))));

@@ -1,7 +1,7 @@
 //! Plans: what a query does, in steps over rows. They are stored, so that an upgrade runs a query as it was planned.
 //!
-//! The row of a source has the columns of [`Source::row_columns`], then the pseudo columns. Each step says what it makes of it. A key
-//! travels beside the row, which also has a copy of its columns.
+//! A source's row has the columns of [`Source::row_columns`], then the pseudo columns. Each step documents its output row. The key is
+//! passed separately, and the row also has a copy of the key columns.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -130,7 +130,7 @@ impl Plan {
         self.options.watermarks
     }
 
-    /// How long the store keeps the windows that a scan of the table returns, unless the statement has chosen that with RETENTION.
+    /// The retention of the window store from which table scans read; `None` if the statement sets RETENTION explicitly.
     pub fn implicit_window_retention_ms(&self) -> Option<i64> {
         let window = self.pipeline.steps.iter().find_map(|step| match step {
             Step::Aggregate(aggregate) if !aggregate.emit_final => aggregate.window,

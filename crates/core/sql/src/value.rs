@@ -177,7 +177,7 @@ impl Value {
         }
     }
 
-    /// Orders values of different types, which only a NULL and another value ever are.
+    /// The sort rank for comparing values of different types: NULL sorts before any other value.
     fn rank(&self) -> u8 {
         u8::from(!self.is_null())
     }

@@ -39,14 +39,14 @@ impl Registry {
         if config.validate_new_schemas != Some(false) {
             schema.validate()?;
         }
-        // A registration would inherit the reserved fields.
+        // Inherit the metadata as a registration would, because it lists the reserved fields.
         if config.validate_fields == Some(true) {
             definition = inherit(&config, definition, self.entry(subject, VersionSelector::Latest));
         }
         Ok(self.incompatibilities(&config, &definition, &schema, previous.into_iter()))
     }
 
-    /// The reasons for the first of `previous`, newest first, that the new schema is incompatible with.
+    /// Checks the new schema against `previous`, newest first, and returns the messages for the first incompatible version.
     pub(crate) fn incompatibilities<'a>(
         &self,
         config: &Config,

@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 
 use serde::{Serialize, Serializer};
 
-/// A value that follows from the other fields of its owner, and so does not count for equality.
+/// A lazily computed field. It is derived from the struct's other fields, so equality ignores it.
 #[derive(Clone, Debug)]
 pub(crate) struct Derived<T>(pub OnceLock<T>);
 

@@ -45,7 +45,7 @@ impl Registry {
         if let Some(entry) = self.find(&definition, entries) {
             return Ok(entry);
         }
-        // A registration of this request would have inherited metadata and rules.
+        // Retry with the metadata and rules that registering this schema would have inherited.
         let inherited = inherit(&config, definition.clone(), self.entry(subject, VersionSelector::Latest));
         (inherited != definition).then(|| self.find(&inherited, entries)).flatten().ok_or_else(not_found)
     }
@@ -101,8 +101,8 @@ fn same_metadata(wanted: &Definition, entry: &Entry) -> bool {
         && wanted.with_version(None) == stored.with_version(None)
 }
 
-/// A schema without metadata or a rule set of its own takes those of the previous version. The configured defaults lie below both, and
-/// the overrides above.
+/// A schema without its own metadata or rule set inherits that of the previous version. The result is merged over the configured
+/// defaults, and the configured overrides take precedence over both.
 pub(crate) fn inherit(config: &Config, definition: Definition, previous: Option<&Entry>) -> Definition {
     let previous = previous.map(|entry| &*entry.definition);
     let metadata = definition.metadata.as_deref().or(previous.and_then(|it| it.metadata.as_deref()));

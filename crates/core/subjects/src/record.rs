@@ -76,7 +76,8 @@ impl Record {
     }
 }
 
-/// The outcome of a write operation. The response holds once the records are in the log, directly after the state that decided them.
+/// The outcome of a write operation. The response is valid only once the records are in the log, with no other write after the state
+/// from which they were computed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Decision<T> {
     pub records: Vec<Record>,

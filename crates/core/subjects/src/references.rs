@@ -86,7 +86,7 @@ impl Registry {
                 self.entries(subject).any(|entry| !entry.deleted && &*entry.definition.schema == text)
             };
             let text = schema.normalized();
-            // A producer must still find the version that an earlier release normalized.
+            // Use an earlier release's normalized text if that is what is stored, so that producers still find their schema version.
             let former = if is_stored(&text) { None } else { schema.formerly_normalized() };
             definition.schema = former.filter(|former| is_stored(former)).unwrap_or(text).into();
             // Reparse the schema, so that paths in error messages refer to the stored text.

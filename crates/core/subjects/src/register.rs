@@ -198,7 +198,8 @@ impl Registry {
     }
 }
 
-/// Adds what a new version inherits. The version property is set if the request names a version, and kept current once it is there.
+/// Adds the inherited metadata and rules to a new version. Sets the version property if the request specifies a version, or if the
+/// metadata already has that property.
 fn complete(
     config: &Config,
     definition: Definition,

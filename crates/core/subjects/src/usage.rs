@@ -28,8 +28,8 @@ impl Subject {
 }
 
 impl Registry {
-    /// The one subject by which records are validated whose subject name is `name`. That is `name` in the default context, or the
-    /// target of its alias. If that has no version, it is the same name in the first context that has one.
+    /// Resolves the subject name `name` to the subject that validates records: `name` in the default context, or its alias target. If
+    /// that subject has no version, the first context with a version under the same name is used.
     pub fn validating_subject(&self, name: &str) -> Subject {
         let subject = self.resolve_alias(Subject::new(name));
         let found = self.candidates(&subject).find(|candidate| self.has_versions(candidate));

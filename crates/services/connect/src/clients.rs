@@ -9,7 +9,7 @@ use headwater_connect_data::{ConnectError, Properties, Result};
 use crate::config::ConnectorConfig;
 use crate::settings::WorkerConfig;
 
-/// The configuration from which a client of a connector is built, and the settings to lay over it.
+/// The base configuration of a connector's Kafka client, and the settings that override it.
 pub(crate) struct ClientSettings {
     pub base: BaseConfig,
     pub overrides: Properties,

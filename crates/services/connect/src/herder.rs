@@ -1,5 +1,5 @@
-//! Keeps what runs on this worker equal to what the configurations and the assignment say. It does no IO, so it also reacts while
-//! the brokers are away.
+//! Reconciles this worker's running connectors and tasks with the stored configurations and the assignment. It does no I/O, so it keeps
+//! working while the brokers are unreachable.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

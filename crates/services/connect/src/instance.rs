@@ -81,7 +81,7 @@ impl Instance {
         self.worker.borrow().clone()
     }
 
-    /// The worker with every completed write; `None` if Connect was never used in this cluster.
+    /// Returns the worker after refreshing its configurations from the config topic; `None` if Connect was never used in this cluster.
     pub(crate) async fn for_reading(self: &Arc<Self>) -> Result<Option<Arc<Worker>>, HttpError> {
         if !self.is_started() {
             match self
@@ -101,7 +101,7 @@ impl Instance {
         Ok(Some(worker))
     }
 
-    /// The worker as a member of its group, so that it does not write into the topics of a running Java cluster.
+    /// Returns the worker once it has joined its group, so that it never writes to the topics of a running Java Connect cluster.
     pub(crate) async fn for_writing(self: &Arc<Self>) -> Result<Arc<Worker>, HttpError> {
         let worker = self.opened().await?;
         let mut assignment = worker.assignment.subscribe();

@@ -22,7 +22,7 @@ pub(crate) async fn run(
     status: Arc<LiveStatus>,
 ) -> Result<()> {
     let connector = match (stored.target, ConnectorConfig::read(&worker.config, &stored.config)) {
-        // A connector is often stopped in order to correct its settings.
+        // Invalid settings do not fail a stopped connector, because users often stop it to correct them.
         (TargetState::Stopped, Err(_)) => {
             status.set_state(RunState::Stopped);
             return Ok(());

@@ -41,7 +41,7 @@ pub(crate) struct EncodedRecord {
     pub index: usize,
     pub topic: Arc<str>,
     pub partition: Option<i32>,
-    /// The record's offset in the source, if it has one and goes where the source wanted it.
+    /// The record's offset in the source, if it has one and no transform has changed its topic or partition.
     pub source_offset: Option<i64>,
     pub timestamp_ms: Option<i64>,
     pub key: Option<Range<usize>>,

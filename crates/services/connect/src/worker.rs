@@ -49,7 +49,7 @@ pub(crate) struct Worker {
     offsets: Arc<OffsetStore>,
     pub local: LocalStatuses,
     pub assignment: watch::Sender<Assignment>,
-    /// The last `Assignment::epoch` for which no other task is still running.
+    /// The last `Assignment::epoch` for which all revoked tasks have stopped.
     pub settled_epoch: watch::Sender<u64>,
 }
 

@@ -159,7 +159,7 @@ fn translate(file: Properties, mode: Mode) -> Result<Options, String> {
     Ok(Options { names: vec![CONNECT.name.to_owned()], settings, client })
 }
 
-/// Whether a worker's setting is one of all its Kafka clients.
+/// Whether a worker setting applies to all of the worker's Kafka clients.
 pub(crate) fn is_client_setting(key: &str) -> bool {
     const STARTS: [&str; 10] = [
         "bootstrap.",

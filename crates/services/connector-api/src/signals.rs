@@ -18,6 +18,6 @@ pub struct SignalTopic {
 pub struct Signal {
     /// The signal record's value.
     pub value: Vec<u8>,
-    /// The position after it. The task stores it in the same offset as the signal's effect.
+    /// The signal topic position after this record. The task commits it in the same source offset as the state that the signal changed.
     pub position: String,
 }

@@ -79,7 +79,7 @@ pub struct TopicInfo {
 /// A record after its converters and transforms.
 #[derive(Clone, Debug)]
 pub struct SinkRecord {
-    /// Its topic is the one that the transforms have left.
+    /// The converted record. Transforms may have changed its topic.
     pub record: Record,
     /// Where it was read.
     pub partition: Partition,
@@ -94,7 +94,7 @@ pub enum Durable {
     All,
     /// No more records are durable than were reported before.
     Unchanged,
-    /// In these partitions, the records before these offsets.
+    /// In each listed partition, the records before the given offset are durable.
     Before(BTreeMap<Partition, i64>),
 }
 

@@ -92,7 +92,7 @@ pub trait SourceTask: Send {
         Ok(false)
     }
 
-    /// The topic of its signals, once it can accept them. The worker calls this before each poll until there is one.
+    /// The task's signal topic, once the task can accept signals. The worker calls this before each poll until it returns `Some`.
     fn signal_topic(&self) -> Option<SignalTopic> {
         None
     }

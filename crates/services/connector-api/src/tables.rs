@@ -68,7 +68,7 @@ pub trait SinkTables: Send {
 pub enum Effect {
     /// The record changes no row, as with a heartbeat.
     None,
-    /// It sets these columns, and leaves the others unchanged.
+    /// The record sets these columns, and leaves the others unchanged.
     Write(TableRow),
     /// It removes the row with this key.
     Delete(TableRow),

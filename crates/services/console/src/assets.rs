@@ -33,7 +33,7 @@ pub(crate) const DATA_POLICY: &str = "default-src 'none'; frame-ancestors 'none'
 /// Compressed assets by ETag. Each file is compressed at its first request.
 static COMPRESSED: LazyLock<Mutex<HashMap<String, Bytes>>> = LazyLock::new(Mutex::default);
 
-/// A file, or for any other path the page, which has its own router.
+/// Serves an embedded file. Other paths get `index.html`, which does client-side routing.
 pub(crate) async fn serve(
     State(console): State<Arc<Console>>,
     method: Method,

@@ -248,7 +248,7 @@ impl NextRecords {
                 lookups.entry(key).or_insert((source, end, Vec::new())).2.push(position);
             }
         }
-        // A lag of a few offsets may be only markers; after those, the largest lags matter most.
+        // Look up lags of at most two offsets first, because they may be only transaction markers; then the largest lags.
         let mut lookups: Vec<_> = lookups.into_iter().collect();
         lookups.sort_by_key(|((_, _, first), (_, end, _))| (end - first > 2, first - end));
         lookups.truncate(MAX_LOOKUPS);

@@ -1,4 +1,4 @@
-//! The web console: its JSON API and its embedded pages, as a row of the service host. The pages' sources are in `web/`.
+//! The web console: its JSON API and its embedded pages, run by the service host. The pages' sources are in `web/`.
 //!
 //! | Path | Job |
 //! | --- | --- |

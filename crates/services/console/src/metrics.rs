@@ -1,4 +1,4 @@
-//! What Kafka's protocol does not carry, from the metrics endpoints of Headwater nodes.
+//! Scrapes the metrics endpoints of Headwater nodes for data that the Kafka protocol does not provide.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;

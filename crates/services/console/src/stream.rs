@@ -13,7 +13,8 @@ use tokio::sync::mpsc;
 /// A reader that does not keep up stops the writer after this many pieces.
 const MAX_QUEUED: usize = 2;
 
-/// An error breaks the connection, so that the receiver cannot take a part for the whole.
+/// Sends chunks of a response body. An error aborts the connection, so that the client cannot mistake a truncated body for a complete
+/// one.
 pub(crate) type Sender = mpsc::Sender<io::Result<Vec<u8>>>;
 
 struct ChannelBody(mpsc::Receiver<io::Result<Vec<u8>>>);

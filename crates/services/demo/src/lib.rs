@@ -96,7 +96,7 @@ async fn run(addresses: &Addresses, set_ready: oneshot::Sender<()>) -> Result<()
     let announce = async {
         let started = tokio::time::timeout(START_TIMEOUT, wait_for_commits(&admin, first_cancellations));
         started.await.map_err(|_| format!("no results after {} s", START_TIMEOUT.as_secs()))??;
-        // Without a receiver the demo is stopping.
+        // The send fails only if the demo is already stopping.
         let _ = set_ready.send(());
         Ok(())
     };

@@ -17,8 +17,8 @@ const RETRY_BACKOFF: Duration = Duration::from_secs(1);
 /// How long a closing producer waits for acknowledgements. Records without one are sent again after the next start.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Whether the record itself is the reason, so that sending it again cannot help. A broker gives some codes to the whole batch
-/// of a bad record, so they count only if the record `is_alone`.
+/// Whether the record itself caused the error, so that a retry cannot succeed. A broker returns some error codes for the whole batch of
+/// a bad record, so those count only if the record was sent alone (`is_alone`).
 pub(crate) fn is_rejection(error: &headwater_client::Error, is_alone: bool) -> bool {
     match error.code() {
         Some(ErrorCode::MessageTooLarge | ErrorCode::InvalidTopicException) => true,

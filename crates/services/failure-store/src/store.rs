@@ -180,7 +180,7 @@ impl Store {
         Ok(found)
     }
 
-    /// Deletes each record that has no rejection, and notes that of the others.
+    /// Deletes the acknowledged records, and stores the reason for each rejected one.
     pub fn settle<'a>(&mut self, records: impl Iterator<Item = (i64, Option<&'a str>)>) -> Result<(), Error> {
         let transaction = self.0.transaction()?;
         {

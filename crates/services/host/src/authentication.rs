@@ -158,7 +158,7 @@ impl Authenticator {
     /// Clients with these credentials, or `None` if the broker refuses them.
     async fn check(&self, credentials: Credentials) -> Result<Option<Clients>, HttpError> {
         let clients = self.clients.with_credentials(credentials);
-        // The cluster's description needs no ACL.
+        // Test the credentials with DescribeCluster, which needs no ACL.
         let outcome = async { clients.admin()?.describe_cluster().await }.await;
         match outcome {
             Ok(_) => Ok(Some(clients)),

@@ -162,7 +162,7 @@ impl Host {
 }
 
 impl Drop for Host {
-    /// Requests end first, because they may need the tasks. They get half of the time.
+    /// Drains requests before stopping the background tasks, which they may need. Requests get half of the shutdown timeout.
     fn drop(&mut self) {
         let (server, tasks, limit) = (Arc::clone(&self.server), self.tasks.clone(), self.shutdown_timeout);
         let (stopped, wait) = std::sync::mpsc::channel();
@@ -232,7 +232,7 @@ async fn resume(base: BaseConfig, tasks: Tasks, mut stored_work: Vec<StoredWork>
     }
 }
 
-/// Returns the work whose topics do not exist.
+/// Starts the resume tasks whose topics exist, and returns the others.
 async fn resume_existing(clients: &Clients, tasks: &Tasks, stored_work: Vec<StoredWork>) -> Vec<StoredWork> {
     let request = metadata_request(stored_work.iter().map(|work| work.topic.as_str()));
     let topics = loop {

@@ -1,6 +1,6 @@
 //! Hosts the services (Schema Registry and others) in a process beside the broker.
 //!
-//! A service is a row, [`Service`], whose `start` turns a [`Context`] into an axum `Router`. The host owns the rest: the tokio
+//! A service is defined by a [`Service`], whose `start` turns a [`Context`] into an axum `Router`. The host owns the rest: the tokio
 //! runtime, named tasks and their shutdown, settings, HTTP, TLS, authentication, request limits, `/health`, `/metrics` and `/platform`.
 //!
 //! ```no_run

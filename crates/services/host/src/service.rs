@@ -7,7 +7,7 @@ use headwater_base::config::Definition;
 use crate::context::Context;
 use crate::error::HttpError;
 
-/// A service. Write a row as `Service { usual_port: Some(8081), ..Service::new("registry", "/registry", start) }`.
+/// A service definition, such as `Service { usual_port: Some(8081), ..Service::new("registry", "/registry", start) }`.
 #[derive(Clone, Copy, Debug)]
 pub struct Service {
     /// The service's name on the command line and in metrics. Its settings begin with `headwater.NAME.`.

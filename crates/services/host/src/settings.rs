@@ -6,7 +6,7 @@ use std::time::Duration;
 use headwater_base::config::{ConfigError, Definition, Fallback, Value};
 use headwater_client::config::Properties;
 
-/// Values by the names of their rows, defaults included. Every getter panics for a name that has no row of its type.
+/// Parsed values by setting name, including defaults. A getter panics if no setting of that name and type is defined.
 #[derive(Clone)]
 pub struct Settings {
     values: BTreeMap<&'static str, Value>,
@@ -15,8 +15,8 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Parses what `given` has for each row, under the row's name after `prefix`. A row whose name ends with `*`, such as
-    /// `producer.*`, stands for all settings that begin so; see [`Settings::with_prefix`].
+    /// Parses each setting defined in `rows` from `given`, where its name starts with `prefix`. A definition that ends with `*`, such
+    /// as `producer.*`, matches all settings with that prefix; see [`Settings::with_prefix`].
     ///
     /// # Errors
     /// A value is invalid or missing.
@@ -42,7 +42,7 @@ impl Settings {
         Ok(Self { values: rows.iter().map(parse).collect::<Result<_, _>>()?, families })
     }
 
-    /// The given settings of a row such as `producer.*`, as texts and without `prefix`.
+    /// The settings that match a wildcard definition such as `producer.*`, as strings and with `prefix` removed.
     #[must_use]
     pub fn with_prefix(&self, prefix: &str) -> Properties {
         let strip =

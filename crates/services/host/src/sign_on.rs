@@ -59,7 +59,7 @@ pub(crate) struct RelyingParty {
     /// The pending sign-in attempts, oldest first.
     attempts: Mutex<VecDeque<Attempt>>,
     browser_cookie: Cookie,
-    /// Takes a reason to the sign-in page. In a query, any link could put text on that page.
+    /// The cookie that passes an error message to the sign-in page. A query parameter would let any link inject text into that page.
     failure_cookie: Cookie,
 }
 
@@ -128,7 +128,7 @@ impl<'a> SignOn<'a> {
             Ok(metadata) => metadata.authorization_endpoint.clone(),
             Err(error) => return self.show_failure(page, &error),
         };
-        // Several tabs can sign in at the same time.
+        // Reuse the browser's cookie, so that several tabs can sign in at the same time.
         let browser = self.party.browser_cookie.get(headers).map_or_else(random_token, str::to_owned);
         let [state, nonce, verifier] = std::array::from_fn(|_| random_token());
         let registration = self.registration();

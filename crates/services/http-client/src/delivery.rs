@@ -61,7 +61,7 @@ pub struct Delivery<D> {
     error_topic: Option<Arc<ReporterTopic>>,
     all_retries: Retries,
     remaining_retries: Retries,
-    /// The sizes of the remaining parts of a refused request, which is halved until the bad records are alone. The last is next.
+    /// A stack of the request sizes still to send while a rejected request is bisected to isolate its bad records.
     halves: Vec<usize>,
 }
 

@@ -70,7 +70,7 @@ fn note_committed(partitions: &mut Partitions, offsets: &Offsets) {
 impl Committer {
     /// Commits the finished prefix of each partition.
     pub async fn commit(&mut self, consumer: &SharedConsumer, partitions: &mut Partitions) -> Result<()> {
-        // Read before the output, which then has everything that belongs to these offsets.
+        // Read the offsets before taking the output, so that the output of every record before them is included.
         let offsets = advanced(partitions, Partition::finished_to);
         match self {
             Committer::Plain(producer) => {

@@ -38,7 +38,7 @@ pub use handler::{Message, Output};
 pub use listener::{Listener, Running};
 pub use policy::Guarantee;
 
-/// The programs of the page about this crate compile.
+/// Compiles the code examples in `docs/develop/errors.md` as doctests.
 #[cfg(doctest)]
 #[doc = include_str!("../../../../docs/develop/errors.md")]
 struct Page;

@@ -86,7 +86,8 @@ impl Listener {
         self
     }
 
-    /// Follows a topic's name in the name of its dead-letter topic: `-dlt` by default, `.DLT` in Spring Kafka before 3.3.
+    /// Sets the suffix that is appended to a topic's name to form its dead-letter topic: `-dlt` by default, `.DLT` in Spring Kafka
+    /// before 3.3.
     pub fn dead_letter_suffix(mut self, suffix: &str) -> Listener {
         suffix.clone_into(&mut self.dead_letter_suffix);
         self
@@ -173,7 +174,7 @@ impl Listener {
         for (index, hop) in context.routes.hops.iter().enumerate() {
             let group = format!("{group}{}", hop.suffix);
             let consumer = clients.consumer().group(&group).commit_by_hand();
-            // A record can be forwarded before the retry topic's consumer has joined.
+            // Retry topics are read from the earliest offset, because a record can be forwarded before their consumer has joined.
             let builder = if index == 0 { consumer } else { consumer.set("auto.offset.reset", "earliest") };
             let reset_policy = builder.config()?.reset;
             let mut consumer = builder.build()?;

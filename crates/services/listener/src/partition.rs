@@ -42,7 +42,8 @@ impl Shared {
 pub(crate) struct Job {
     pub key: QueueKey,
     pub records: Vec<Arc<ConsumerRecord>>,
-    /// The offset of the first unfinished record, or [`Job::FINISHED`]. A record's output is stored before this passes it.
+    /// The offset of the first unfinished record, or [`Job::FINISHED`]. It advances past a record only after that record's output is
+    /// stored.
     pub unfinished: Arc<AtomicI64>,
     pub partition: Arc<Shared>,
 }

@@ -23,7 +23,7 @@ const HEADER_OVERHEAD_BYTES: usize = 10;
 /// A set of topics with one consumer: the source topics, or their retry topics of one delay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Hop {
-    /// Follows the names of the source topics and of the group.
+    /// The suffix appended to the source topic names and to the group id.
     pub suffix: String,
     pub delay: Duration,
 }

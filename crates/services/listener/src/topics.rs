@@ -14,8 +14,8 @@ const HEADROOM_BYTES: usize = 64 << 10;
 /// The maximum request size: half of the producer's default `buffer.memory`.
 const MAX_REQUEST_BYTES: usize = 16 << 20;
 
-/// Creates the missing topics like their sources, and notes all as destinations. Returns the producer's `max.request.size`: the user's
-/// `request_limit`, or what the destinations allow.
+/// Creates missing retry and dead-letter topics based on their source topics, and registers all of them in `routes`. Returns the
+/// producer's `max.request.size`: the user's `request_limit`, or else a size derived from those topics' limits.
 pub(crate) async fn prepare_topics(
     admin: &SharedAdmin,
     sources: &[String],

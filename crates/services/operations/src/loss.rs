@@ -64,7 +64,8 @@ impl TopicDamage {
             || damage.iter().any(|it| it.start <= offsets.start && offsets.end <= it.end)
     }
 
-    /// A leader replaces its damaged range from the start. So no replica may lack the preceding offset, which it can still repair.
+    /// Whether a lost range can be replaced now. A leader replaces its whole damaged range from the start, so every replica must first
+    /// have repaired the preceding offset.
     fn is_ready(&self, PartitionRange { partition, offsets }: &PartitionRange) -> bool {
         let mut damage = self.replicas(partition).flat_map(|id| self.report.damage_of(partition, id));
         damage.all(|it| !it.contains(&(offsets.start - 1)))

@@ -22,7 +22,8 @@ const FETCH_BYTES: i32 = 1024 * 1024;
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a request is retried.
 pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(60);
-/// A leader that has listed a topic's offsets knows its id, so this error soon means that the topic was deleted.
+/// How long UNKNOWN_TOPIC_ID is retried. The leader has already listed the topic's offsets, so a lasting error means that the topic was
+/// deleted.
 const UNKNOWN_TOPIC_ID_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 const MAX_MARKER_BYTES: usize = 1024;

@@ -1,7 +1,7 @@
 //! The catalog topic: one partition of commands, each with a key of its own, so that compaction removes none.
 //!
-//! A command names the number of commands that it was planned after. If another server's command came first, every server skips it,
-//! and its writer plans it again. So no leader is needed.
+//! Writes use optimistic concurrency, so no leader is needed. Each command has the sequence number at which it was planned. If another
+//! server's command took that number first, all servers skip it, and its writer plans it again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -132,7 +132,7 @@ impl State {
 pub(crate) struct CatalogLog {
     log: TopicLog,
     state: watch::Receiver<Arc<State>>,
-    /// Commands of one server take turns, so that only those of different servers compete.
+    /// Serializes this server's commands, so that only commands from different servers can conflict.
     pub turn: tokio::sync::Mutex<()>,
 }
 

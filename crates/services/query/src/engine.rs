@@ -87,7 +87,8 @@ impl QueryHost {
         self.server.processing_log.write(&self.query_id, &error);
     }
 
-    /// Such a query writes no errors to the processing log, because each entry could cause the next one.
+    /// Whether the query reads the processing log, directly or through other queries. It then writes no errors there, because each
+    /// entry could cause another.
     fn follows_processing_log(&self) -> bool {
         self.followed_topics
             .get()

@@ -1,4 +1,4 @@
-//! SQL on streams as a row of the service host, with ksqlDB's REST API, and the [`shell`] that talks to it.
+//! The SQL service, run by the service host: SQL on streams with ksqlDB's REST API, and its [`shell`] client.
 //!
 //! | Path | Job |
 //! | --- | --- |

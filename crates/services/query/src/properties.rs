@@ -15,7 +15,7 @@ pub(crate) type Properties = BTreeMap<String, String>;
 pub(crate) const STREAMS: &str = "ksql.streams.";
 pub(crate) const ERROR_POLICY: &str = "ksql.errors.policy";
 pub(crate) const OFFSET_RESET: &str = "ksql.streams.auto.offset.reset";
-/// Switches of ksqlDB for what is always on here. Scripts set them.
+/// ksqlDB's flags for features that are always enabled here. They are accepted because existing scripts set them.
 const WITHOUT_EFFECT: &[&str] = &[
     "ksql.query.pull.table.scan.enabled",
     "ksql.query.pull.stream.enabled",

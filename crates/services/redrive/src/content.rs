@@ -44,7 +44,7 @@ async fn decode(
     Ok(codec.to_json(payload, &mut json).is_ok().then_some(Decoded { json, codec, prefix }))
 }
 
-/// Fails unless all filters match the key and value of `record` with the rest of `letter`.
+/// Fails unless all filters match. They see the key and value of `record`, and the headers and metadata of the dead letter.
 pub(crate) async fn filter(
     options: &Options,
     letter: &Letter<'_>,

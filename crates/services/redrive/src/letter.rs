@@ -222,7 +222,7 @@ impl<'a> Letter<'a> {
             (Writer::ShareGroup, Some(id)) if id != topic_id.to_string().as_bytes() => {
                 Identity::Doubtful("the source topic was restored or recreated")
             }
-            // A leader after the one that wrote the letter can only have filled the offset after a truncation.
+            // If the source record has a later leader epoch than the dead letter's header, its offset was reused after a truncation.
             (Writer::ShareGroup, Some(_)) => same_if(
                 dialect
                     .number(self.record, "leader.epoch")

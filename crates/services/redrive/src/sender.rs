@@ -20,7 +20,7 @@ const TRANSACTIONS_PER_SECOND: usize = 5;
 const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// A topic's `max.message.bytes` decides, not the producer's default of 1 MiB.
 const MAX_REQUEST_BYTES: usize = 32 << 20;
-/// Each rejected record costs aborted transactions, so a run ends when it gets nothing else.
+/// A redrive stops after this many rejected records in a row, because isolating each one takes aborted transactions.
 const MAX_CONSECUTIVE_REJECTIONS: u32 = 50;
 
 /// A record, and the partition and offset of its letter.
@@ -46,7 +46,8 @@ fn is_rejection(error: &Error) -> bool {
         )
 }
 
-/// Gives all signs of a newer run one error. A run that is fenced within a transaction may only learn that the coordinator has aborted it.
+/// Maps all errors that indicate fencing by a newer redrive to one error. A producer that is fenced during a transaction may see only
+/// INVALID_TXN_STATE.
 fn explain(what: &str, error: Error) -> Error {
     let is_fence = |error: &Error| error.is_fenced() || error.is(ErrorCode::InvalidTxnState);
     let cause = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref::<Error>());
@@ -142,7 +143,7 @@ impl Sender {
         }
         let mut failure: Option<Error> = None;
         for delivery in deliveries {
-            // Records fail because an earlier one has, also in other partitions.
+            // Prefer a record rejection over other errors: one failed record also fails later ones, even in other partitions.
             if let Err(error) = delivery.await
                 && !failure.as_ref().is_some_and(is_rejection)
             {
@@ -153,7 +154,7 @@ impl Sender {
             transaction.abort().await?;
             return if is_rejection(&error) { Ok(Some(error)) } else { Err(error) };
         }
-        // Last, because an open transaction in the ledger's topic delays the start of every other run.
+        // Write the ledger last, because an open transaction in the ledger topic delays the start of every other redrive.
         let update = ledger.update(records.iter().map(|(letter, _)| *letter));
         for record in ledger.records(&update) {
             drop(transaction.enqueue(record).await?);

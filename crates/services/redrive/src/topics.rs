@@ -15,7 +15,7 @@ const MAX_CACHED: usize = 10_000;
 /// The bits of `authorized_operations`.
 const READ: i32 = 1 << 3;
 const WRITE: i32 = 1 << 4;
-/// Follow `connect-` in the usual names of the storage topics of Kafka Connect.
+/// The suffixes after `connect-` in the conventional names of Kafka Connect's storage topics.
 const CONNECT_STORAGE: [&str; 5] = ["configs", "offsets", "status", "statuses", "config"];
 
 #[derive(Clone, Debug)]

@@ -9,7 +9,7 @@ pub(crate) fn undecodable(error: DecodeError) -> ConnectError {
     ConnectError::data(error.to_string())
 }
 
-/// Records are validated before they are read, with messages that say more.
+/// A generic decoding error. Records are validated before they are read, which gives more detailed messages.
 pub(crate) fn malformed() -> ConnectError {
     ConnectError::data("The record does not fit its schema")
 }

@@ -101,7 +101,8 @@ impl Instance {
         tokio::task::spawn_blocking(move || (work(), permit).0).await.map_err(internal)
     }
 
-    /// Serves a write that `decide` describes. `state` is recent: a request that it refuses, or that changes nothing, needs no leader.
+    /// Executes the write that `decide` computes. It is first tried on the recent local `state`, so a request that is rejected or
+    /// changes nothing needs no leader.
     pub(crate) async fn write<T: Send + 'static>(
         &self,
         request: &Request<Bytes>,

@@ -1,4 +1,4 @@
-//! Schema Registry: Confluent's REST API at version 8, as a row of the service host.
+//! Schema Registry: version 8 of Confluent's REST API, run by the service host.
 //!
 //! | File | Job |
 //! | --- | --- |

@@ -205,7 +205,8 @@ pub(crate) struct WriteLock<'a> {
 impl WriteLock<'_> {
     /// Appends the records atomically and reads them back. False means that they did not take effect because another writer came first.
     pub(crate) async fn append(mut self, records: Vec<Record>) -> Result<bool> {
-        // The writer is put back only after a success. After an error or a cancellation the outcome is unknown, and the next fence settles it.
+        // The writer is cached again only after a successful write. After an error or a cancellation the outcome is unknown, until the
+        // next writer fences this one.
         let (mut writer, fenced_at) = self.slot.take().expect("`lock` has made a writer");
         match writer.write_all(records.into_iter().map(entry)).await {
             Ok(base_offset) => {

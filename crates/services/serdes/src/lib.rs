@@ -52,7 +52,7 @@ pub use typed::protobuf::ProtobufSerde;
 #[cfg(any(feature = "avro", feature = "json", feature = "protobuf"))]
 pub use typed::{SchemaSelection, Serde};
 
-/// The program of the page about the registry compiles.
+/// Compiles the code example in the Schema Registry documentation as a doctest.
 #[cfg(all(doctest, feature = "avro"))]
 #[doc = include_str!("../../../../docs/develop/registry.md")]
 struct Page;

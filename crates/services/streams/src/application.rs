@@ -191,7 +191,7 @@ impl Application {
         let placement = Some(Placement::new(pool, config.threads));
         let config = Config { listeners: self.listeners, placement, ..config };
         let (started, has_started) = oneshot::channel();
-        // Opening and closing state blocks, which must not delay the heartbeats of other instances.
+        // Opening and closing state stores is blocking I/O, which must not delay the heartbeats of other instances.
         pool.0.runtime.spawn_on(pool.0.background_core(), "streams-supervisor", move |runtime| {
             run(runtime, self.topology, config, started)
         });

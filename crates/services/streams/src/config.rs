@@ -24,7 +24,8 @@ const CONSUMER_DEFAULTS: &[(&str, &str)] = &[
     ("fetch.max.bytes", "8388608"),
     ("allow.auto.create.topics", "false"),
 ];
-/// A new restore waits for the fetch that the standby tasks have in flight.
+/// The restore consumer's defaults. The fetch wait is short, because a new restoration must wait for the standby tasks' in-flight
+/// fetch.
 const RESTORE_DEFAULTS: &[(&str, &str)] =
     &[("fetch.max.wait.ms", "100"), ("fetch.max.bytes", "8388608"), ("allow.auto.create.topics", "false")];
 const PRODUCER_DEFAULTS: &[(&str, &str)] =

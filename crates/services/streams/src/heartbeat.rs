@@ -33,7 +33,7 @@ pub(crate) async fn run(instance: &Instance, index: usize) -> Result<()> {
             }
             Step::Heartbeat(request) => {
                 let is_unchanged = heartbeat(instance, link, &admin, &request).await;
-                // A dormant thread has no use for a routine response.
+                // Do not wake a pooled stream thread for a heartbeat response that changes nothing.
                 if is_unchanged && instance.config.placement.is_some() {
                     continue;
                 }

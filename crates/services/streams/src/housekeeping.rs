@@ -53,7 +53,7 @@ pub(crate) async fn clean_up_state(instance: &Instance) -> Result<()> {
     let interval = Duration::from_millis(delay_ms / 2).clamp(MIN_INTERVAL, MAX_CLEANUP_INTERVAL);
     loop {
         runtime.sleep(interval).await;
-        // During an outage or a rebalance every store looks unused.
+        // Clean up only while running: during an outage or a rebalance, every store looks unused.
         if instance.status.get() == Status::Running {
             instance.state.remove_unused(runtime.now().as_millis(), delay_ms)?;
         }

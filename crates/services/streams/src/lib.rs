@@ -87,7 +87,7 @@ pub mod prelude {
     pub use crate::{BadRecords, Connect, Result, Running};
 }
 
-/// The programs of the page about this crate compile.
+/// Compiles the code examples in this crate's documentation page as doctests.
 #[cfg(doctest)]
 #[doc = include_str!("../../../../docs/process/streams.md")]
 struct Page;

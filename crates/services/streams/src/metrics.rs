@@ -1,4 +1,4 @@
-//! What an instance has done, and how far its tasks are behind.
+//! An instance's counters, and the state and lag of its tasks.
 
 use headwater_runtime::metrics::text::{Format, Kind, Text};
 

@@ -132,7 +132,8 @@ async fn set_standby_replicas(admin: &Admin, group: &str, replicas: Option<u16>)
         .try_for_each(|(_, result)| result.map_err(failed))
 }
 
-/// Heartbeat responses do not have it. An application that may not describe its group's settings assumes the default.
+/// Reads the group's session timeout, which heartbeat responses do not include. Returns the default if the application may not describe
+/// the group's settings.
 async fn session_timeout_ms(admin: &Admin, group: &str) -> Result<u64> {
     const NAME: &str = "streams.session.timeout.ms";
     let wanted = (ConfigResource::new(ResourceType::Group, group), Some(vec![NAME.to_owned()]));

@@ -109,7 +109,7 @@ impl Authorizer {
         matches!(rule, Rule::Acl(_)) && rule.allows() && image.topics.by_name(topic).is_some()
     }
 
-    /// Whether a client may do an operation with some topic.
+    /// Whether a client may perform an operation on at least one topic.
     #[must_use]
     pub fn allows_with_some_topic(&self, client: Client<'_>, operation: AclOperation) -> bool {
         match self {

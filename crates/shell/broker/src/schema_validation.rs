@@ -47,7 +47,7 @@ pub trait RecordValidator: Debug + Send + Sync {
     /// Applies the next record of the schemas topic.
     fn apply(&self, record: &Record<'_>);
 
-    /// A check for the records of one batch, by the schemas that are known now.
+    /// Creates the check for one batch's records, against the currently known schemas.
     fn begin<'a>(&'a self, topic: &'a str, strategy: SubjectNameStrategy) -> Box<dyn BatchCheck + 'a>;
 }
 

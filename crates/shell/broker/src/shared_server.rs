@@ -140,7 +140,7 @@ impl SharedServer {
         self.quorum.image()
     }
 
-    /// Whether the cluster has agreed on a level at which log directories can be cordoned (KIP-1066).
+    /// Whether the finalized `metadata.version` supports cordoned log directories (KIP-1066).
     #[must_use]
     pub fn knows_cordons(&self) -> bool {
         self.image().features.metadata_version().is_some_and(MetadataVersion::has_cordoned_directories)
@@ -158,14 +158,14 @@ impl SharedServer {
         self.takes_operations.store(true, Ordering::Release);
     }
 
-    /// The memory that a frame is charged to, by the API that it asks for.
+    /// The memory pool that a request with this API key is charged to.
     #[must_use]
     pub fn memory_for(&self, key: Option<ApiKey>) -> &MemoryPool {
         // Only Produce requests carry bulk data.
         if key == Some(ApiKey::Produce) { &self.memory } else { &self.memory_reserved }
     }
 
-    /// The request memory as a whole: bytes in all, and free.
+    /// The total and the free bytes of both request memory pools.
     #[must_use]
     pub fn memory_left(&self) -> (u64, u64) {
         let pools = [&self.memory, &self.memory_reserved];

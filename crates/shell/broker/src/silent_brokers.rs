@@ -23,7 +23,8 @@ use headwater_protocol::messages::broker_registration_request::Feature;
 
 use crate::shared_server::SharedServer;
 
-/// The highest level of this feature is the broker's timeout. Any controller accepts and stores an unknown feature that includes level 0.
+/// The feature whose maximum level carries the broker's failover timeout in its registration. Any controller accepts and stores an
+/// unknown feature whose range includes level 0.
 const FEATURE: &str = "headwater.failover.timeout.ms";
 const CHECK_INTERVAL: Duration = Duration::from_millis(125);
 const HEARTBEATS_PER_TIMEOUT: u32 = 4;

@@ -29,7 +29,8 @@ impl TopicOrigins {
         Self(text.trim().split(';').map(origin).collect::<Option<_>>().unwrap_or_default())
     }
 
-    /// The origins of a copy of the topic that has these origins and `topic_id`. What does not fit into a setting is left out.
+    /// The origins for a new copy of the topic `topic_id`, whose own origins are `self`. Origins beyond the setting's size limit are
+    /// omitted.
     #[must_use]
     pub fn of_copy(&self, topic_id: Uuid, end_offsets: &[i64]) -> Self {
         let earlier = self.0.iter().map(|(id, ends)| {
@@ -54,7 +55,8 @@ impl TopicOrigins {
         self.0.first().map(|(id, _)| *id)
     }
 
-    /// The offset before which a partition has the offsets of the origin with this id. Later offsets belong to other records.
+    /// The end offset of the records that a partition copied from the origin `topic_id`. Later offsets do not match the origin's
+    /// records.
     #[must_use]
     pub fn end_offset(&self, topic_id: Uuid, partition: i32) -> Option<i64> {
         let (_, ends) = self.0.iter().find(|(id, _)| *id == topic_id)?;

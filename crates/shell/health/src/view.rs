@@ -96,7 +96,7 @@ impl View {
     pub fn add_quorum(&mut self, quorum: &PartitionData, response: &DescribeQuorumResponse) {
         self.leader = Some(quorum.leader_id);
         let now_ms = quorum.current_voters.iter().map(|it| it.last_fetch_timestamp).max().unwrap_or(0);
-        // Observers are remembered for minutes after they have gone. Of several with one id the last to fetch counts.
+        // The quorum leader lists departed observers for minutes. If several have the same node id, use the one that fetched last.
         let mut observers: Vec<_> =
             quorum.observers.iter().filter(|it| self.members.contains_key(&it.replica_id)).collect();
         observers.sort_by_key(|it| it.last_fetch_timestamp);

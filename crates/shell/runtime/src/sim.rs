@@ -197,7 +197,7 @@ impl Sim {
         world.record(node.0, Kind::Fault, 0, 0, seed);
     }
 
-    /// Sends a signal to the node's process, once for one waiter of `shutdown_signal`.
+    /// Sends a signal to the node's process. One waiter of `shutdown_signal` receives it.
     pub fn signal(&self, node: Node, signal: Signal) {
         let mut world = self.inner.shared.world();
         let state = world.node(node.0);

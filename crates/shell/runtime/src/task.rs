@@ -27,7 +27,7 @@ struct Shared<T> {
 }
 
 impl<T> TaskHandle<T> {
-    /// Ends the task at its next wait: its future is dropped on its own core, soon.
+    /// Cancels the task at its next await point. Its future is dropped asynchronously, on the task's own core.
     pub fn abort(&self) {
         let mut shared = lock(&self.shared);
         shared.aborted = true;

@@ -427,7 +427,7 @@ impl Directory {
     /// Marks the directory as in use, so that a kill from now on counts as an unclean shutdown.
     fn begin(&self) -> Result<(), LogError> {
         let disk = &*self.shared.disk;
-        // A clean shutdown leaves no data after the recovery points, so Apache Kafka's logs can be marked too.
+        // A clean shutdown leaves no data after the recovery points, so logs written by Apache Kafka can get the `own_logs` marker too.
         if self.own || self.clean {
             match own_logs::mark(disk) {
                 // The first checkpoint with enough disk space writes the marker.

@@ -14,7 +14,7 @@ use crate::{Storage, own_logs};
 
 /// Pause between rounds of closing files. Active logs keep reopening theirs, so closing them repeatedly wastes time.
 const FILES_REST: Duration = Duration::from_millis(100);
-/// The least time between two rounds of listing new partitions: each rewrites a file that names all of them.
+/// The minimum interval between adding new partitions to the high watermark checkpoint, because each round rewrites the whole file.
 const LIST_REST: Duration = Duration::from_millis(100);
 /// Time between two checks of a full directory.
 const SPACE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -159,7 +159,7 @@ pub async fn checkpoint_high_watermarks(storage: Arc<Storage>) {
     }
 }
 
-/// Lists partitions in the checkpoints as soon as they are created.
+/// Adds partitions to the high watermark checkpoint as soon as they are created.
 async fn list_partitions(storage: Arc<Storage>) {
     loop {
         for directory in storage.data.all().filter(|directory| directory.failure().is_none()) {

@@ -18,7 +18,7 @@ pub struct Protocols {
 const DISABLED_VERSIONS: [&str; 4] = ["SSLv2Hello", "SSLv3", "TLSv1", "TLSv1.1"];
 
 impl Protocols {
-    /// The versions and the cipher suites of these names; all where a list is empty.
+    /// Enables the named TLS versions and cipher suites. An empty list enables all.
     ///
     /// # Errors
     /// If a name is unknown, or no usable version remains.

@@ -59,7 +59,7 @@ pub(crate) static ALGORITHMS: WebPkiSupportedAlgorithms = WebPkiSupportedAlgorit
         (SignatureScheme::RSA_PKCS1_SHA512, &[ring::RSA_PKCS1_2048_8192_SHA512]),
         (SignatureScheme::RSA_PKCS1_SHA384, &[ring::RSA_PKCS1_2048_8192_SHA384]),
         (SignatureScheme::RSA_PKCS1_SHA256, &[ring::RSA_PKCS1_2048_8192_SHA256]),
-        // Java also shows a certificate only if the algorithms that signed its chain are in this list.
+        // A Java peer presents its certificate only if this list also has the algorithms that signed its chain.
         (
             SignatureScheme::ECDSA_NISTP521_SHA512,
             &[

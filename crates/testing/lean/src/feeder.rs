@@ -1,8 +1,9 @@
 //! Keeps the kernel's free memory backed by the host while a broker fills its page cache.
 //!
-//! On a virtual machine that gives free memory back, the first touch of a page costs a nested fault, and a run that
-//! writes gigabytes measures the hypervisor. So as much memory as the run will write is touched before, and freed in step
-//! with it. A chunk is above the allocator's largest threshold, so that freeing it really gives it back.
+//! On a virtual machine that returns free memory to the host, the first access to a page costs a nested page fault, so a run that
+//! writes gigabytes would measure the hypervisor. The feeder therefore touches as much memory as the run will write beforehand, and
+//! frees it as the run proceeds. Each chunk exceeds the allocator's largest mmap threshold, so that freeing it returns it to the
+//! kernel.
 
 const CHUNK: usize = 64 << 20;
 
@@ -16,7 +17,7 @@ impl Feeder {
         Self((0..chunks).map(|_| vec![1u8; CHUNK]).collect())
     }
 
-    /// Frees memory until one chunk more than the `bytes` that are still to be written is left.
+    /// Frees chunks, keeping enough for the `bytes` that remain to be written plus one chunk.
     pub fn left(&mut self, bytes: u64) {
         let keep = usize::try_from(bytes).unwrap_or(0) / CHUNK + 1;
         self.0.truncate(keep);

@@ -62,7 +62,7 @@ pub fn record(kind: &str, data: &str, number: i64, start_ms: i64, keys: i64) -> 
     Some(Record::new(&format!("{data}-{topic}"), value).with_key(key).with_timestamp(start_ms + number / 10))
 }
 
-/// Ten words, of which small numbers are the most frequent.
+/// A line of ten words of the form `WordN`, where small values of N are the most frequent.
 fn line(number: i64) -> Vec<u8> {
     let word = |salt| format!("Word{}", random(number, salt, 1 + random(number, salt + 10, VOCABULARY)));
     (0..10).map(word).collect::<Vec<_>>().join(" ").into_bytes()

@@ -104,7 +104,7 @@ pub enum PlantedBug {
     MetadataTransactionLeftOpen,
     /// A leader commits records that its followers do not have.
     CommitsAlone,
-    /// A leader commits what `min.insync.replicas` replicas hold, and not all that are in sync.
+    /// A leader commits records once `min.insync.replicas` replicas have them, instead of the whole ISR.
     CommitsByCount,
     /// The high watermark moves while fewer replicas are in sync than `min.insync.replicas`.
     CommitsUnderMinIsr,
@@ -126,7 +126,7 @@ pub enum PlantedBug {
     EmptyLastLeaderElected,
     /// The last member of an ISR stays in it although it has lost its log.
     EmptyReplicaStaysInSync,
-    /// A leader takes replicas out of the ISR before the controller has.
+    /// A leader shrinks the ISR before the controller has confirmed the change.
     ShrinksAlone,
     /// An AlterPartition request without a response is treated as rejected.
     UnansweredForgotten,

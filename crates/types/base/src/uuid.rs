@@ -11,7 +11,7 @@ pub struct Uuid(pub u128);
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 impl Uuid {
-    /// All bits zero: "none"; for log directories "from a time without ids".
+    /// The all-zero UUID, which means "none". As a log directory id, it marks an assignment from before directory ids existed.
     pub const ZERO: Uuid = Uuid(0);
     /// The id of `__cluster_metadata`; for log directories "not assigned yet".
     pub const ONE: Uuid = Uuid(1);
@@ -30,8 +30,8 @@ impl Uuid {
         Self(u128::from_be_bytes(bytes))
     }
 
-    /// A version 4 identifier from 128 random bits. Ids that Kafka reserves (the first hundred) or that would begin
-    /// with a dash, which command lines take for an option, are turned into their neighbours by fixed rules.
+    /// A version 4 UUID from 128 random bits. It is never one of the first hundred ids, which Kafka reserves, and its text never begins
+    /// with a dash, which a command line would parse as an option.
     #[must_use]
     pub const fn from_random(high: u64, low: u64) -> Self {
         let high = (high & 0xFFFF_FFFF_FFFF_0FFF) | 0x4000;

@@ -1,4 +1,4 @@
-//! Frames around records of the metadata log and of the coordinators' topics, and the enumerations over them.
+//! The type and version framing of metadata and coordinator records, and the macros that define their record enums.
 
 use crate::{DecodeError, Message, Reader, Writer};
 

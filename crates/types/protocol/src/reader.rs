@@ -80,7 +80,7 @@ impl<'a> Reader<'a> {
         self.at = self.end;
     }
 
-    /// Takes `bytes` of memory from the budget; false (and an error) when they are not there.
+    /// Charges `bytes` to the allocation budget. If the budget is too small, records an error and returns false.
     fn charge(&mut self, bytes: usize) -> bool {
         match self.budget.checked_sub(bytes) {
             Some(left) => {
@@ -349,7 +349,7 @@ impl<'a> Reader<'a> {
         None
     }
 
-    /// A structure or null in a tagged field, where the byte in front is a variable-length number and zero is null.
+    /// Reads a nullable struct in a tagged field. It is preceded by a varint, which is zero for null.
     pub(crate) fn nullable_tagged<T>(
         &mut self,
         version: i16,
@@ -384,7 +384,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A section of tagged fields that is being read. The reader ends where the current field ends.
+/// The state of reading a section of tagged fields. The reader's input is limited to the current field.
 pub(crate) struct Tags {
     left: u32,
     outer_end: usize,

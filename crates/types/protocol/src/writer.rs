@@ -114,7 +114,7 @@ impl Writer {
         at
     }
 
-    /// Ends the frame that began at `at`: its length counts what was left out too.
+    /// Writes the length prefix of the frame that began at `at`. The length includes external record batches.
     pub fn end_frame(&mut self, at: usize) {
         let external: u64 = self.gaps.iter().filter(|gap| gap.at > at).map(|gap| u64::from(gap.len)).sum();
         let length = (self.bytes.len() - at - 4) as u64 + external;
@@ -318,7 +318,7 @@ impl Writer {
         }
     }
 
-    /// A structure or null in a tagged field, where null is zero.
+    /// Writes a nullable struct in a tagged field. It is preceded by a varint, which is zero for null.
     pub(crate) fn nullable_tagged<T>(
         &mut self,
         structure: Option<&T>,
@@ -363,7 +363,7 @@ impl TagsOut {
         self.content = w.bytes.len();
     }
 
-    /// Ends the field: its length takes the place of the one byte left for it, and more if it needs them.
+    /// Ends a tagged field: writes its length into the reserved byte, and inserts more bytes if the varint needs them.
     pub(crate) fn close(&mut self, w: &mut Writer) {
         let length = w.bytes.len() - self.content;
         let Ok(length) = u32::try_from(length) else { return w.fail(EncodeError::TooLong) };

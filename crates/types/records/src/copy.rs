@@ -1,7 +1,7 @@
 //! Prepares the batches of another log for an exact copy, which keeps their offsets.
 //!
-//! Empty batches cover the offsets that are not copied, so a copy has no gaps between batches. Recovery would take such a gap for
-//! lost writes, and a follower for proof that it is out of sync.
+//! Empty batches cover the offsets that are not copied, so a copy has no gaps between batches. Recovery would treat such a gap as lost
+//! writes, and a follower would conclude that it is out of sync.
 
 use std::ops::Range;
 

@@ -16,7 +16,7 @@ use crate::header::legacy::{CRC, covered, number};
 use crate::record::legacy::{malformed, message, records};
 use crate::record::{Record, RecordsError};
 
-/// The stored checksum of each message that holds a record of a batch of an old format, and whether it is right.
+/// For each record of a batch in message format 0 or 1, the stored checksum of its message and whether it is valid.
 ///
 /// # Errors
 /// As [`BatchView::records`].

@@ -40,7 +40,7 @@ fn size_unsigned(value: u64) -> usize {
 /// Reads an unsigned varint of at most `most` bytes: the value and how many bytes it took.
 #[inline(always)]
 fn get_unsigned(bytes: &[u8], most: usize) -> Option<(u64, usize)> {
-    // Nearly all numbers in a record have one or two bytes; told apart by branches that are predicted well.
+    // A fast path with well-predicted branches, because nearly all varints in a record have one or two bytes.
     match *bytes {
         [a, ..] if a < 0x80 => Some((u64::from(a), 1)),
         [a, b, ..] if b < 0x80 => Some((u64::from(a & 0x7f) | u64::from(b) << 7, 2)),

@@ -59,7 +59,8 @@ impl ServicesCheck {
     }
 }
 
-/// `nodes` are those on the instance's host. If there is none, the host may be that of `stopping` under another name.
+/// Objects to stopping a node that runs the only instance of a service. `nodes` are the brokers on the instance's host. If there are
+/// none, that host may be the host of `stopping` under another name.
 fn sole_instance_objection(instance: &str, services: &str, nodes: &[i32], stopping: i32) -> Option<String> {
     if nodes.is_empty() {
         return Some(format!(

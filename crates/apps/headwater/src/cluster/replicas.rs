@@ -115,7 +115,7 @@ async fn wait_for(session: &Session, awaited: &BTreeSet<TopicPartition>) -> Resu
         let Some((example, _)) = left.first() else { return Ok(()) };
         if session.runtime.now().since(told) >= PROGRESS {
             told = session.runtime.now();
-            // A copy can be the first read of a corrupt range.
+            // Check for damage again, because the reassignment can be the first to read a corrupt range.
             let names: BTreeSet<_> = left.iter().map(|(name, _)| name).collect();
             check_copyable(&session.admin, &|name| names.contains(name)).await?;
             let mut down = session.view().await?.those(|it| !it.is_up);

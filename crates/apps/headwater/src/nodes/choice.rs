@@ -22,7 +22,8 @@ pub fn choose_in_cluster(wanted: Option<&str>, command: &str) -> Result<Running,
     }
 }
 
-/// The process of a cluster's node that this user has started with `start`. Other nodes may share a cluster id from a file.
+/// Finds a cluster's node among those that this user has started with `start`. Other nodes are ignored, because unrelated clusters may
+/// have the same configured cluster id.
 pub fn member(cluster_id: &str, node_id: i32) -> Option<Running> {
     let own = run_files::folder().and_then(|folder| run_files::running(&folder)).ok()?;
     own.into_iter().find(|node| {

@@ -11,7 +11,8 @@ use headwater_security::acl::{NameList, ProtectedResources};
 /// The setting that names the registry's topic.
 pub const SCHEMAS_TOPIC: &str = "headwater.registry.kafkastore.topic";
 
-/// A user who commits offsets in such a group makes a sink skip records. They are not in [`ROWS`], because lists show them.
+/// The consumer groups of sink connectors. A user who commits offsets in one makes the sink skip records. They are not in [`ROWS`],
+/// because group lists must show them.
 const SINK_GROUPS: &str = "connect-*";
 
 /// A setting, and the names that follow from it. In a name, `{}` is the setting's value, and `*` at the end makes it a prefix.
@@ -42,7 +43,8 @@ pub(super) const ROWS: &[Row] = &[
 ];
 
 impl Row {
-    /// The default names count too: they keep their records after a setting has changed.
+    /// The resource names for both the configured and the default value, because the default resources keep their records after the
+    /// setting has changed.
     fn names(&self, kind: AclResourceType, settings: &Properties) -> Vec<String> {
         let configured =
             settings.get(self.setting).map(|value| value.trim()).filter(|value| !value.is_empty());

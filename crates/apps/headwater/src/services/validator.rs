@@ -176,7 +176,8 @@ impl Check<'_> {
             .first()
             .ok_or_else(|| Violation::Unregistered(format!("schema {id} is not registered")))?;
         let open = |entry: &Entry| self.validator.codec(&self.registry, entry)?.open(frame).map_err(invalid);
-        // The schema is opened first only if its name is needed, so that no error names the fields of another topic's schema.
+        // Load the schema before the subject check only if the subject depends on its record name, so that no error reveals the fields
+        // of another topic's schema.
         let unnamed = || Violation::Invalid(format!("schema {id} has no name from which to make a subject"));
         let subject = match known_subject {
             Some(subject) => subject,

@@ -127,7 +127,7 @@ fn e1_connections_that_come_too_quickly_are_slowed_down() {
     let mut first = node.client();
     assert!(first.is_served());
     let begun = Instant::now();
-    // Ten seconds' worth is let through at once, as in Kafka; then the rate is kept.
+    // As in Kafka, a burst of ten seconds' quota is accepted at once; later connections are throttled.
     let mut clients: Vec<Client> = (0..115).map(|_| node.client()).collect();
     for client in &mut clients {
         ask(client);

@@ -162,7 +162,7 @@ fn a_released_node_grows_to_three_and_is_replaced_when_it_dies() {
     };
     start("--data start-killed --listen HOST:21001");
     let before = contents(21001);
-    // That release had this group in another partition.
+    // The release that wrote the archive stored this group in another partition of `__consumer_offsets`.
     assert_eq!(before.iter().filter(|line| line.starts_with("classic-group")).count(), 3);
     says(
         &start("--data second --listen HOST:21002 --join HOST:21001"),

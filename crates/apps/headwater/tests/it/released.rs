@@ -237,7 +237,7 @@ fn check(archive: &Path) {
     compare(archive, &found);
 }
 
-/// `client.properties` as the release wrote it: the copies that clients have must go on working.
+/// Unpacks `client.properties` as the release wrote it, because clients' existing copies of that file must keep working.
 fn copy_client_file(archive: &Path, folder: &TestDir) -> PathBuf {
     unpack(archive, folder.path());
     folder.path().join(name_of(archive)).join("client.properties")

@@ -190,7 +190,7 @@ fn a_port_conflict_is_reported_clearly() {
     let other = TestDir::new();
     let mut command = command(&other, &[]);
     command.args(["--listen", &node.address.to_string()]);
-    // `--listen` was given already; the last one must not silently win or lose.
+    // The command already has `--listen`, and a repeated option must be an error.
     let output = command.output().unwrap();
     assert!(!output.status.success());
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_headwater"));

@@ -104,7 +104,7 @@ fn explicit_mode_needs_every_acknowledgement_and_released_records_return() {
         records[3].accept();
         records[4].release();
         let mut again = shown(&consumer.poll(PATIENCE).await?);
-        // The release of `e` is stored while the fetch that carries it may already have `b`.
+        // The fetch that carries the release of `e` may acquire `b` before that release is stored, so compare only the first record.
         again.truncate(2);
         assert_eq!(again, "b2");
         consumer.close().await

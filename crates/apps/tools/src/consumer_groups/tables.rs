@@ -76,7 +76,7 @@ fn leave_out_clients<'a>(table: &mut Table, mut ids: impl Iterator<Item = (&'a s
     }
 }
 
-/// Members below the name of their group; `header` and `cells` are the columns that Kafka's tool has.
+/// Formats a group's members as a table with the group id as its title. `header` and `cells` have the columns of Kafka's tool.
 pub(super) fn members(group: &Group, header: &[&str], cells: Vec<Vec<String>>, screen: Screen) -> String {
     let mut table = Table::new(header);
     table.title(&format!("{}  {}", group.id, group.state));

@@ -63,7 +63,7 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// How long a command waits for the cause to pass. A wrong address never does; an election or a restart takes seconds.
+    /// How long a command waits for this fault to clear. A wrong address never clears; an election or a restart takes seconds.
     pub fn patience(&self) -> Duration {
         Duration::from_secs(match self {
             Self::Http(_) | Self::ListenerIsPlaintext(_) | Self::ListenerIsTls(_) | Self::Advertised(_) => 0,

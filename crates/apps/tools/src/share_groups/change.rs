@@ -176,7 +176,8 @@ async fn new_offsets(
     };
     let mut offsets = reset::resolve(admin, group, &partitions, target, console).await?;
     if options.has("to-current") {
-        // Only a partition without a start offset keeps the latest offset. If the lookup failed, that would skip records.
+        // Only a partition without a start offset falls back to the latest offset. A failed lookup is an error, because that fallback
+        // would skip records.
         for (partition, current) in admin.list_share_group_offsets(group, None).await? {
             if let Some(offset) = offsets.get_mut(&partition)
                 && let Some(current) = current?

@@ -8,7 +8,8 @@ use headwater_connector_api::{ConnectError, Fields, Result};
 
 use crate::checksum;
 
-/// If a larger file grows in place, only the ends of what was read are compared. Otherwise each append would cost a whole read.
+/// Above this size, a file that grows in place is verified only by the first and last bytes already read. Otherwise each append would
+/// reread the whole file.
 const MAX_COMPARED_BYTES: u64 = 16 << 20;
 
 /// A file's inode and modification time, which show whether it was written or replaced.

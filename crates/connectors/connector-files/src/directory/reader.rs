@@ -39,8 +39,8 @@ enum Format {
 type Row = (u64, Result<SchemaAndValue, String>);
 
 impl Reader<'_> {
-    /// The cursor is unchanged if nothing is new. A bad row ends the batch, and is the error of the next. A data error
-    /// means that the rest of the file cannot be read.
+    /// Reads the next batch of rows; the cursor is unchanged if there are none. An invalid row ends the batch and fails the next call.
+    /// A data error means that the rest of the file cannot be read.
     pub fn read(&self, mut stored: Cursor, shared_schema: &mut Option<Schema>) -> Result<Batch> {
         let mut batch = Batch { records: Vec::new(), cursor: stored, skipped: 0 };
         let failed = |error| self.read_error(error);
@@ -101,7 +101,8 @@ impl Reader<'_> {
         Ok(None)
     }
 
-    /// The kind `Other` is about the content; the operating system never returns it.
+    /// Converts a read error. `ErrorKind::Other`, which the operating system never returns, means invalid content and becomes a data
+    /// error.
     fn read_error(&self, error: io::Error) -> ConnectError {
         let is_content = error.kind() == io::ErrorKind::Other;
         let error = io_error("read", self.name)(error);

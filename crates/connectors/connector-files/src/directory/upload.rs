@@ -10,7 +10,7 @@ use super::Settings;
 pub(super) enum Upload {
     /// Only lines with a line break are read.
     Active,
-    /// A last line is also read if its syntax proves that it is complete.
+    /// The file was not modified recently. A last line without a line break is read if its syntax proves that it is complete.
     Idle,
     /// The file is complete, so its last line needs no line break.
     Finished,
@@ -20,7 +20,8 @@ impl Upload {
     pub fn of(metadata: &Metadata, settings: &Settings) -> io::Result<Self> {
         // A time in the future comes from another machine's clock.
         let age = metadata.modified()?.elapsed().unwrap_or_else(|future| future.duration());
-        // A write sets both times. A rename, or restoring the mode or the time after a copy, makes the status change later.
+        // A write sets both ctime and mtime. A later ctime indicates a finished upload: a rename, or restoring the mode or mtime after
+        // a copy.
         let is_finalized =
             (metadata.ctime(), metadata.ctime_nsec()) > (metadata.mtime(), metadata.mtime_nsec());
         Ok(if age < *settings.minimum_age {

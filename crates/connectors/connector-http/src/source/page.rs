@@ -13,7 +13,7 @@ use super::settings::{Mode, Settings};
 pub(super) struct Position {
     /// The value of `${offset}` in the next request.
     pub offset: String,
-    /// The records of that request's response that are written already. The last page has no cursor, so it is requested again.
+    /// The records of the page at `offset` that are already produced. The last page has no next cursor, so it is requested again.
     seen: SeenRecords,
     /// With `CHAINING`, the most records that a response has had.
     page_size: usize,

@@ -17,7 +17,8 @@ impl<'a> Event<'a> {
     pub(super) fn of(record: &'a Record, settings: &Settings) -> Result<Option<Self>> {
         let delete = settings.deletes.then_some(Self::Delete);
         let value = match &record.value.value {
-            // With a table's name from the envelope, the delete event before the tombstone has removed the row.
+            // Skip a tombstone if the table name comes from the envelope, which a tombstone lacks. The preceding delete event has
+            // removed the row.
             Value::Null => return Ok(delete.filter(|_| !settings.table_format.contains(SOURCE_FIELD))),
             Value::Struct(value) => value,
             other => {

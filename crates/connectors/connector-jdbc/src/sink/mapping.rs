@@ -176,7 +176,8 @@ pub(super) struct Change {
     pub layout: Arc<Layout>,
     /// The value of each column to write.
     pub cells: Vec<Cell>,
-    /// Whether its key is the table's primary key, in a form that no other exact key of the same row has.
+    /// Whether the change's key is the table's primary key in canonical form, so that different exact keys always identify different
+    /// rows.
     pub has_exact_key: bool,
 }
 
@@ -288,7 +289,7 @@ impl Mapping {
                 loses_precision(&it.field.schema, it.column.column_type)
             });
         }
-        // One table is enough to name the setting, and the status has room for few warnings.
+        // Warn about this setting for only one table, because the task status holds only a few warnings.
         if let Some(message) = &settings.null_warning
             && !context.report().warnings.iter().any(|warning| warning.starts_with(message))
         {

@@ -14,7 +14,8 @@ use super::mapping::{Change, Operation};
 /// Changes with the same operation and layout; never empty. No key is written twice, which PostgreSQL would refuse.
 pub(super) type Group<'a> = Vec<&'a Change>;
 
-/// `independent` has the tables in which a change affects only the row with its key. No change moves past one that must keep its place.
+/// Groups changes into statements. `independent` has the tables in which a change affects only the row with its key. Changes are never
+/// reordered across one that cannot be reordered.
 pub(super) fn plan<'a>(changes: &'a [Change], independent: &HashSet<&TableName>) -> Vec<Group<'a>> {
     let is_free = |change: &Change| may_move(change) && independent.contains(&change.layout.table);
     let mut groups = Vec::new();

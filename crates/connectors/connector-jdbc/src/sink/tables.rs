@@ -148,7 +148,8 @@ impl Tables {
     }
 }
 
-/// Whether the table has a column without a field. Together with a new field, that is all that events show of a renamed column.
+/// Whether the table has a column that no record field writes. Together with a new field, this is the only sign of a renamed column in
+/// change events.
 fn has_unwritten_column(table: &Table, fields: &[Field]) -> bool {
     let is_written = |name: &str| {
         fields.iter().filter_map(|field| table.column(&field.name)).any(|column| column.name == name)
@@ -171,7 +172,7 @@ fn column(field: &Field, has_default: bool, settings: &Settings) -> String {
     format!("{} {column_type}{default}", dialect.quote(&field.name))
 }
 
-/// Debezium declares the type's zero for a default such as `nextval()`, exactly as for `DEFAULT 0`.
+/// Whether a default may represent a computed one: Debezium reports the type's zero value both for `nextval()` and for `DEFAULT 0`.
 fn may_be_computed(default: &Value) -> bool {
     match default {
         Value::Float32(number) => *number == 0.0,

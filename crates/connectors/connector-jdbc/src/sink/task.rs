@@ -27,7 +27,7 @@ const MAX_SCHEMAS: usize = 16;
 /// A batch with no more statements than this is written in its order, without a query for the independence of its tables.
 const FEW_STATEMENTS: usize = 8;
 
-/// A topic, and the table if it does not follow from the topic.
+/// A topic, and the target table if the topic name alone does not determine it.
 type Route = (Arc<str>, Option<TableName>);
 
 struct Target {
@@ -161,7 +161,7 @@ impl Task {
 }
 
 impl Target {
-    /// After a change of the table it opens a new session, because prepared statements keep the old types of their parameters.
+    /// Rereads the table definition. If it has changed, reconnects, because prepared statements keep their old parameter types.
     async fn refresh(
         &mut self,
         connection: &mut Connection,
@@ -192,7 +192,7 @@ impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
         if self.targets.len() > MAX_TARGETS {
             self.targets.clear();
-            // A later change of these tables would not be noticed, so their prepared statements must go too.
+            // Reconnect to drop the prepared statements too, because later DDL on the evicted tables would not be detected.
             self.connection = Connection::open(&self.settings.database).await?;
         }
         self.batch += 1;

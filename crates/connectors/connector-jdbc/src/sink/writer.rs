@@ -19,8 +19,8 @@ const MAX_BYTES: usize = 2 << 20;
 
 /// Writes all changes in one transaction. If a row is rejected, it writes each half in the same way, down to single rows.
 ///
-/// The halves are those of the original order. So the record before a key's bad record is written, and so are two keys that only
-/// the database takes for equal. Returns the number of groups that were written.
+/// The batch is bisected in its original record order. So a key's record before its rejected record is still written, as are two keys
+/// that only the database considers equal. Returns the number of groups written.
 ///
 /// An error acknowledges the halves that were committed before it, so that a restarted task does not insert their rows again.
 pub(super) async fn write(

@@ -100,7 +100,7 @@ impl Order {
         self.timestamp.iter().chain(&self.incrementing).map(String::as_str).collect()
     }
 
-    /// The position in the cells of [`Self::expressions`].
+    /// Parses a row's position from the values of [`Self::expressions`].
     pub(super) fn position(&self, cells: &[Cell]) -> Result<Position> {
         let mut position = Position::default();
         let invalid = |what: &str| ConnectError::fatal(format!("a row's {what} is null or invalid"));
@@ -115,7 +115,8 @@ impl Order {
         Ok(position)
     }
 
-    /// Selects the rows after `last`, and before the instant or up to the id of `end`.
+    /// The SQL condition for rows after `last` and before the timestamp of `end`; without a timestamp column, up to and including the
+    /// id of `end`.
     pub(super) fn condition(&self, last: Position, end: Position) -> String {
         let after = |id: &str| last.id.map_or(format!("{id} IS NOT NULL"), |last| format!("{id} > {last}"));
         let Some(time) = &self.timestamp else {

@@ -24,7 +24,7 @@ const LONG_WAIT: Duration = Duration::from_secs(60);
 
 pub(super) type Batches = mpsc::Sender<Result<SourceBatch>>;
 
-/// A range whose end is fixed, and which is read once its writers have ended.
+/// A range of rows with a fixed upper bound. It is read after the transactions that may write to it have ended.
 struct Range {
     end: Position,
     writers: Writers,
@@ -175,7 +175,7 @@ impl Poller {
         if let (None, Some(initial_ms)) = (self.last.instant, settings.initial_timestamp_ms) {
             self.last.instant =
                 Some(if initial_ms < 0 { now } else { Nanos::from(initial_ms) * MILLISECOND });
-            // Stored at once: after a restart, "the current time" would be later.
+            // Store the initial offset immediately, because after a restart the current time would be later and rows would be skipped.
             self.send(Vec::new(), batches).await?;
         }
         // Whole seconds, because a column without fractions can still get more rows with the current second.
@@ -199,7 +199,7 @@ impl Poller {
             let width = row.len() - key_count;
             let position = order.position(&row[width..])?;
             row.truncate(width);
-            // Rows can share a timestamp. A position is complete only once a later one appears.
+            // Rows can share a timestamp, so the offset advances to a position only after a row with a later position is read.
             let is_new_position = newest != Some(position);
             self.last = newest.filter(|_| is_new_position).unwrap_or(self.last);
             let is_full = records.len() >= BATCH_RECORDS || bytes >= BATCH_BYTES;

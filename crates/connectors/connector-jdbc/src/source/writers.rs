@@ -45,7 +45,8 @@ impl Writers {
     }
 }
 
-/// InnoDB shows uncommitted rows to any user, without locks. Each key that such a read finds must have been committed before it.
+/// Whether the range has no uncommitted keys: every key that a READ UNCOMMITTED query finds must have been committed before that query.
+/// InnoDB allows such reads to any user, without locks.
 async fn are_committed(
     connection: &mut Connection,
     database: &Database,
@@ -81,8 +82,8 @@ async fn are_committed(
     Ok(true)
 }
 
-/// An INSERT or UPDATE holds this lock from before it evaluates defaults until its transaction ends. The tables of a query or a
-/// view are not known, so the writers of all tables count.
+/// The query for transactions with a write lock on the table. An INSERT or UPDATE holds that lock from before it evaluates defaults
+/// until its transaction ends. The tables of a query or view are unknown, so writers of all tables count.
 fn lock_holders(subject: &Subject) -> String {
     let relation = match subject {
         Subject::Table(_) => {

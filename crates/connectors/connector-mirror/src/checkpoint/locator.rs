@@ -64,8 +64,8 @@ impl Locator {
         while translation.is_exact
             && let Some(record) = consumed.next().await?
         {
-            // The target also has records that the source has deleted since. Passing one with the same timestamp could lead to a
-            // later, identical record.
+            // Skip target records that the source has since deleted. Stop at the first equal timestamp, because skipping it could match
+            // a later, identical record.
             let mut copy = copies.next().await?;
             while copy.is_some_and(|copy| copy.timestamp != record.timestamp) {
                 copy = copies.next().await?;

@@ -95,7 +95,8 @@ impl CheckpointTask {
             let key = (group.id.clone(), flow.remote_partition(&source));
             let Some(&Extent { start, end }) = self.round.extents.get(&key.1) else { continue };
             let upstream = committed.offset;
-            // Syncs can be newer than the round's end offsets. Those of a deleted topic are older, and beyond its end too.
+            // An offset sync can exceed this round's target end offset, either because it is newer than the round or because it belongs
+            // to a deleted topic.
             let downstream = match &mut self.locator {
                 // The previous checkpoint is not used, because it may refer to the target topic of an earlier trial migration.
                 Some(locator) if !has_members(group) => {
@@ -196,8 +197,8 @@ impl SourceTask for CheckpointTask {
 
 /// The target offset for a group at `upstream`: the latest one that is known to skip nothing.
 ///
-/// The previous checkpoint counts unless the group or the target's log has gone back, because syncs get coarser with their age.
-/// Without any knowledge it is the start of the log: a consumer without a valid offset would reset, by default to the end.
+/// The previous checkpoint is also a candidate, because older offset syncs are sparser, unless the group was rewound or the target log
+/// truncated. The fallback is the log start offset: a consumer without a valid offset would reset, by default to the end.
 fn choose(
     upstream: i64,
     translated: Option<i64>,

@@ -50,11 +50,11 @@ impl Request {
             ("offset-syncs.topic.location", "target"),
             ("heartbeats.replication.enabled", "false"),
             ("replication.factor", "-1"),
-            // Other defaults in the target would delete or refuse records.
+            // Copy the source's defaults for these settings, because different target defaults could delete or reject records.
             (SOURCE_DEFAULTS, "cleanup.policy,retention.ms,retention.bytes,max.message.bytes"),
             (MAX_REQUEST_SIZE, "16777216"),
             (MIGRATION, "true"),
-            // Unlike a standby site, the target takes over the sink connectors.
+            // Do not exclude `connect-*` groups, because in a migration the sink connectors move to the target too.
             ("groups.exclude", "console-consumer-.*,__.*"),
             ("sync.topic.acls.enabled", "false"),
             ("sync.group.offsets.enabled", "true"),
@@ -124,7 +124,7 @@ fn context() -> Context {
     Context::new("headwater-mirror", 0, FileAccess::Unrestricted)
 }
 
-/// A warning names a topic or group that could not be read, so a result without it would claim too much.
+/// Turns the first warning into an error. A warning means that a topic or group could not be read, so the result would be incomplete.
 fn fail_on_warning(flow: &Flow) -> Result<()> {
     flow.context
         .report()
@@ -154,11 +154,11 @@ pub struct Progress {
     pub topics: usize,
     /// The number of partitions of the selected topics.
     pub partitions: usize,
-    /// The offsets that the source has. Markers and compacted records count too.
+    /// The number of offsets in the source, including transaction markers and compacted records.
     pub total: i64,
     /// The number of source offsets that are not mirrored yet.
     pub lag: i64,
-    /// Whether the target has all that the source had at the previous look.
+    /// Whether the target has all records that the source had at the previous check.
     pub is_caught_up: bool,
     /// The state of each group that has offsets in the selected topics.
     pub groups: BTreeMap<String, GroupState>,

@@ -230,7 +230,8 @@ impl Monitor {
             return Ok(None);
         }
         if target.end < synced_end || self.syncs.state().get(partition).is_some_and(|map| map.was_truncated) {
-            // The syncs of a deleted copy remain if the source has no record to copy again.
+            // Report a loss only if the source still has a mirrored record. Otherwise nothing is copied again, and the offset syncs of
+            // a deleted target topic remain.
             let first = self.locator.source.first(partition, source.start..next_offset).await?;
             return Ok(first.map(|_| {
                 format!("The copy of {partition} was truncated, and lacks mirrored records. {COPY_AGAIN}")

@@ -16,7 +16,7 @@ static RUNTIME: LazyLock<std::io::Result<Runtime>> = LazyLock::new(|| {
 
 pub(crate) fn client(mut settings: Properties, context: &Context) -> Result<BaseConfig> {
     let text = |name: &str| settings.get(name).map_or("", |value| value.trim());
-    // A token that is read from the network can be used until it expires.
+    // Require TLS, because an intercepted token can be replayed until it expires.
     if !text("security.protocol").eq_ignore_ascii_case("SASL_SSL") {
         return Err(ConnectError::config("IAM authentication needs security.protocol=SASL_SSL."));
     }

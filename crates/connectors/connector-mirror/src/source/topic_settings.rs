@@ -43,7 +43,8 @@ impl SettingRules {
         if entry.read_only || entry.is_sensitive || self.excluded.matches(&entry.name) {
             return None;
         }
-        // Kafka's default list has the brokers' names of the timestamp limits. A migration raises them only where it must.
+        // Kafka's default exclude list names the timestamp limits with the broker prefix `log.`. A migration copies these limits, and
+        // raises them only if a record needs it.
         if !self.is_migration
             && entry.name.starts_with("message.timestamp.")
             && self.excluded.matches(&format!("log.{}", entry.name))

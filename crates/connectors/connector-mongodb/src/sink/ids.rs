@@ -37,7 +37,7 @@ impl IdStrategy {
         })
     }
 
-    /// The processors' projection applies where the strategy has none.
+    /// Builds a partial key or value id strategy. Without its own projection settings, it uses those of the post processors.
     fn partial(config: &SinkConfig, part: Part) -> Result<Self, ConfigProblem> {
         let own = config.id_projections.of(part);
         let general = config.projections.of(part);

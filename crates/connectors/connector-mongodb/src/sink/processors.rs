@@ -54,7 +54,7 @@ impl Processor {
                 Renaming::new(&regex::escape(member(entry, "oldName")?), "(?s)^.*$", replacement)
             })?,
             ProcessorClass::RenameByPattern => renamings(&config.renaming_patterns, |entry| {
-                // In Java, `$1a` is the first group and a letter.
+                // Put group numbers in braces: Java reads `$1a` as group 1 followed by `a`, but the `regex` crate as a group name.
                 let groups = Regex::new(r"\$(\d)").map_err(|error| error.to_string())?;
                 let replacement = groups.replace_all(member(entry, "replace")?, "$${${1}}").into_owned();
                 Renaming::new(member(entry, "regexp")?, member(entry, "pattern")?, replacement)

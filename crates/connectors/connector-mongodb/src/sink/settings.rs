@@ -145,7 +145,7 @@ pub struct TopicSettings {
     processors: Vec<Processor>,
     ids: IdStrategy,
     action: Action,
-    /// Whether the fields of the `_id` find the document, which then gets an `_id` from the server.
+    /// Whether writes match documents by the fields inside `_id` (the business key). The server then generates the stored `_id`.
     has_business_key: bool,
     /// `Some` if a tombstone deletes a document; true if it deletes by business key.
     tombstones: Option<bool>,

@@ -28,7 +28,7 @@ struct PlannedWrite<'a> {
     settings: &'a TopicSettings,
     namespace: Namespace,
     write: Write,
-    /// The number of records that are complete after this write, if no later record has been written by then.
+    /// The number of leading records that are fully written after this write; `None` if a later record has been written by then.
     prefix: Option<usize>,
 }
 
@@ -39,7 +39,7 @@ enum Outcome {
         statement: usize,
         message: String,
     },
-    /// Nothing was applied, because of an unknown statement.
+    /// The server rejected the whole command without identifying the invalid statement. Nothing was applied.
     Rejected(String),
 }
 

@@ -44,7 +44,7 @@ impl StreamSpec {
     fn command(&self, resume: Option<&Resume>, wire_version: i32) -> Result<(&str, Document)> {
         let mut options = self.options.clone();
         match resume {
-            // Unlike `resumeAfter`, it also continues after a collection was dropped or renamed.
+            // Unlike `resumeAfter`, `startAfter` also resumes after a collection was dropped or renamed.
             Some(Resume::After(token)) => {
                 options.insert("startAfter", Document::try_from(token).map_err(invalid_bson)?)
             }
@@ -118,7 +118,7 @@ impl From<StreamError> for ConnectError {
 pub struct Stream {
     cursor: Cursor,
     fragments: Fragments,
-    /// After the last complete event, or the end of a batch.
+    /// The resume position: after the last complete event, or at the end of a batch.
     pub resume: Resume,
 }
 
@@ -158,7 +158,8 @@ impl Stream {
         if let Some(last) = events.last() {
             self.resume = Resume::After(last.get_document("_id").map_err(invalid_bson)?.to_owned());
         }
-        // The token of a batch without events keeps a quiet collection's position in the oplog. It may point into a split event.
+        // Advance to the post-batch resume token, so that an idle collection's position stays within the oplog. Skip this during a
+        // split event, because the token may point into it.
         if self.cursor.documents.is_empty()
             && self.fragments.0.is_none()
             && let Some(token) = self.cursor.post_batch_token.take()

@@ -40,7 +40,7 @@ pub enum Message<'a> {
     RowsQuery(&'a [u8]),
     TableMap(&'a [u8]),
     Rows(Operation, Rows<'a>),
-    /// Rows in a format that this server setting causes.
+    /// Row events in an unsupported format, with the server setting that causes the format.
     UnreadableRows {
         table_number: u64,
         setting: &'static str,
@@ -94,7 +94,8 @@ impl<'a> Message<'a> {
         Some(match event_type {
             2 => Self::Query(Query::new(&event.read_event().ok()?)),
             4 => {
-                // The first event precedes the one that tells the driver whether events have checksums.
+                // Detect a checksum by computing it, because the first rotate event precedes the format description event that declares
+                // checksums.
                 let has_checksum =
                     event.calc_checksum(BinlogChecksumAlg::BINLOG_CHECKSUM_ALG_CRC32) == CRC_RESIDUE;
                 let position = reader.little_endian(8)?;
@@ -157,7 +158,7 @@ impl Query {
                 Ok(StatusVarVal::SqlMode(mode)) => query.sql_mode = SqlMode(mode.0),
                 Ok(StatusVarVal::Charset { charset_client, collation_server, .. }) => {
                     (query.client_collation, query.server_collation) = (charset_client, collation_server);
-                    // The servers number the later variables differently.
+                    // Stop here, because MySQL and MariaDB use different codes for later status variables.
                     break;
                 }
                 _ => {}

@@ -10,14 +10,14 @@ use crate::schema::{Column, Family};
 use crate::types::Charset;
 
 const SIGNEDNESS: u8 = 1;
-/// A default with exceptions, or else a collation for each column.
+/// The metadata field types for text collations: a default collation with exceptions, or one collation per column.
 const TEXT_COLLATIONS: [u8; 2] = [2, 3];
 const COLUMN_NAMES: u8 = 4;
 const SET_LABELS: u8 = 5;
 const ENUM_LABELS: u8 = 6;
 const LABEL_COLLATIONS: [u8; 2] = [10, 11];
 
-/// By the type of the field. `binlog_row_metadata` decides which ones the server writes.
+/// The optional metadata fields of a table map, keyed by field type. `binlog_row_metadata` determines which ones the server writes.
 #[derive(Debug)]
 pub struct Metadata(BTreeMap<u8, Vec<u8>>);
 
@@ -35,9 +35,10 @@ impl Metadata {
         from_fn(|| reader.string()).map(|name| String::from_utf8_lossy(name).into_owned()).collect()
     }
 
-    /// The columns must have the types of the table map. `charsets` has the character set of each collation.
+    /// Corrects `columns` from the metadata. Their types must match the table map. `charsets` has the character set of each collation.
     pub fn correct(&self, columns: &mut [Column], charsets: &HashMap<u16, String>, is_mariadb: bool) {
-        // Each field counts only some types of columns, and it is not known which of them count this one.
+        // Stop at the first column of unknown type. Each metadata field lists only columns of certain types, so later entries cannot be
+        // matched to columns.
         let known =
             columns.iter().position(|column| column.family() == Family::Unknown).unwrap_or(columns.len());
         let columns = &mut columns[..known];
@@ -76,7 +77,7 @@ impl Metadata {
             matches!(it.family(), Boolean | Integer { .. } | Float | Real | Double | Decimal | Year)
         });
         let numbers: Vec<_> = numbers.collect();
-        // Not every version has a bit for YEAR. Bits that fit the definition without it are no evidence of a change.
+        // Not every server version has a signedness bit for YEAR. Keep the definition if the bits match it with YEAR columns excluded.
         let without_years =
             numbers.iter().filter(|column| column.family() != Year).map(|column| column.is_unsigned());
         if without_years

@@ -49,7 +49,7 @@ impl From<mysql_async::Error> for Error {
     }
 }
 
-/// Starting again finds out whether the position is really lost.
+/// An unavailable binlog is retriable, because the restarted task checks whether the position is really lost.
 impl From<Error> for ConnectError {
     fn from(error: Error) -> Self {
         match error {
@@ -64,7 +64,8 @@ impl From<Error> for ConnectError {
 pub struct Binlog(BinlogStream);
 
 impl Binlog {
-    /// With the server id 0 it ends at the present end of the log, and disconnects no other replica.
+    /// Opens a binlog stream at `position`. With server id 0, the stream ends at the current end of the binlog and disconnects no other
+    /// replica.
     pub async fn open(
         settings: &Settings,
         server: &Server,
@@ -133,7 +134,8 @@ impl ChangedTables {
 /// Why the server cannot continue from `position`, if it cannot.
 pub async fn missing(settings: &Settings, server: &Server, position: &Position) -> Result<Option<String>> {
     let mut binlog = Binlog::open(settings, server, position, 0).await?;
-    // The server names the file before it opens it, and describes its format before it seeks.
+    // Read three events, because the server sends the rotate event before it opens the file, and the format description before it
+    // seeks.
     for _ in 0..3 {
         match binlog.next().await {
             Ok(Some(_)) => {}

@@ -99,7 +99,7 @@ impl Storage {
         let fraction_us = |reader: &mut Reader<'_>, bytes: u8| {
             Some(reader.big_endian(bytes.into())? * 100u64.pow(3 - u32::from(bytes)))
         };
-        // The old formats have the digits of the text as one number.
+        // The old temporal formats store a time as the decimal number HHMMSS.
         let clock_us =
             |digits: i64| (digits / 10_000 * 3600 + digits / 100 % 100 * 60 + digits % 100) * SECOND_US;
         Some(match self {
@@ -124,7 +124,7 @@ impl Storage {
                 })
             }
             Self::Time(Some(bytes)) => {
-                // One number with an offset, so the fraction of a negative time borrows from its seconds.
+                // Seconds and fraction form one biased integer, so the fraction of a negative time borrows from its seconds.
                 let bits = 8 * u32::from(bytes);
                 let signed = reader.big_endian(3 + usize::from(bytes))?.cast_signed() - (0x80_0000 << bits);
                 let fraction = (signed.abs() & ((1 << bits) - 1)) * 100i64.pow(3 - u32::from(bytes));

@@ -85,7 +85,8 @@ pub enum Alteration {
         default: Option<String>,
     },
     PrimaryKey(Vec<String>),
-    /// Debezium takes the first unique key of a table without a primary key. It allows NULL only if the column declares the key.
+    /// A unique key. Debezium uses the first one as the key of a table without a primary key, and accepts a nullable column only if
+    /// UNIQUE is in the column definition.
     UniqueKey {
         name: Option<String>,
         columns: Vec<String>,

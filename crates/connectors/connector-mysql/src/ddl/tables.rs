@@ -17,7 +17,7 @@ impl Parser<'_> {
         let mut alterations = Vec::new();
         self.elements(&mut alterations)?;
         while self.peek().is_some() && !self.is_at_any("PARTITION") {
-            // With a row-based log the server writes the columns in place of the query.
+            // CREATE TABLE … SELECT is not parsed: in a row-based binlog, the server replaces the query with column definitions.
             if self.is_at_any("SELECT") {
                 return None;
             }
@@ -111,7 +111,7 @@ impl Parser<'_> {
             while self.take().is_some() {}
             Some(())
         } else if self.eat("ORDER BY") || self.eat_partition_command() {
-            // A list of names follows, and nothing after it.
+            // Skip the rest of the statement, which is only a list of column or partition names.
             while self.take().is_some() {}
             Some(())
         } else if self.eat("ADD") {

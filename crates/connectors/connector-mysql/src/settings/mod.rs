@@ -64,7 +64,8 @@ impl Settings {
         is_selected || self.common.is_signal_table(id)
     }
 
-    /// Whether a snapshot reads the definition, and schema changes have events. A table that is not captured can be renamed into one that is.
+    /// Whether a snapshot reads the table's definition and its DDL produces schema change events. This can include uncaptured tables,
+    /// which may be renamed to a captured name.
     pub fn tracks(&self, id: &TableId) -> bool {
         match (self.config.tracks_only_captured_tables, self.config.tracks_only_captured_databases) {
             (true, _) => self.captures(id),

@@ -31,7 +31,8 @@ struct TableScan {
     table: Arc<Table>,
     estimated_rows: u64,
     sent_rows: u64,
-    /// With the end of the log after its read. An error waits for the stream too: DDL before that end may explain it.
+    /// The pending chunk, and the binlog end position after it was read. An error is also held until the stream reaches that position,
+    /// because earlier DDL may explain it.
     chunk: Option<(Result<Chunk>, Position)>,
 }
 
@@ -133,7 +134,8 @@ impl Incremental {
         self.current.take_if(|current| current.table.id == *id || id.is_database());
     }
 
-    /// Call it between transactions, with the place up to which the log has been read.
+    /// Emits the pending chunk once the stream has passed its binlog position. Call it between transactions, with the current read
+    /// position.
     pub fn send_chunk(
         &mut self,
         file: &Arc<str>,
@@ -176,7 +178,8 @@ impl Incremental {
     }
 }
 
-/// A transaction is in the log before queries see it. Returns what a query needs to see all streamed ones, or None if it is too early.
+/// The locking clause, possibly empty, with which a query sees all streamed transactions; `None` if they are not visible yet. A
+/// transaction reaches the binlog before queries see it.
 pub async fn locking_clause(
     connection: &mut Connection,
     streamed: &Position,

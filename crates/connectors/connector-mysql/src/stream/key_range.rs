@@ -21,7 +21,7 @@ enum Form {
 pub struct KeyRange(Vec<(String, Form)>);
 
 impl KeyRange {
-    /// The key follows a surrogate key, in case the values of that column repeat.
+    /// Orders rows by the surrogate key, if any, and then by the table's key, because surrogate key values may repeat.
     pub fn new(table: &Definition, surrogate_key: Option<&str>) -> Result<Self> {
         let part = |name: &str| {
             let column = &table.columns[table.position(name)?];

@@ -85,7 +85,7 @@ impl Stream {
         Offset { incremental: self.changes.incremental.queue.clone(), ..self.changes.transactions.offset() }
     }
 
-    /// Whether the offset should be stored although the batch has no records.
+    /// Fills the batch from the binlog. Returns whether the offset should be stored even if the batch has no records.
     pub async fn poll(&mut self, schemas: &mut Schemas, batch: &mut Batch) -> Result<bool> {
         if self.inspections.fires() {
             self.inspect().await?;

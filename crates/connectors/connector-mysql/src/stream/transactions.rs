@@ -56,13 +56,14 @@ impl Transactions {
     }
 
     pub fn rotate(&mut self, file: &str, offset: u64) {
-        // A request by GTIDs is answered from the start of a file, which can be before the position.
+        // A binlog request by GTID set streams from the start of a file, which can be before the stored position.
         if !self.is_open() && self.progress.events == 0 && self.position.file != file {
             self.move_to(file, offset);
         }
     }
 
-    /// Whether the transaction is new. Another server's log has other events, so there it is sent from its start.
+    /// Begins a transaction, and returns whether none of it was sent before. On another server the binlog events differ, so the
+    /// transaction is sent again from its start.
     pub fn begin(&mut self, file: &str, offset: u64) -> bool {
         let start = self.gtid_offset.take().unwrap_or(offset);
         // Debezium stores the position of BEGIN.

@@ -27,7 +27,7 @@ impl Charset {
             "euckr" => "euc-kr",
             "tis620" => "tis-620",
             "macroman" => "macintosh",
-            // The server's `latin1` is windows-1252, as is the label.
+            // MySQL's `latin1` is windows-1252, and so is the encoding label `latin1`.
             other => other,
         };
         Encoding::for_label(label.as_bytes()).map_or(Self::Unsupported, Self::Encoding)

@@ -9,7 +9,7 @@ use crate::reader::Reader;
 
 /// The maximum nesting depth of a JSON value. MySQL's own limit is 100.
 const MAX_DEPTH: usize = 150;
-/// Values can overlap only in a damaged document, which could then expand without a limit.
+/// Limits the text size relative to the binary size. In a corrupt document, overlapping values could otherwise expand without bound.
 const MAX_EXPANSION: usize = 16;
 const LITERAL: u8 = 4;
 const INT16: u8 = 5;
@@ -98,7 +98,7 @@ impl Writer {
     }
 }
 
-/// Bytes after their number, which has seven bits in each byte.
+/// Reads a byte string with a varint length prefix.
 fn with_length<'a>(reader: &mut Reader<'a>) -> Option<&'a [u8]> {
     let mut length = 0;
     for shift in (0..35).step_by(7) {

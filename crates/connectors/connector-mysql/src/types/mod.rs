@@ -24,7 +24,7 @@ use crate::schema::{Column, Family};
 #[derive(Clone, Debug, PartialEq)]
 pub enum Cell<'a> {
     Null,
-    /// Only the column knows whether it is signed. The log also has ENUM and SET as numbers.
+    /// An integer, whose signedness comes from the column definition. The binlog also stores ENUM and SET values as integers.
     Integer {
         bits: u64,
         bytes: u8,
@@ -84,7 +84,7 @@ pub struct Modes {
 #[derive(Clone, Debug)]
 pub enum Kind {
     Boolean,
-    /// The type `Bytes` is a decimal, for BIGINT UNSIGNED.
+    /// An integer column. The schema type `Bytes` means a decimal, for BIGINT UNSIGNED.
     Integer {
         schema_type: SchemaType,
         is_unsigned: bool,
@@ -267,7 +267,7 @@ impl Kind {
                     _ => BigDecimal::from(bits).into(),
                 }
             }
-            // The number of a value that is none of the labels is 0.
+            // MySQL stores an invalid ENUM value as index 0.
             Self::Enum { .. } if bits == 0 => "".into(),
             Self::Enum { labels, is_set: false, .. } => labels.get(bits as usize - 1)?.clone().into(),
             Self::Enum { labels, .. } => {

@@ -49,7 +49,7 @@ pub fn time_us(packed: i64) -> i64 {
     packed.signum() * (seconds * SECOND_US + (bits & 0xff_ffff))
 }
 
-/// Months with 13 in a year, five bits each of the day and the hour, and the rest as in [`time_us`].
+/// Decodes a packed DATETIME: `year * 13 + month`, five bits each for the day and the hour, and the rest as in [`time_us`].
 pub fn date_time(packed: u64) -> DateTime {
     let (months, us) = (packed >> 46 & 0x1_ffff, time_us((packed & ((1 << 41) - 1)).cast_signed()));
     DateTime { year: (months / 13) as u16, month: (months % 13) as u8, day: (packed >> 41 & 31) as u8, us }

@@ -28,7 +28,7 @@ pub enum Gap {
     Interrupted,
     /// The new table's first changes were not published.
     Created,
-    /// Another table has its name now, and was published from its creation.
+    /// The table was replaced by another with the same name, which was published from its creation.
     Replaced,
     /// The user has added an existing table.
     Added,
@@ -85,7 +85,8 @@ impl History {
             let name = name_hash(table);
             let known = previous.remove(&name);
             let is_new = table.id.oid > self.newest_table;
-            // A changed row filter or column list has a new catalog row, and so another `since`. A lifted filter does not.
+            // Changing a row filter or column list creates a new catalog row, which changes `since`. Disabling a filter by publishing
+            // the schema does not, so that is hashed separately.
             let lifted = if publication.lifts_row_filter(&table.id) { " unfiltered" } else { "" };
             let identity = match (status, known) {
                 (Ok(since), _) => {

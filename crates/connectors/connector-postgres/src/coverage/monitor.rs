@@ -16,7 +16,8 @@ use crate::setup::{Setup, SetupPhase};
 const HISTORY: &str = "headwater_tables";
 const PARTITIONS: &str = "headwater_partitions";
 
-/// A change of the history. One offset must store it with the snapshots, and only then may the task fail.
+/// The result of a check that changed the table history. The history and the snapshot requests must be stored in one source offset
+/// before the task may fail.
 #[derive(Default)]
 pub struct Outcome {
     pub snapshots: Vec<SnapshotRequest>,
@@ -26,7 +27,7 @@ pub struct Outcome {
 pub struct Monitor {
     history: History,
     partitions: Partitions,
-    /// The stored forms of both, by their field in the offset.
+    /// The serialized table history and partitions, each with its field name in the source offset.
     texts: [(&'static str, Option<String>); 2],
     timer: Timer,
     pending: Option<Outcome>,

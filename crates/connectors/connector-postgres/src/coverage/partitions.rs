@@ -22,7 +22,7 @@ const ATTACHMENTS: &str = "SELECT inhrelid, i.xmin, EXISTS (SELECT FROM pg_attri
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Partitions(BTreeMap<u32, BTreeSet<u64>>);
 
-/// Each table is a captured one that has a topic.
+/// The partition changes since the last check, for captured tables that have their own topic.
 #[derive(Default)]
 pub struct PartitionChanges {
     /// The tables that gained a partition, each with the OID of that partition, which may already have had rows.
@@ -86,7 +86,8 @@ impl Partitions {
         }
         for (table, topic) in topics {
             let has_own_topic = *topic == table.id;
-            // Under a publication for all tables, the table's own topic has had its rows from the start.
+            // With a FOR ALL TABLES publication, a partition with its own topic was published before it was attached, so no rows are
+            // missing.
             let is_complete = has_own_topic && publication.has_all_tables;
             if !table.is_partitioned && !is_complete && table.lineage().any(|id| attached.contains(&id.oid)) {
                 changes.attached.insert((topic.clone(), table.id.oid));

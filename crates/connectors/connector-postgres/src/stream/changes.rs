@@ -31,7 +31,8 @@ struct CapturedRelation {
 }
 
 impl CapturedRelation {
-    /// NOT NULL comes from the present catalog. If a whole row has NULL in such a column, this is the table without that constraint.
+    /// If a complete row has NULL in a NOT NULL column, returns the table without that constraint. NOT NULL comes from the current
+    /// catalog, which may be newer than the row.
     fn relaxed(&self, (old, new): Rows<'_>, session: &Session) -> Result<Option<Self>> {
         let mut definition = None;
         for row in new.into_iter().chain(old.filter(|_| self.has_full_identity)) {

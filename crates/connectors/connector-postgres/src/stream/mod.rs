@@ -20,9 +20,9 @@ pub struct Stream {
     replication: Replication,
     changes: Changes,
     received: Lsn,
-    /// Stored in Kafka, and so the position of the slot.
+    /// The LSN that is stored in Kafka, and therefore confirmed to the replication slot.
     confirmed: Lsn,
-    /// `complete` of the last offset that was returned.
+    /// The `complete` LSN of the last source offset that a poll returned.
     reported: Option<Lsn>,
     /// The server has asked for a status. It does so before its timeout, and waits for a confirmation before it shuts down.
     wants_reply: bool,
@@ -82,7 +82,8 @@ impl Stream {
         while !batch.is_full() {
             if !self.is_in_transaction() {
                 self.changes.send_chunk(session, batch)?;
-                // Under constant load, batches must sometimes end with a transaction.
+                // End a half-full batch at this transaction boundary; under constant load, batches could otherwise always end inside a
+                // transaction.
                 if batch.is_half_full() {
                     break;
                 }

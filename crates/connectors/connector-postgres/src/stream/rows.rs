@@ -6,7 +6,7 @@ use crate::session::Session;
 use crate::table::{ColumnValues, Table};
 use crate::wire::{Cell, literal};
 
-/// The old row has them under REPLICA IDENTITY FULL, and always if they belong to the key.
+/// Copies unchanged TOAST values from the old row, which has them under REPLICA IDENTITY FULL, and always for key columns.
 pub fn complete_from_old<'a>(new: &mut [Cell<'a>], old: Option<&[Cell<'a>]>) {
     for (new, old) in new.iter_mut().zip(old.unwrap_or_default()) {
         if let (Cell::Unchanged, Cell::Text(_)) = (*new, old) {
@@ -15,8 +15,8 @@ pub fn complete_from_old<'a>(new: &mut [Cell<'a>], old: Option<&[Cell<'a>]>) {
     }
 }
 
-/// Reads them from the table where a placeholder cannot work: after a key change, since a consumer has no earlier value under the
-/// new key, and for types without a placeholder. If the row has changed again, the events of those changes follow.
+/// Queries unchanged TOAST values from the table where a placeholder cannot work: after a key change, since a consumer has no earlier
+/// value under the new key, and for types without a placeholder. If the row has changed again, the events of those changes follow.
 pub async fn reread_unchanged(
     table: &Table,
     old: Option<&[Cell<'_>]>,

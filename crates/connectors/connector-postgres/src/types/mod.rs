@@ -126,7 +126,7 @@ impl Kind {
         })
     }
 
-    /// Required, except for the geometric types that Debezium always makes optional.
+    /// The Connect schema of this type. It is required, except for the geometric types that Debezium always makes optional.
     pub fn schema(&self) -> SchemaBuilder {
         match self {
             Self::Boolean => SchemaBuilder::new(SchemaType::Boolean),

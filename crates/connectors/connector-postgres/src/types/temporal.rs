@@ -58,7 +58,7 @@ impl Temporal {
         }
     }
 
-    /// PostgreSQL's text for the epoch, midnight or no time.
+    /// PostgreSQL's text for the epoch, midnight or a zero interval.
     pub fn zero_text(self) -> &'static str {
         match self {
             Self::Time(_) | Self::ZonedTime | Self::Interval { .. } => "00:00:00",

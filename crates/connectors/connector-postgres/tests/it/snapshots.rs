@@ -31,7 +31,7 @@ async fn an_interrupted_snapshot_continues_and_misses_no_change() {
     }
     let mut records = database.start().await.read(&mut database, 1000).await;
     database.sql("DELETE FROM items WHERE id = 600").await;
-    // A row that has not been read moves to a page that has, and the event of the update lacks its TOAST value.
+    // The update moves an unread row to a page that was already read, and its change event lacks the TOAST value.
     connect("interrupted")
         .await
         .batch_execute("UPDATE items SET n = 1 WHERE id = 3000")

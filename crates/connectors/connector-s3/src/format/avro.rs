@@ -18,7 +18,7 @@ const SYNC_BYTES: usize = 16;
 /// A block ends with the value that reaches this size.
 const BLOCK_BYTES: usize = 64 << 10;
 
-/// The framing of a container consists of Avro values too.
+/// Writes and reads a container file's framing, which is itself encoded as Avro values.
 struct Framing(AvroDatumWriter, AvroDatumReader);
 
 static METADATA: LazyLock<Framing> = LazyLock::new(|| {

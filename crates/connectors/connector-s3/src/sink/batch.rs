@@ -107,7 +107,7 @@ impl Batch {
 }
 
 impl OpenFileSet {
-    /// The name has the topic that was consumed, so it stays unique when a transform merges topics.
+    /// Creates a file set. File names use the consumed topic, so they stay unique when a transform merges topics.
     fn new(settings: &Settings, directory: &str, first: &SinkRecord, parts: &Parts<'_>) -> Result<Self> {
         let Settings { file_delimiter: delimiter, offset_width: width, .. } = settings;
         let (topic, index, offset) =

@@ -59,7 +59,7 @@ impl SinkConnector for S3Sink {
         let config = SinkConfig::declaration().parse(properties)?;
         let settings = Settings::new(&config)?;
         let bucket = Bucket::new(&config.bucket, config.sends_digest.then_some(Checksum::SHA256), &context)?;
-        // During an outage the task stays out of its consumer group.
+        // Check the bucket first, so that the task does not join its consumer group during an S3 outage.
         bucket.list(&settings.topics_dir, 1, None).await?;
         Ok(Box::new(Task::new(bucket, settings, context)))
     }

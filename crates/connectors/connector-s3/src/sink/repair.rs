@@ -43,7 +43,8 @@ impl Repair {
     /// Takes the next record of the commit. False if it cannot be the one that was written.
     pub fn add(&mut self, settings: &Settings, record: &SinkRecord) -> bool {
         self.expected.next().is_some_and(|(set, timestamp)| {
-            // A fixed time keeps the records of a set in one directory, whose name is not used.
+            // Pass a constant time, so that the partitioner keeps a file set's records in one directory. That directory's name is not
+            // used.
             timestamp == record.record.timestamp_ms.unwrap_or(-1)
                 && self.batches.get_mut(&set).is_none_or(|batch| batch.add(settings, record, 0).is_ok())
         })

@@ -21,7 +21,7 @@ pub(super) struct ReplayCheck {
 }
 
 impl ReplayCheck {
-    /// Takes each replayed record that the sink would otherwise write.
+    /// Checks that a replayed record is in a commit. Call it for each replayed record that the sink would otherwise write.
     pub async fn check(&mut self, bucket: &Bucket, log: &CommitLog, record: &SinkRecord) -> Result<()> {
         let offset = record.offset;
         if offset < self.next_offset {

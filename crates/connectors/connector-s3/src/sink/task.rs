@@ -65,7 +65,8 @@ impl Task {
                 deadline_ms: None,
             }
         });
-        // A task without buffers is not told of a rebalance. After a gap, another task may have had the partition.
+        // Reread the commit log after an offset gap: another task may have owned the partition, and a task without buffered records is
+        // not notified of rebalances.
         let has_gap = |next: i64| record.offset > next && state.writer.end_offset() <= Some(record.offset);
         if state.batch.records() == 0 && state.consumed.next_offset.is_none_or(has_gap) {
             state.writer.recover(&self.bucket, &self.settings, record.offset).await?;
@@ -163,7 +164,8 @@ impl SinkTask for Task {
     async fn put(&mut self, records: &[SinkRecord], bad: &mut BadRecords) -> Result<Durable> {
         let now_ms = jiff::Timestamp::now().as_millisecond();
         self.commit_overdue(now_ms).await?;
-        // A commit can precede the dead letters of its range, so replayed records are checked again.
+        // Validate replayed records again in a scratch batch, because an S3 commit can be written before the dead letters of its offset
+        // range.
         let mut discarded = Batch::default();
         for (index, record) in records.iter().enumerate() {
             let outcome = if self.is_replayed(record).await? {

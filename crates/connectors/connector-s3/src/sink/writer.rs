@@ -79,7 +79,7 @@ impl Writer {
         })?;
         let IncompleteFiles { missing, to_rewrite } = complete(bucket, settings, &commit).await?;
         self.last = Some((&commit).into());
-        // A consumer passes a commit only after its files were visible. Their owner may have moved them since.
+        // Ignore missing files if the consumer is past the commit: they were visible by then, and the user may have moved them since.
         if next_offset < commit.end_offset {
             if let Some(file) = missing.first() {
                 return Err(self.missing_file(&commit, file));
@@ -94,7 +94,8 @@ impl Writer {
         self.repair.as_ref().map(|repair| repair.commit.start_offset)
     }
 
-    /// Takes a record that must be in a committed file. With the last one that a repair needs, it writes the repair's files.
+    /// Handles a replayed record, which must be in a committed file. After the last record that a pending repair needs, writes the
+    /// repaired files.
     pub async fn replay(&mut self, bucket: &Bucket, settings: &Settings, record: &SinkRecord) -> Result<()> {
         let Some(mut repair) = self.repair.take_if(|repair| record.offset >= repair.commit.start_offset)
         else {
@@ -144,7 +145,7 @@ impl Writer {
         )))
     }
 
-    /// Writes the batch as all records that were consumed since the last commit.
+    /// Commits the batch. The commit's offset range covers all records consumed since the last commit, including skipped ones.
     pub async fn commit(
         &mut self,
         bucket: &Bucket,
@@ -200,7 +201,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Completing an upload replaces an existing object, such as another connector's file of an earlier topic with the same name.
+    /// Fails if an object key already exists, because completing an upload would overwrite it. It may be another connector's file for
+    /// an earlier topic with the same name.
     async fn check_unused_keys(&self, bucket: &Bucket, keys: Vec<String>) -> Result<()> {
         let lookups = Vec::from_iter(keys.iter().map(|key| bucket.exists(key)));
         let found: Vec<bool> = stream::iter(lookups).buffered(MAX_CONCURRENT_UPLOADS).try_collect().await?;
@@ -213,7 +215,7 @@ impl Writer {
         )))
     }
 
-    /// The step that decides whether the files will become visible.
+    /// Creates the commit object. This is the commit point, which determines whether the files become visible.
     async fn append(&self, bucket: &Bucket, commit: &Commit, is_conditional: bool) -> Result<()> {
         let key = self.log.key(commit.start_offset);
         let bytes = serde_json::to_vec(commit).expect("a commit has only JSON's types");
@@ -253,7 +255,7 @@ impl Writer {
     }
 }
 
-/// The task restarts, and then repairs the commit.
+/// The error for a lost upload. It is retriable, because the restarted task repairs the commit.
 fn lost_upload(key: &str) -> ConnectError {
     ConnectError::retriable(format!("The store has lost the upload of {key}"))
 }

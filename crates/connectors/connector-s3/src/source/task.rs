@@ -82,7 +82,7 @@ impl Task {
         for log in logs {
             let Partition { topic, index } = &log.partition;
             let is_included = patterns.is_empty() || patterns.iter().any(|pattern| pattern.is_match(topic));
-            // The same in every task, whatever else the bucket has.
+            // Assign partitions to tasks by hash, so that all tasks agree regardless of the bucket's other contents.
             let hash = topic.bytes().map(i64::from).sum::<i64>() + i64::from(*index);
             if is_included
                 && hash.rem_euclid(task_count) == task_index

@@ -15,7 +15,7 @@ const HOURLY: (&str, &str) =
 #[tokio::test]
 async fn keys_have_confluents_layout() {
     let mock = Mock::start().await;
-    // Its week belongs to 2025, and in Tokyo it is the next day.
+    // This timestamp is in a week of 2025, and on the next day in Tokyo.
     let mut record = grouped(0, "2024-12-30T22:40:00Z");
     record.timestamp_ms = Some(1_735_598_400_000);
     let quarters = [TIME_BASED, ("path.format", "'Y'=YYYY/MM-dd/HHmm/"), ("partition.duration.ms", "900000")];

@@ -31,7 +31,7 @@ pub struct State {
     pub requests: usize,
     /// Every upload needs a checksum.
     pub has_object_lock: bool,
-    /// With the number of the request that it strikes.
+    /// The fault to inject, with the number of the request that it applies to.
     pub fault: Option<(usize, Fault)>,
 }
 

@@ -110,7 +110,8 @@ impl<'a> Tokens<'a> {
     }
 }
 
-/// Widens numbers to their common type. Other mixtures have no schema. Null among values with a schema is not a literal.
+/// Finds the elements' common schema, and widens numbers to it. Other mixed types get no schema. `None` if nulls are mixed with values
+/// that have a common schema.
 fn align(elements: Vec<SchemaAndValue>) -> Option<(Option<Schema>, Vec<Value>)> {
     let is_number =
         |schema: &Schema| schema.schema_type() <= SchemaType::Float64 && schema.logical().is_none();

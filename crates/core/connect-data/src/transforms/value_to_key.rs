@@ -39,7 +39,7 @@ impl Configurable for ValueToKey {
 impl Transform for ValueToKey {
     fn apply(&mut self, record: Record) -> Result<Option<Record>> {
         let key = match (&record.value.schema, &record.value.value) {
-            // With its old key, the tombstone could delete another row.
+            // Reject a tombstone, because with its original key it could delete a different row.
             (_, Value::Null) => {
                 return Err(ConnectError::data(
                     "A tombstone has no fields for a key; exclude it with the predicate RecordIsTombstone",

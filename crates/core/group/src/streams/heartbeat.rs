@@ -151,8 +151,8 @@ impl Update<'_> {
         let session = TimerKey::Member(Arc::clone(&self.group.id), Arc::clone(&member.id));
         self.timer(session, Some(self.settings.session_timeout_ms));
 
-        // A response within an epoch may have been lost, and Apache Kafka would not send the assignment again. If a new one is
-        // about to be computed, the member waits for that.
+        // Resend the assignment if the member reports other tasks, because a response may have been lost; Apache Kafka does not resend
+        // it within an epoch. Skip this if a new target assignment is pending.
         let is_out_of_step =
             delay.is_none() && owned.is_some_and(|owned| !owned.iter().eq(member.assignment.assigned.keys()));
         let mut response = self.response(request, &before, &member, &topology, is_out_of_step);

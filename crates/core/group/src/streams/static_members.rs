@@ -53,7 +53,7 @@ impl Update<'_> {
     /// Gives the metadata and tasks of `previous` to the new member `id`, and returns the group after that change.
     pub(super) fn replace(&mut self, previous: &Member, id: &str) -> Result<StreamsGroup, Refusal> {
         if self.group.members.contains_key(id) {
-            // Overwriting that member's target assignment would leave its tasks without an owner.
+            // The id belongs to an existing member. Overwriting its target assignment would leave its tasks without an owner.
             return refuse(
                 ErrorCode::InvalidRequest,
                 format!("Member {id} cannot take the instance id of another member."),

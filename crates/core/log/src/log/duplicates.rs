@@ -79,7 +79,7 @@ impl Log {
         let searched_from =
             found.iter().nth_back(BATCHES_TO_RETAIN - 1).map_or(Offset::ZERO, |it| it.last_offset);
         if let Err(damaged) = self.check_undamaged(searched_from, oldest.first_offset()) {
-            // The entry stays incomplete, so the search is repeated after the repair.
+            // Leave the producer entry incomplete, so that the search is repeated after the damage is repaired.
             return found.into_iter().find(|it| it.has_sequences_of(header)).map(Some).ok_or(damaged);
         }
         Ok(self.producers.complete(header.producer_id, &found).and_then(|it| it.find_duplicate(header)))

@@ -105,7 +105,8 @@ impl Log {
             let Some(producer) = before.get(id).filter(|_| damage.is_missing() && offset < end) else {
                 return Ok(None);
             };
-            // The current time would misdirect searches by timestamp.
+            // Use the producer's last timestamp, because the current time in the middle of the log would break offset lookups by
+            // timestamp.
             batches.extend(self.abort_marker(offset, id, producer, producer.last_timestamp));
             offset = offset + 1;
         }

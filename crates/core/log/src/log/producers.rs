@@ -204,7 +204,8 @@ impl Log {
     }
 
     pub(super) fn write_snapshot_of(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
-        // A snapshot at the end of a missing range must prove that the state includes the range's batches.
+        // Write no producer snapshot at the end of a missing range, because a snapshot at that offset is assumed to include the range's
+        // batches.
         let offset = state.map_end_offset();
         if self.damage().iter().any(|it| it.is_missing() && it.offsets.end == offset) {
             return Ok(());

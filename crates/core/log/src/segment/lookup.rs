@@ -74,7 +74,7 @@ impl Segment {
         }
         let entry = self.floor_entry(state, target, mode)?;
         let start = entry.map_or(0, |entry| u64::from(entry.position));
-        // The first batch has no entry, so this one comes from a zeroed or truncated file.
+        // The first batch is never indexed, so an entry with position 0 comes from a zeroed or truncated index file.
         if entry.is_some() && start == 0 {
             return Ok(None);
         }
@@ -122,7 +122,7 @@ impl Segment {
         Ok(batch.is_some_and(|batch| self.ends_at(&batch.header, entry)))
     }
 
-    /// The header may be arbitrary bytes, so its last offset can overflow.
+    /// Whether the batch ends at the index entry's offset. The addition is checked, because the header may be arbitrary bytes.
     fn ends_at(&self, header: &BatchHeader, entry: OffsetEntry) -> bool {
         header.base_offset.0.checked_add(header.last_offset_delta.into())
             == Some(self.base.0 + i64::from(entry.relative_offset))
@@ -177,7 +177,7 @@ impl Segment {
         Ok(self.entry_matches(state, entry, mode)?.then_some(u64::from(entry.position)))
     }
 
-    /// An offset that is not smaller than any in the bytes before `position`, if the index knows one.
+    /// An upper bound of the offsets stored before byte `position`, if the offset index has one.
     pub(crate) fn offset_after(&self, position: u64, mode: ReadMode) -> Result<Option<Offset>, LogError> {
         let mut state = self.lock();
         self.load_tail(&mut state, mode)?;

@@ -103,7 +103,8 @@ fn nothing_in_the_log_is_unknown() {
             assert_eq!(writer.into_bytes(), bytes, "{record:?}");
         }
     }
-    // Aborted transactions, migration and the two records that 4.3 only reads do not come from clients.
+    // Client requests cannot produce these records: transaction aborts, ZooKeeper migration state, and the two fencing records that
+    // Kafka 4.3 reads but never writes.
     let never =
         ["AbortTransactionRecord", "ZkMigrationStateRecord", "FenceBrokerRecord", "UnfenceBrokerRecord"];
     for never in never.into_iter().chain(["UnregisterBrokerRecord"]) {

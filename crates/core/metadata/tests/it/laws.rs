@@ -175,7 +175,8 @@ fn transactions_are_published_whole_or_not_at_all() {
 
 #[test]
 fn u3_unknown_records_are_refused() {
-    // Frame 1, kinds that 4.4 does not know, version 0; and a version that a known kind does not have.
+    // The bytes are frame version, record type and record version. The cases are types unknown to Kafka 4.4, an unknown record version
+    // and an unknown frame version.
     for bytes in [&[1, 30, 0][..], &[1, 6, 0], &[1, 13, 0], &[1, 16, 0], &[1, 20, 1, 0], &[2, 20, 0, 0]] {
         assert!(MetadataRecord::decode_value(bytes).is_err(), "{bytes:?}");
     }

@@ -49,7 +49,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Whether this node leads and the first batch of its epoch is committed, and with it all of earlier epochs.
+    /// Whether this node is the leader and the first batch of its epoch is committed, which also commits all records of earlier epochs.
     #[must_use]
     pub fn is_established_leader(&self) -> bool {
         self.leader().is_some_and(|leader| self.high_watermark > leader.epoch_start)
@@ -96,7 +96,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Appends a batch of the application at the log's end. Actions follow as after a step.
+    /// Appends an application batch to the log. The caller must then execute the pending actions, as after `step`.
     ///
     /// # Errors
     /// If this node is not an established leader or the append fails. Nothing was appended.

@@ -99,9 +99,9 @@ pub struct Raft<L> {
     /// In-flight requests. A role change clears them, so that their responses are ignored.
     requests: BTreeMap<RequestId, Purpose>,
     next_request: u64,
-    /// Set by a shutdown: until when the others may need this replica's vote.
+    /// During shutdown: the time until which this replica stays up, because other voters may need its vote.
     stop_at_ms: Option<i64>,
-    /// This voter has met a quorum that was recovered without it.
+    /// Whether this voter has detected that the quorum was recovered without it.
     is_superseded: bool,
     now: Now,
     actions: VecDeque<Action>,
@@ -202,7 +202,8 @@ impl<L: RaftLog> Raft<L> {
         self.update_own_entry();
     }
 
-    /// Whether records wait for a sync. An observer that may become a voter syncs too: its fetches count from that moment on.
+    /// Whether this controller has unsynced records. Observers that may become voters sync too, because their fetch offsets count
+    /// towards the high watermark as soon as they are added.
     fn must_sync(&self) -> bool {
         self.config.is_controller && self.durable_end_offset < self.log.end().offset
     }

@@ -75,7 +75,7 @@ impl Replicas {
         self.0.range(of_node).map(|(_, state)| state).find(|state| key.names(state.key))
     }
 
-    /// Notes that a replica is alive. `None` for one without id, and where there is no room for another observer.
+    /// Records that a replica is alive, and returns its state. `None` if it has no node id, or if the observer limit is reached.
     pub(super) fn heard(
         &mut self,
         key: ReplicaKey,

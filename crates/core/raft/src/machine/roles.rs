@@ -77,7 +77,7 @@ impl<L: RaftLog> Raft<L> {
         }
     }
 
-    /// Whether this voter has met a quorum that was recovered without it. Its node has to stop, and to rejoin with an empty log.
+    /// Whether this voter has detected that the quorum was recovered without it. The node must then stop and rejoin with an empty log.
     #[must_use]
     pub fn is_superseded(&self) -> bool {
         self.is_superseded

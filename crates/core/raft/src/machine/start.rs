@@ -139,7 +139,8 @@ impl<L: RaftLog> Raft<L> {
         self.resign();
     }
 
-    /// Whether the others need nothing of this replica any more, after [`Event::Shutdown`](super::Event::Shutdown).
+    /// Whether [`Event::Shutdown`](super::Event::Shutdown) is complete: this replica follows another leader, or the shutdown deadline
+    /// has passed.
     #[must_use]
     pub fn is_stopped(&self) -> bool {
         let has_successor = matches!(self.state, State::Follower(_));

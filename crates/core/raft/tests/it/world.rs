@@ -234,7 +234,7 @@ impl World {
         self.ask(id, None, request);
     }
 
-    /// A snapshot of what is committed takes the place of that part of the log.
+    /// Replaces the committed part of a node's log with a snapshot.
     pub(crate) fn snapshot(&mut self, id: usize) {
         let Some(raft) = &mut self.nodes[id].raft else { return };
         let last = raft.log().entries.iter().rfind(|entry| entry.end.offset <= raft.high_watermark());

@@ -52,7 +52,7 @@ struct Comparison<'a> {
 
 impl<'a> Comparison<'a> {
     fn compare(&mut self, reader: NodeId, writer: NodeId, place: Place<'_>) -> Result<Findings, Exhausted> {
-        // Only a named type can be reached twice.
+        // Cache results only for named types, because no other type can be visited twice.
         let is_shared =
             self.reader.nodes[reader].naming.is_some() || self.writer.nodes[writer].naming.is_some();
         if is_shared {

@@ -141,8 +141,8 @@ impl<'a> Printer<'a> {
         }
     }
 
-    /// A default as a value of its type, for a union of the first branch. Like Confluent, this drops a number or a
-    /// string of another type.
+    /// Converts a default value to its field's type; for a union, to the first branch. Like Confluent, this drops a number or a string
+    /// that does not match the type.
     fn normalized_default(&self, default: &Value, id: NodeId) -> Option<Value> {
         let or_unchanged = |value: &Value, id: Option<NodeId>| {
             let mut value =

@@ -33,7 +33,7 @@ pub(crate) fn validate(schema: &AvroSchema) -> Result<(), SchemaError> {
     Ok(())
 }
 
-/// The normal form takes the type of a default from the first branch of a union, so there must be one.
+/// Rejects a field whose type is an empty union, because normalization takes a default's type from the union's first branch.
 pub(crate) fn validate_normalized(schema: &AvroSchema) -> Result<(), SchemaError> {
     let is_empty_union = |field: &&Field| schema.nodes[field.node].shape == Shape::Union(Vec::new());
     match schema.nodes.iter().flat_map(fields).find(is_empty_union) {

@@ -9,8 +9,8 @@ use crate::record::{Walked, ambiguous};
 use crate::value::Value;
 use crate::value::decimal::Decimal;
 
-/// The distance from 1970 at which a number is taken for a timestamp: about 3 to 300 years. A timestamp in another unit is a
-/// thousand times nearer or further.
+/// The range of seconds from 1970 in which a number is accepted as a timestamp: about 3 to 300 years. A timestamp in the wrong unit is
+/// off by a factor of at least 1,000.
 const PLAUSIBLE_SECONDS: std::ops::Range<u128> = 100_000_000..10_000_000_000;
 /// The number that spreadsheets have for 1970-01-01.
 const SPREADSHEET_EPOCH_DAYS: i128 = 25_569;

@@ -18,7 +18,8 @@ impl RecordCodec {
         match &self.model {
             Model::Json(_) => out.extend(edited),
             Model::Avro(schema) => {
-                // A value that cannot be encoded at all is one that the edit has replaced.
+                // Check that the original survives a JSON round trip. An encoding error is ignored, because the edit must have replaced
+                // the value that causes it.
                 if let Ok(unedited) = self.through_json(original)
                     && self.print(&unedited)? != self.print(original)?
                 {

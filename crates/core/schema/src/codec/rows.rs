@@ -45,8 +45,8 @@ impl RecordCodec {
         fields.names(root)
     }
 
-    /// Appends the record that one cell is as a whole, such as a key; after an error `out` is unchanged. The cell is read like one of
-    /// a row.
+    /// Encodes a single cell as a whole record, such as a key, and appends it; after an error `out` is unchanged. The cell is parsed as
+    /// in a row.
     pub fn encode_cell(
         &self,
         cell: &str,
@@ -90,7 +90,8 @@ impl RecordCodec {
                     .map_err(|stop| stop.finish(self.kind()))?;
             }
         }
-        // A JSON Schema that allows other properties would take any row of data for the header.
+        // Require a matching column. Otherwise a JSON Schema that allows additional properties would accept a data row as the header
+        // row.
         let declared = fields.names(root);
         if !declared.is_empty() && !targets.iter().any(|target| declared.contains(&target.name.as_str())) {
             let problem = format!(

@@ -77,7 +77,8 @@ impl<'a> Resolver<'a> {
 
     /// Applies a subschema's `$id`, and returns its location with the resulting base URI.
     pub fn enter(&mut self, location: &Location<'a>) -> Result<Location<'a>, Exhausted> {
-        // Up to draft 7, all keywords beside `$ref` are ignored. Generators still name whole documents in this way.
+        // Up to draft 7, all keywords beside `$ref` are ignored. A document's root `$id` still applies, because schema generators write
+        // it beside a `$ref`.
         if location.draft <= Draft::V7 && !location.is_document && location.keyword("$ref").is_some() {
             return Ok(location.clone());
         }

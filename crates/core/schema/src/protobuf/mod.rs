@@ -54,7 +54,7 @@ impl ProtobufSchema {
         print::print(&normalize::normalize(self.file.clone(), &Symbols::of(self)?, false)?)
     }
 
-    /// A schema is valid if it has a normal form that parses. An entry type with a `float` key has none.
+    /// Checks that the normalized schema parses. This fails, for example, for a map entry type with a `float` key.
     pub fn validate(&self) -> Result<(), SchemaError> {
         parse::parse(&self.normalized()?).map(drop)
     }

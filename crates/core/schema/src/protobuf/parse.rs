@@ -203,7 +203,7 @@ impl Parser<'_> {
     fn group(&mut self, label: Option<Label>) -> Parsed<Group> {
         let (name, number) = self.name_and_number()?;
         let options = options::bracketed(&mut self.scanner)?;
-        // A group is a field and a message, and takes the stack of two levels.
+        // A group counts as two nesting levels, because it uses the stack frames of both a field and a message.
         self.scanner.descend()?;
         let message = self.message_body(name)?;
         self.scanner.ascend();

@@ -53,11 +53,11 @@ impl Decimal {
     /// Whether this number is a multiple of `divisor`; `None` if the divisor is zero or has more than 37 significant digits.
     pub fn is_multiple_of(&self, divisor: &Self) -> Option<bool> {
         let modulus: u128 = divisor.digits.parse().ok().filter(|_| divisor.digits.len() <= 37)?;
-        // The last digit is not zero, so a multiple cannot end further right than its divisor.
+        // `digits` has no trailing zeros, so a non-zero number with a smaller exponent than the divisor is not a multiple.
         let Ok(zeros) = usize::try_from(self.exponent - divisor.exponent) else {
             return Some(self.digits.is_empty());
         };
-        // Zeros only add the factors 2 and 5, of which the modulus has fewer than 128.
+        // 128 trailing zeros are enough: each adds only the prime factors 2 and 5, and the modulus has fewer than 128 of each.
         let digits = self.digits.bytes().chain(std::iter::repeat_n(b'0', zeros.min(128)));
         Some(digits.fold(0, |rest, digit| (rest * 10 + u128::from(digit - b'0')) % modulus) == 0)
     }

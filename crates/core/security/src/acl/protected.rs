@@ -1,7 +1,7 @@
 //! Protected resources: only a super user, or an ACL with their name or a prefix of it, gives access to them.
 //!
-//! The services keep passwords in their topics, and run what they read there as a super user. A grant that was meant for all of the
-//! users' data must not include that.
+//! The services store passwords in their internal topics, and execute the contents of those topics as a super user. A wildcard ACL
+//! meant for user data must not grant access to them.
 
 use headwater_base::Resource;
 use headwater_base::acl::{

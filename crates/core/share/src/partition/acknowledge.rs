@@ -110,8 +110,8 @@ pub fn validate_acknowledgements(
 }
 
 impl SharePartition {
-    /// Takes all of a request's acknowledgements for this partition, or none. With a ticket, the result follows as
-    /// [`Action::Respond`](super::Action::Respond); without one there was nothing to store.
+    /// Applies a request's acknowledgements for this partition atomically. If it returns a ticket, the result follows as
+    /// [`Action::Respond`](super::Action::Respond); `None` means that no share state has to be written.
     ///
     /// # Errors
     /// If the member does not hold one of the offsets at or above the start offset.

@@ -100,12 +100,13 @@ impl SharePartition {
         self.lock(now, request, fetch_offset.0..read_end, max_records)
     }
 
-    /// The log has no record from `from` up to `end`: compaction has removed whole batches. Without this the start offset would stick.
+    /// Archives the offsets from `from` up to `end`, whose batches compaction has removed. Otherwise the start offset could never
+    /// advance past them.
     pub fn skip_absent(&mut self, from: Offset, end: Offset) {
         if from >= end || from.0 > self.inspect_from().unwrap_or(self.ranges.end()) {
             return;
         }
-        // An offset between stored ranges may never have had a record.
+        // Count only offsets that are known to have had a record as removed. An offset between stored ranges may never have had one.
         let known = self.ranges.overlapping(from.0..end.0).filter(|(span, range)| {
             is_waiting(&range.phase) && (range.delivery_count > 0 || span.start < self.inspected_end)
         });
@@ -132,7 +133,7 @@ impl SharePartition {
         }
     }
 
-    /// The first unfinished offset whose key and delivery time are not known, if they matter.
+    /// The first unfinished offset whose key and delivery time have not been read; `None` if the configuration needs neither.
     fn inspect_from(&self) -> Option<i64> {
         self.config.inspects_records().then(|| {
             let mut rest = self.ranges.overlapping(self.inspected_end..self.ranges.end());
@@ -200,7 +201,8 @@ impl SharePartition {
         self.mark_inspected(span.end);
     }
 
-    /// Finishes offsets that have no record to deliver. Every leader would find the same, so nothing waits for the write.
+    /// Archives offsets that have no record to deliver. This does not wait for the share state write, because a new leader would
+    /// archive the same offsets.
     fn archive_undelivered(&mut self, span: Span) {
         if span.is_empty() {
             return;
@@ -280,8 +282,8 @@ impl SharePartition {
         acquired
     }
 
-    /// Selects up to `limit` deliverable offsets in `span`, a part of `batch`. Records that have failed often go in half of the batch,
-    /// then a quarter, and the last delivery of a record goes alone.
+    /// Selects up to `limit` deliverable offsets in `span`, a part of `batch`. At high delivery counts the selection is limited to half
+    /// of the batch, then a quarter, and to a single record for the last delivery attempt.
     fn select(&self, batch: &Span, span: Span, mut limit: i64) -> Selection {
         let throttled_from = self.config.throttled_delivery_count();
         let throttled =

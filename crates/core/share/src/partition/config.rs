@@ -64,7 +64,8 @@ impl PartitionConfig {
         self.order_by_key || self.deliver_at
     }
 
-    /// Whether a record can stay unfinished for long by design, and so must not hold up the records after it.
+    /// Whether back-off, key ordering or delivery times are enabled. A record can then wait for a long time, and must not block later
+    /// records.
     #[must_use]
     pub fn records_can_wait(&self) -> bool {
         self.inspects_records() || self.backoff.is_some()

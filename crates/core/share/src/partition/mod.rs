@@ -166,7 +166,8 @@ impl SharePartition {
         self.outbox.submit(Transition::default());
     }
 
-    /// Follows the log's start offset: retention does not wait for a queue. Later acknowledgements below it succeed.
+    /// Advances the start offset to the log start offset, because retention also deletes unacknowledged records. Later acknowledgements
+    /// below it succeed.
     pub fn advance_log_start(&mut self, log_start_offset: Offset) {
         if log_start_offset.0 > self.ranges.start() {
             let unread = (log_start_offset.0 - self.ranges.end()).max(0);

@@ -139,7 +139,8 @@ impl Machine for Shard {
         };
     }
 
-    /// Deleted topics are looked for only later: this node's metadata may still lack a topic that the last coordinator knew.
+    /// Starts the periodic timers. The check for deleted topics is delayed, because this node's metadata may still lack a topic that
+    /// the previous coordinator knew.
     fn loaded(&mut self, context: &Context<'_>) {
         let after = |interval_ms| context.now_ms.saturating_add(interval_ms);
         self.timers.insert(Timer::DeletedTopics, after(context.config.prune_interval_ms));

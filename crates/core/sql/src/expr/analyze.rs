@@ -19,7 +19,7 @@ pub(crate) struct Analyzer<'a> {
     pub host: &'a Arc<dyn Host>,
     /// Whether SUM has a type that does not overflow. In ksqlDB it has that of its argument.
     pub widens_sums: bool,
-    /// The columns of the result, for names in HAVING and ORDER BY that the scope lacks.
+    /// The SELECT aliases, which resolve names in HAVING and ORDER BY that are not source columns.
     pub aliases: Vec<(String, Expr)>,
     /// The number of expression nodes copied so far by expanding column aliases.
     copied_nodes: usize,

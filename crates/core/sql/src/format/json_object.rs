@@ -173,7 +173,8 @@ impl<'a> Scanner<'a> {
     #[inline(always)]
     fn plain_string(&mut self) -> Option<&'a str> {
         const ONES: u64 = u64::MAX / 0xff;
-        // The high bit of the first byte of a word that is below `limit`, and possibly those of later bytes.
+        // Returns a mask with the high bit set in the first byte of `word` that is less than `limit`. Later bytes may be false
+        // positives.
         let below = |word: u64, limit: u64| word.wrapping_sub(ONES * limit) & !word & ONES << 7;
         let equal = |word: u64, byte: u8| below(word ^ (ONES * u64::from(byte)), 1);
         self.consume(b'"')?;

@@ -143,7 +143,8 @@ impl FormatSpec {
     }
 }
 
-/// The position of the field with a name. The search starts at `hint`, where it is if both sides have the same order.
+/// Finds a field's index by name. The search starts at `hint`, the expected index if the record's fields and the columns have the same
+/// order.
 pub(crate) fn find_field(fields: &[Field], name: &str, hint: usize) -> Option<usize> {
     let (before, after) = fields.split_at(hint.min(fields.len()));
     let similar = after.iter().chain(before).position(|field| field.name.eq_ignore_ascii_case(name));

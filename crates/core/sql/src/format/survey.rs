@@ -10,7 +10,7 @@ use crate::types::{Field, Type};
 /// An object with more distinct members in the sample is taken for a map with data as its keys, and kept as text.
 const MAX_SAMPLED_FIELDS: usize = 500;
 
-/// Finds the few values of a topic from which the same columns are inferred as from all.
+/// Selects a small subset of a topic's record values that gives the same inferred columns as the whole topic.
 pub struct TypeSurvey {
     inferred: Type,
     /// A copy of `inferred` that the parser widens. It is reset if the rest of the value is not JSON.

@@ -41,7 +41,7 @@ pub const KEYWORDS: &[&str] = &[
     "WINDOWEND", "WINDOWSTART", "WITH", "WITHIN",
 ];
 
-/// Parses one statement, with or without its semicolon. The catalog has the names of CREATE TYPE.
+/// Parses one statement, with or without its semicolon. `catalog` resolves the custom types defined by CREATE TYPE.
 pub fn parse(text: &str, catalog: &Catalog) -> Result<Statement> {
     parse_with(text, catalog, |cursor| cursor.statement())
 }

@@ -9,7 +9,7 @@ use crate::error::{Error, Result};
 use crate::types::Type;
 use crate::{cast, temporal};
 
-/// The aggregate functions that ignore NULL, which FILTER puts in place of a value.
+/// The aggregate functions that support FILTER. They must ignore NULL, because FILTER replaces excluded values with NULL.
 const FILTERABLE: &[&str] = &[
     "AVG",
     "CORRELATION",

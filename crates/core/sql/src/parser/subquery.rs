@@ -107,7 +107,7 @@ impl Cursor<'_, '_> {
         let mut query =
             if branches.len() == 1 { branches.remove(0) } else { union(branches, false, position) };
         self.order_and_limit(&mut query)?;
-        // Each use of a name of WITH runs its query again, so the size could double with each name.
+        // Each reference to a WITH query expands it again, so the statement's size could double with each definition.
         if query.relations().len() > MAX_RELATIONS || depth(&query) > MAX_SUBQUERY_DEPTH {
             return Err(self.too_large());
         }

@@ -38,7 +38,7 @@ impl Bounds {
             (offset + source.fields(Part::Value).len(), offset + source.columns.len());
         let range = |index: usize| filter.map_or(ALL, |filter| range(filter, first_pseudo + index, host));
         let values = |column: usize| filter.and_then(|filter| values(filter, column, host));
-        // A later record of a table's key replaces the row, whether or not it is within the bounds.
+        // Offset and time bounds apply only to streams: in a table, a later record outside the bounds still replaces its key's row.
         let is_stream = source.kind == SourceKind::Stream;
         let key_count = source.fields(Part::Key).len();
         let keys = (first_key..first_key + key_count).try_fold(vec![Row::new()], |keys, column| {

@@ -222,7 +222,8 @@ impl Planner<'_> {
         let Some(queries) = &relation.subquery else {
             let source = self.relation(relation, mode)?;
             let mut flow = Flow::new(&source, alias, offset, !query.joins.is_empty());
-            // `*` has header columns where they were declared. A sink has them last, which a replacement must not change.
+            // `SELECT *` lists header columns in declaration order. A persistent query keeps them last, because replacing it must not
+            // reorder its sink's columns.
             if mode != Mode::Persistent {
                 let declared = |entry: &Entry| source.columns.iter().position(|it| it.name == entry.name);
                 flow.scope.entries[..source.columns.len()]
@@ -255,7 +256,7 @@ impl Planner<'_> {
             Ok::<_, Error>(flow)
         };
         let mut flow = relation(&query.from, 0)?;
-        // A push query needs the old rows of a table only to know which of them its filter has let through.
+        // A push query without a join, filter or aggregation does not need a table's old rows, so it needs no state store.
         let is_passed_on = mode == Mode::Push
             && query.joins.is_empty()
             && query.filter.is_none()

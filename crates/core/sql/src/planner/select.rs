@@ -26,14 +26,14 @@ pub struct Select {
     pub limit: Option<u64>,
     /// The record cache of a push aggregation, which holds updates back until [`Run::flush`](crate::Run::flush).
     pub cache_bytes: usize,
-    /// The joined sources in their order, then the one after FROM. A subquery has its own inputs in its place.
+    /// The JOIN sources in order, then the FROM source. A subquery is replaced by its own inputs.
     pub inputs: Vec<Input>,
     /// The query's source and steps. The last step produces the result columns, then the ORDER BY expressions.
     pub(crate) pipeline: Pipeline,
     pub(crate) order: Vec<Direction>,
     pub(crate) distinct: bool,
     pub(crate) offset: u64,
-    /// In the order of the inputs, the branches of each source that is a subquery.
+    /// For each source, in input order: its UNION branches if it is a subquery.
     pub(crate) subqueries: Vec<Option<Vec<Select>>>,
     pub(crate) is_provisional: bool,
     /// For each result column, the part of the key that supplies it in a tombstone, if any.
@@ -48,7 +48,7 @@ pub(crate) enum KeyPart {
     WindowEnd,
 }
 
-/// A source of a [`Select`], and which of its records can matter.
+/// A source of a [`Select`], with bounds on the records that must be read.
 #[derive(Clone, Debug)]
 pub struct Input {
     pub source: Source,

@@ -76,7 +76,7 @@ pub(crate) fn from_sample(
         .iter()
         .filter_map(|&(field, bytes)| Some((Frame::read(id_header(field), bytes).ok()?.id, field, bytes)));
     let frames: Vec<_> = frames.collect();
-    // A BIGINT also begins with a zero, so the schema must exist and read the record.
+    // A serialized BIGINT can also start with the magic byte 0, so check that the schema exists and can decode the record.
     if let Some((id, field, bytes)) =
         frames.iter().max_by_key(|(id, ..)| *id).filter(|_| is_most(frames.len()))
         && *id != headwater_schema::SchemaId::Id(0)
@@ -110,7 +110,7 @@ pub(crate) fn from_sample(
     Ok(Some((FormatSpec::new(Format::Kafka), sole(ty))))
 }
 
-/// As [`from_sample`] for values. The last schema of the topic's subject also serves a topic without records.
+/// As [`from_sample`] for values. For a topic without records, falls back to the latest schema of its value subject.
 pub(crate) fn from_value_subject(
     topic: &str,
     records: &[RawRecord],

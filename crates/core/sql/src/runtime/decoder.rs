@@ -64,7 +64,8 @@ impl Decoder {
         }
     }
 
-    /// The row unless the value is null, and the timestamp. `buffer` must have only NULLs; it has values after a row or an error.
+    /// Decodes a record into its row (`None` for a null value) and timestamp. `buffer` must contain only NULLs, and is not cleared
+    /// after a row or an error.
     pub fn row<'a>(
         &self,
         (key, window): &Key,

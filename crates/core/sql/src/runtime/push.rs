@@ -25,7 +25,7 @@ use crate::value::{Row, Value, row_bytes};
 /// The in-memory sink topic of a push query; no record reaches a broker. The first column of each result says whether it is a
 /// tombstone.
 const RESULTS: &str = "__push-query-results";
-/// The records between two removals of expired windows.
+/// Expired windows are removed each time this many records have been processed.
 const FLUSH_INTERVAL: u64 = 1_000;
 
 pub(super) struct Push {

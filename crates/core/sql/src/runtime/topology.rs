@@ -36,8 +36,8 @@ use crate::value::{Row, Value};
 /// A persistent query that is ready for the Streams library.
 pub struct Built {
     pub topology: Topology,
-    /// The store for pull queries. `None` if they must read the topic: for a stream, and for a table whose store has more than it has
-    /// emitted.
+    /// The store for pull queries. `None` if they must read the topic instead: for a stream, and for a table whose store contains
+    /// results that have not been emitted.
     pub table: Option<TableStore>,
 }
 
@@ -148,7 +148,7 @@ pub(super) struct Rows {
     flow: Flow,
     is_table: bool,
     is_windowed: bool,
-    /// The store that a table derives from, by `steps`.
+    /// The state store from which `steps` compute the table's rows.
     store: Option<String>,
     steps: Vec<Arc<TableStep>>,
 }
@@ -177,7 +177,7 @@ pub(super) struct Builder {
     names: usize,
     plan: Options,
     limits: WriteLimits,
-    /// Whether a source's timestamps reach a store. One that is far ahead would also close all windows.
+    /// Whether a source's timestamps are written to a state store. A timestamp far in the future would also close all windows.
     stores_timestamps: bool,
 }
 
@@ -414,10 +414,10 @@ impl Builder {
         Ok(Rows::stream(flow, window.is_some()))
     }
 
-    /// The two sides of a join. If its result depends on which record comes first, they are aligned after a repartition.
+    /// Builds the two inputs of a join. If the result depends on arrival order, they are aligned by time after a repartition.
     fn join_inputs(&mut self, left: &Rows, join: &Join) -> Result<[Flow; 2]> {
         let is_lookup = join.method == JoinMethod::StreamTable;
-        // The last step of a table stores its rows.
+        // In a stream-table join, the table's last step writes its state store, and must run after the alignment.
         let (before, after) = join.right.steps.split_at(join.right.steps.len() - usize::from(is_lookup));
         let source = self.source(&join.right)?;
         let right = before.iter().try_fold(source, |rows, step| self.step(rows, step))?;

@@ -82,7 +82,7 @@ fn a_limit_keeps_the_smallest_keys_and_reads_again_if_they_are_deleted() {
         (0..400).map(|n| (key(n * 7 % 200), Some(format!(r#"{{"v":{n}}}"#)))).collect();
     assert_eq!(rows(&world, query, &records, 20_000), rows(&world, query, &records, usize::MAX));
     assert_eq!(world.registry.spill_files.load(Ordering::Relaxed), 0);
-    // The result moves from the keys of the first pass to those of the second.
+    // As the smallest keys are deleted, more of the result has to come from the second pass over the table.
     for deleted in 0..40 {
         records.push((key(deleted), None));
         let (expected, _) = rows(&world, query, &records, usize::MAX);

@@ -12,7 +12,7 @@ use headwater_sql::{
 };
 use headwater_topology::{RawRecord, TestDriver};
 
-/// The registry and the processing log. The clock is one day and a millisecond after 1970, and `later_ms`.
+/// A mock schema registry and processing log. Its clock is fixed at one day plus 1 ms after 1970, plus `later_ms`.
 #[derive(Default)]
 pub struct Registry {
     pub schemas: Mutex<BTreeMap<i32, (Schema, Arc<WriterSchema>)>>,

@@ -87,7 +87,7 @@ pub(crate) struct TaskState {
     pub current: Option<Provenance>,
     /// Set if watermarks close the windows, and not the timestamps of records.
     pub watermark: Option<i64>,
-    /// Whether the runtime releases the records that wait for alignment. Otherwise none wait.
+    /// Whether join inputs are buffered for time alignment. Set only if the runtime will release the buffered records.
     pub aligns: bool,
     pub spare_keys: Vec<StoreKey>,
 }
@@ -218,7 +218,7 @@ impl Context<'_> {
         (&mut self.task.stores[self.task.store_indexes[store.0]], &mut self.task.output)
     }
 
-    /// Lends a buffer for a key. Operators nest, so a task has several.
+    /// Runs `work` with a reusable store key buffer. Operator calls nest, so a task keeps a pool of them.
     pub fn with_buffer<T>(&mut self, work: impl FnOnce(&mut Self, &mut StoreKey) -> Result<T>) -> Result<T> {
         let mut buffer = self.task.spare_keys.pop().unwrap_or_default();
         let result = work(self, &mut buffer);

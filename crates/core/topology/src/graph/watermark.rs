@@ -17,8 +17,8 @@ impl Graph {
         self.uses_watermarks = true;
     }
 
-    /// Makes the inputs of a join arrive in the order of their source partitions' time, the first before the second at equal times.
-    /// With `first_is_table`, the second only looks up the rows that the first updates.
+    /// Orders the two inputs of a join by their source partitions' time; on a tie, the first input goes first. With `first_is_table`,
+    /// the first input updates a table and the second only looks up its rows.
     ///
     /// It adds nothing without watermarks, or if neither stream was repartitioned.
     pub fn align(&mut self, streams: [&Flow; 2], first_is_table: bool, store: Materialized) -> [Flow; 2] {

@@ -207,7 +207,8 @@ impl Operator for SessionAggregate {
             let layout = state.spec.segmented();
             let mut sessions = state.fetch(key, time - gap_ms..=i64::MAX)?;
             sessions.retain(|(session, _)| session.start - gap_ms <= time);
-            // Whether a closed session is still stored depends on the retention and on the lag of the watermark.
+            // Ignore closed sessions. Otherwise the result would depend on whether they are still stored, which varies with retention
+            // and watermark lag.
             if cx.plan.uses_watermarks {
                 sessions.retain(|(session, _)| session.end >= close_time);
             }

@@ -37,8 +37,8 @@ pub(crate) struct Align {
     /// The operator nodes of the two join sides. The first keeps the [`AlignmentBuffer`] state of both.
     pub nodes: [NodeId; 2],
     pub formats: [Formats; 2],
-    /// Whether the first side updates a table and was not repartitioned. The task has then read its records up to the time of
-    /// the other side's record, which has to wait only if some of those do.
+    /// Whether the first side updates a table and was not repartitioned. The task has then already read the table's records up to the
+    /// time of a stream record, so that record is buffered only if some of them still are.
     pub first_is_direct_table: bool,
 }
 

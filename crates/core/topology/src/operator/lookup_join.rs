@@ -69,7 +69,8 @@ impl StreamTableJoin {
     fn join_buffered(&self, cx: &mut Context<'_>, node: &Node, store: StoreId, due: i64) -> Result<()> {
         let key_at =
             |timestamp: i64| StoreKey::of(Layout::KeyValue, &[&[0], &timestamp.max(0).to_be_bytes()]);
-        // Starting after what has been removed keeps the scan off the tombstones of a store on disk.
+        // Start the scan after the records that were already removed, so that it does not iterate over their tombstones in an on-disk
+        // store.
         let from = key_at(cx.node(node.id).scan_time.replace(due).unwrap_or(0));
         let mut ready = Vec::new();
         cx.store(store).scan(from.stored(), key_at(due.saturating_add(1)).stored(), |key, value| {

@@ -48,7 +48,7 @@ impl Operator for ToStream {
 pub(crate) struct TableMap {
     pub parent: NodeId,
     pub map: RowFn<Option<Value>>,
-    /// A filter omits the tombstone for a row that it had not let through.
+    /// Whether the operator is a filter, which emits no tombstone for a row that it had already filtered out.
     pub is_filter: bool,
 }
 

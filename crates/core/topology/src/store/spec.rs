@@ -213,8 +213,9 @@ impl StoreSpec {
         layout
     }
 
-    /// How far past the retention a cached table still finds windows. Kafka Streams applies the retention only below its cache,
-    /// which matters: without grace, the retention ends 1 ms before the last session that a record can extend.
+    /// How long past the retention a cached table can still read windows. Kafka Streams applies retention only to the underlying store,
+    /// not to its cache. This affects results: without a grace period, the retention ends 1 ms before the last session that a record
+    /// can extend.
     pub(crate) fn cache_margin_ms(&self) -> i64 {
         match self.layout {
             Layout::Segmented(layout) if self.cached && self.emitter.is_some() => 2 * layout.segment_ms(),

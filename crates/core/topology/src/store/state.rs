@@ -93,7 +93,8 @@ impl State {
 
     pub fn set_watermark(&mut self, time: i64) {
         if self.spec.follows_watermarks {
-            // A record at the watermark can still join or extend what is exactly one retention older.
+            // Subtract 1 ms: a record at the watermark can still join a record, or extend a session, that is exactly one retention
+            // period older.
             self.writer.watermark = time - 1;
             let header = (WATERMARK_HEADER.to_owned(), Some(self.writer.watermark.to_be_bytes().to_vec()));
             self.watermark_headers = Some(vec![header].into());

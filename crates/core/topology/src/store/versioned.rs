@@ -33,8 +33,8 @@ pub(super) fn is_only_value_since_deletion(
             || version_at(store, prefix, timestamp - 1)?.is_none_or(|(_, stored)| stored.is_empty())))
 }
 
-/// Removes what the versions in a range of the time index have made unreachable: their predecessors, and themselves if they are
-/// tombstones. The range must be older than the history.
+/// For each version in a range of the time index, deletes the key's older versions, and the version itself if it is a tombstone. The
+/// range must be older than the history retention.
 pub(super) fn prune(store: &mut dyn Store, layout: Layout, from: &[u8], to: &[u8]) -> Result<()> {
     let mut expired = Vec::new();
     store.scan(from, Some(to), Order::Ascending, &mut |entry, _| {

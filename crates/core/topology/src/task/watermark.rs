@@ -9,7 +9,7 @@ use crate::error::Result;
 /// A task that lags keeps this many watermarks; a further one replaces the last.
 const MAX_PENDING: usize = 16;
 
-/// States that all records up to a time are before given offsets.
+/// An event-time watermark: all records with timestamps up to `time` are before `end_offsets`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Watermark {
     /// The purpose of the watermark.

@@ -1,4 +1,4 @@
-//! Keeps passwords out of logs, statuses and responses that ask for it.
+//! Redacts passwords from logs and statuses, and from REST responses if the request asks for redaction.
 
 use std::ops::Range;
 
@@ -64,8 +64,8 @@ impl Secret {
         all.filter(|range| !self.is_coincidence(&message[..range.start], &message[range.end..]))
     }
 
-    /// Whether the text between `before` and `after` is part of a name that the reader knows. Hiding it there would reveal the
-    /// secret, as in `connector.[hidden]ql`.
+    /// Whether this occurrence of the secret, between `before` and `after`, is just part of a well-known name. Redacting it there would
+    /// reveal the secret, as in `connector.[hidden]ql`.
     fn is_coincidence(&self, before: &str, after: &str) -> bool {
         let is_word =
             self.text.len() <= MAX_WORD_BYTES && self.text.bytes().all(|it| it.is_ascii_alphabetic());
@@ -114,7 +114,7 @@ fn hide(text: &str, mut ranges: Vec<Range<usize>>) -> String {
 fn is_secret(definition: &ConfigDef, name: &str, value: &str) -> bool {
     let is_password = definition.setting(name).is_some_and(|it| it.setting_type == SettingType::Password);
     let name = name.to_ascii_lowercase();
-    // The headers and parameters of HTTP requests. A list of the names of record headers has no values.
+    // HTTP headers and parameters can contain credentials. A value without `:` or `=` is only a list of record header names.
     let is_of_request =
         ["headers", "request.params", "request.parameters"].iter().any(|it| name.ends_with(it));
     is_password

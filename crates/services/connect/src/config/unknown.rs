@@ -53,7 +53,7 @@ fn is_of_converter(converter: &str, name: &str, definition: &ConfigDef, properti
         return false;
     };
     let has_registry = definition.setting(&format!("{converter}.{}", local_registry::URL)).is_some();
-    // The settings of a converter that is not named have a warning of their own.
+    // Converter settings without the converter's class setting get a separate warning.
     !properties.contains_key(converter)
         || has_registry && REGISTRY_CLIENT.iter().any(|start| rest.starts_with(start))
 }

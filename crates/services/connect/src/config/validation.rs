@@ -27,7 +27,8 @@ pub(crate) struct Validation {
 }
 
 impl Validation {
-    /// Connects to nothing; it only reads the files of variables and key stores. The error is a missing or unknown class.
+    /// Validates without network access; it reads only config provider files and key stores. Fails if `connector.class` is missing or
+    /// unknown.
     pub(crate) fn without_io(worker: &WorkerConfig, raw: &Properties) -> Result<Self, String> {
         let (mut resolved, problems) = variables::resolve(worker, raw);
         let class = resolved.get("connector.class").ok_or_else(|| {
@@ -65,7 +66,7 @@ impl Validation {
         found.extend(selection::check(&resolved));
         found.extend(signal_cluster_warning(&resolved));
         found.extend(unknown::problems(plugin, &definition, &resolved));
-        // A value whose variable is not resolved has only that problem.
+        // For a setting with an unresolved variable, report only that error.
         found.retain(|it| problems.iter().all(|known| known.setting != it.setting));
         let secrets = Secrets::of(&definition, raw, &resolved);
         let mut validation = Self { plugin, definition, problems, resolved, secrets };

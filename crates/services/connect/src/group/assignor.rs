@@ -67,7 +67,7 @@ pub(super) fn assign(
             member.tasks.insert(task);
         }
     }
-    // While a worker is expected back, moves could be in vain.
+    // Do not rebalance tasks while a lost worker may still return, which could make the moves unnecessary.
     let moving = if absent.is_empty() { revoke_excess(&mut members) } else { BTreeSet::new() };
     Plan { members, absent, moving }
 }
@@ -79,7 +79,7 @@ fn revoke_excess(members: &mut BTreeMap<String, Member>) -> BTreeSet<TaskId> {
     let (count, mut moving) = (fullest_first.len(), BTreeSet::new());
     for (rank, member) in fullest_first.into_iter().enumerate() {
         let share = total / count + usize::from(rank < total % count);
-        // The tasks with the highest numbers go, which spreads each connector.
+        // Revoke the tasks with the highest task numbers, which spreads each connector's tasks across workers.
         let mut tasks: Vec<_> = std::mem::take(&mut member.tasks).into_iter().collect();
         tasks.sort_by_key(|id| id.task);
         moving.extend(tasks.drain(share.min(tasks.len())..));

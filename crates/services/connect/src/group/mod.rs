@@ -28,7 +28,7 @@ pub(crate) struct Membership<'a> {
     own: Member,
     /// The task assignment of the last rebalance.
     plan: Plan,
-    /// This member leads a generation, and has not yet asked for the next one.
+    /// Whether this member is the group leader of the current generation, and has not requested another rebalance yet.
     watches_plan: bool,
 }
 

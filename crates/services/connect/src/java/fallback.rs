@@ -120,7 +120,7 @@ fn is_lacking_value(setting: &Setting, value: &str) -> bool {
     CHOICES.contains(&setting.name.as_str()) && setting.check(&setting.name, Some(value)).is_err()
 }
 
-/// The connector's settings that ask for one of the [`FEATURES`], or for a database or choice that it lacks.
+/// The settings that request one of the [`FEATURES`], or a database or value that the native connector does not support.
 pub(super) fn lacking_features<'a>(worker: &WorkerConfig, config: &'a Properties) -> Vec<&'a str> {
     let Some(plugin) = config.get("connector.class").and_then(|class| worker.plugin(class.trim()).ok())
     else {
@@ -148,8 +148,8 @@ pub(crate) fn lacks_only_features(worker: &WorkerConfig, config: &Properties) ->
             .is_ok_and(|validation| validation.errors().is_empty())
 }
 
-/// What the native connector of the same class refuses, in the settings or in the external system, apart from the classes and features
-/// that it lacks. Empty if there is no such connector, or if the user has selected the Java worker.
+/// The validation errors of the native connector of the same class, including its check of the external system, except those for
+/// unsupported classes and features. Empty if there is no native connector, or if the user has selected the Java worker.
 pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<String> {
     let plugin = config.get("connector.class").and_then(|class| worker.plugin(class).ok());
     let Some(plugin) = plugin.filter(|_| !selects(config, "java")) else { return Vec::new() };
@@ -165,7 +165,8 @@ pub(crate) async fn refusals(worker: &WorkerConfig, config: &Properties) -> Vec<
         Ok(validation) => validation,
         Err(message) => return vec![message],
     };
-    // Such a class can be a credentials provider, without which the check would connect as another user.
+    // Skip the connection check if a Java-only class was removed: it could be a credentials provider, without which the check would
+    // connect as another user.
     if classes.is_empty() && rest.get(URL).is_none_or(|url| url != SUBSTITUTE_URL) {
         validation.check_system(worker).await;
     }
@@ -191,7 +192,7 @@ fn without_features(worker: &WorkerConfig, config: &Properties) -> Properties {
             rest.insert(name.to_owned(), substitute.to_owned());
         }
     }
-    // A request can have the name in its path.
+    // The settings may lack `name`, because a request can give the connector name in its URL path.
     rest.entry("name".to_owned()).or_insert_with(|| "unnamed".to_owned());
     rest
 }

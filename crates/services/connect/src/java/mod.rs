@@ -204,7 +204,8 @@ impl JavaWorker {
             .map(str::to_owned)
     }
 
-    /// Sends a request to the child process, or to the leader if that is another worker. `waits` allows for a start.
+    /// Sends a request to the Java worker, or to the leader if that is another worker. With `waits`, waits for the Java worker to
+    /// start.
     pub(crate) async fn send(
         &self,
         worker: &Worker,

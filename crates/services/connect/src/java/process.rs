@@ -25,9 +25,9 @@ const MAX_LOG_LINE_BYTES: u64 = 8192;
 const USER: &str = "headwater";
 const AUTHENTICATION_PACKAGE: &str = "org.apache.kafka.connect.rest.basic.auth.extension";
 
-/// Becomes the JVM, and leaves a watchdog on the pipe from this process. A line is the request to stop. The end of the pipe, also
-/// after SIGKILL of this process, deletes the directory (`$0`) and kills the process group. The kernel's parent-death signal
-/// would need `unsafe`, and it follows the thread that has spawned the child.
+/// A shell script that execs the JVM and leaves a watchdog reading a pipe from this process. On a line of input, the watchdog sends
+/// SIGTERM. On EOF, also after SIGKILL of this process, it deletes the directory (`$0`) and kills the process group. The kernel's
+/// parent-death signal would need `unsafe`, and is tied to the spawning thread.
 const LAUNCHER: &str = r#"exec 3<&0 </dev/null
 { read -r _ && kill -TERM $$ && read -r _; rm -rf -- "$0"; kill -KILL 0; } <&3 >/dev/null 2>&1 &
 exec "$@" 3<&- 2>&1"#;
@@ -78,7 +78,7 @@ impl Process {
             command.extend(write_files(&directory, config.mode, &file, &password, initial)?);
             let mut shell = Command::new("sh");
             shell.arg("-c").arg(LAUNCHER).arg(&directory).args(&command);
-            // Relative paths in variables then mean the same to both workers.
+            // Run the JVM in the first allowed directory, so that both workers resolve relative paths in config variables the same way.
             if let FileAccess::Restricted { allowed, .. } = &config.files {
                 shell.current_dir(allowed.first().filter(|it| it.is_dir()).unwrap_or(&directory));
             }

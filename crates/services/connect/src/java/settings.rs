@@ -77,8 +77,8 @@ pub(super) fn worker_file(config: &WorkerConfig, client: &Properties, brokers: u
         let inherited = client.iter().filter(|(name, _)| *name != "client.id");
         file.extend(inherited.map(|(name, value)| (format!("{role}.{name}"), value.clone())));
     }
-    // The Java worker's producers keep one request in flight, and each waits for a sync. A restarted process must not wait for its
-    // predecessor.
+    // Use large batches, because the Java worker's producers keep one request in flight and each waits for an fsync. Disable the
+    // rebalance delay, so that a restarted worker does not wait for its previous process.
     file.extend(properties([("producer.batch.size", "262144"), ("scheduled.rebalance.max.delay.ms", "0")]));
     if config.is_exactly_once() {
         // As for native sinks. Kafka's default would deliver the aborted records of our sources.

@@ -78,7 +78,7 @@ pub(super) async fn route(
             routing.write(request.name.unwrap_or_default().trim(), "/config", next).await
         }
         ("PUT" | "PATCH", "/connectors/{name}/config") => routing.write(name.trim(), "", next).await,
-        // A task that is not a number could be another path to the Java worker's server than the one that was authorized.
+        // Never forward a non-numeric task id: the Java worker could resolve it to another path than the one that was authorized.
         _ if names.iter().skip(1).any(|(_, task)| task.parse::<u32>().is_err()) => {
             Ok(routing.native(next).await)
         }
@@ -134,7 +134,8 @@ impl Routing<'_> {
         Ok(self.java.names(&self.worker).await?.contains(name))
     }
 
-    /// Whether only features are lacking, and the Java worker has the class.
+    /// Whether the connector falls back to the Java worker: its only errors are unsupported features, and the Java worker has its
+    /// class.
     async fn falls_back(&self, config: &Properties) -> Result<bool> {
         let worker = &self.instance.config;
         let plugin = config.get("connector.class").and_then(|class| worker.plugin(class).ok());

@@ -144,7 +144,8 @@ fn describe(definition: &ConfigDef, setting: &Setting) -> SettingDefinition {
     }
 }
 
-/// The value as it was given: Kafka shows what variables stand for, which would let a caller read them.
+/// A setting's validation result, with its variables unresolved. Kafka returns the resolved value, which would let a caller read
+/// secrets.
 fn value(
     validation: &Validation,
     config: &Properties,

@@ -47,7 +47,7 @@ pub(super) async fn collect(instance: Arc<Instance>) -> ServiceReport {
     report
 }
 
-/// The names that a setting has for this worker and for its Java worker.
+/// The topic or group names that `setting` configures for this worker and for its Java worker.
 fn owned(instance: &Instance, setting: &str) -> [Owned; 2] {
     let name = instance.config.text(setting);
     let of_java = instance.config.settings.with_prefix("java.worker.").remove(setting);

@@ -21,7 +21,7 @@ use crate::worker::Worker;
 
 const REFRESH_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Reads what other workers have reported, unless the brokers are away.
+/// Reads the status topic to its end. Keeps the cached statuses if the brokers do not respond in time.
 pub(super) async fn refresh(worker: &Worker) {
     let _ = timeout(REFRESH_TIMEOUT, worker.statuses.refresh()).await;
 }

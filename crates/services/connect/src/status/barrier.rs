@@ -56,7 +56,7 @@ impl Barrier {
         }
     }
 
-    /// Confirms that the task has not continued yet, and has it commit these records first.
+    /// Makes the paused task commit these records and resume. Fails if it has already resumed.
     pub(crate) async fn release(self, records: EncodedRecords) -> Result<()> {
         let (sender, receiver) = oneshot::channel();
         self.writes.send((records, sender)).map_err(|_| interrupted())?;

@@ -225,8 +225,8 @@ impl ConfigStore {
         Self { table, transactional_id, writer: Mutex::new(None) }
     }
 
-    /// Writes what `decide` returns for the latest state. With a transactional id no other worker's write can come between the
-    /// two: it would have fenced this writer, and `decide` is then called again.
+    /// Writes the records that `decide` computes from the latest state. With a transactional id this is atomic: another worker's
+    /// concurrent write fences this writer, and `decide` is then called again.
     pub(crate) async fn update<E: From<headwater_client::Error>>(
         &self,
         decide: impl Fn(&Configs) -> Result<Vec<LogEntry>, E>,
@@ -242,7 +242,8 @@ impl ConfigStore {
             let Some((log, id)) = fencing.filter(|_| !entries.is_empty()) else {
                 return Ok(self.table.write(entries).await?);
             };
-            // The writer is put back only after a success. Otherwise the next one settles whether the write happened.
+            // The writer is cached again only after a successful write. After a failure, initializing a new writer resolves the
+            // previous transaction.
             let Some(mut writer) = slot.take() else {
                 *slot = Some(log.transactional_writer(id).await?);
                 continue;
@@ -257,7 +258,7 @@ impl ConfigStore {
                 }
                 Err(error) => return Err(error.into()),
             }
-            // The first failure is usually that of a kept writer, which was fenced long ago.
+            // Retry the first failure without a delay: it usually means that the cached writer was fenced long ago.
             if attempts > 1 {
                 tokio::time::sleep(delays.next_delay()).await;
             }

@@ -61,7 +61,7 @@ impl Task {
     pub(crate) async fn supervise(self) {
         let (id, status, mut command) = (self.id.clone(), Arc::clone(&self.status), self.command.clone());
         let grace = self.worker.config.settings.millis("task.shutdown.graceful.timeout.ms");
-        // At this level, the span is enabled whenever any of its events is.
+        // The span has the ERROR level, so that it is enabled whenever any of its events is logged.
         let span = tracing::error_span!("task", connector = %id.connector, task = id.task);
         let mut running = tokio::spawn(self.run().instrument(span));
         let overdue = async {
@@ -116,7 +116,7 @@ impl Task {
     }
 
     fn command(&self) -> Command {
-        // A herder that is gone has stopped its tasks.
+        // A closed channel means that the herder has ended, so the task must stop.
         self.command.has_changed().map_or(Command::Stop, |_| *self.command.borrow())
     }
 

@@ -62,7 +62,7 @@ pub(super) enum Event {
 /// The task's handle to its producer. Dropping it drops the producer, which aborts an open transaction.
 pub(super) struct Writer {
     batches: Option<mpsc::Sender<Batch>>,
-    /// The producer starts before the connector's task, which has the observer.
+    /// Passes the write observer to the producer, which starts before the connector task that supplies it.
     observer: Option<oneshot::Sender<Box<dyn WriteObserver>>>,
     /// The producer's events. The task drains the channel before each poll, so it holds only those of the queued batches.
     pub events: mpsc::UnboundedReceiver<Event>,
@@ -256,7 +256,8 @@ impl Session<'_> {
         None
     }
 
-    /// Takes acknowledgements up to the first refusal: all of them, or only those that have come.
+    /// Collects send results up to the first rejected record. With `waits` it waits for all pending sends; otherwise it takes only the
+    /// completed ones.
     async fn settle(&mut self, waits: bool) -> Option<RejectedRecord> {
         if let (true, Channel::Plain(producer)) = (waits, &self.channel) {
             producer.flush().await;
@@ -297,7 +298,8 @@ impl Session<'_> {
         self.written.push(WrittenRun { topic, partition, source_offset, offset, count: 1 });
     }
 
-    /// Writes records and waits for them. The error is one that no record is at fault for.
+    /// Sends records, waits for their acknowledgements, and returns the first rejection. `Err` is for failures that no record has
+    /// caused.
     async fn try_records(
         &mut self,
         bytes: &[u8],
@@ -415,7 +417,7 @@ impl ProducerLoop {
         };
         session.abort().await?;
         if !refusal.is_local && matches!(producer, AnyProducer::Transactional(_)) {
-            // Finds the shortest start of the batch that is refused, in transactions that are aborted.
+            // Find the rejected record by binary search over prefixes of the batch, each sent in a transaction that is then aborted.
             let (mut accepted, mut refused) = (0, records.len());
             while refused - accepted > 1 {
                 let (middle, mut session) = (accepted.midpoint(refused), producer.begin().await?);

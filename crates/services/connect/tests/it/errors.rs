@@ -89,7 +89,7 @@ fn a_task_fails_alone_with_a_sentence_and_restarts() {
 fn a_record_that_kafka_refuses_is_reported_to_a_source_that_confirms() {
     let broker = broker();
     let worker = Worker::open(&options(&broker));
-    // The producer refuses it in the first case, and the broker in the second.
+    // The producer rejects the oversized record in the first case, and the broker in the second.
     for (name, limit) in [("confirming", 1 << 20), ("confirming-more", 1 << 23)] {
         with(name, |system| (system.available, system.oversized) = (25, Some(13)));
         worker.put_source(name, json!({"confirm": true, "producer.override.max.request.size": limit}));

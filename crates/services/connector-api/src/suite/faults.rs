@@ -61,7 +61,7 @@ async fn deliver(
     let deadline = Instant::now() + PATIENCE;
     while !rest.is_empty() {
         assert!(Instant::now() < deadline, "the sink makes progress; {} records are left", rest.len());
-        // With this budget, every destination is slow.
+        // A time budget of zero simulates a slow destination.
         let mut put = PutContext::new(true).with_budget(Duration::ZERO);
         let count = match task.put(rest, &mut put).await {
             Ok(_) if put.is_deferred() => put.acknowledged(),

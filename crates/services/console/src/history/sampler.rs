@@ -153,7 +153,8 @@ impl Sampler {
         ends.keys().filter_map(|key| Some((key.clone(), offset_in(&ends, key)?))).collect()
     }
 
-    /// A figure of the cluster needs those of all its brokers. Its latency is that of the slowest.
+    /// Records cluster throughput and latency, but only if all brokers report metrics. The cluster's latency is that of the slowest
+    /// broker.
     async fn sample_nodes(&self, metadata: &MetadataResponse, times: RangeInclusive<i64>) {
         let nodes = self.history.metrics.scrape(metadata.cluster_id.as_deref().unwrap_or_default()).await;
         let Some(brokers) =

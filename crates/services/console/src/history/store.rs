@@ -58,7 +58,7 @@ impl Tier {
     }
 }
 
-/// By the name of a resource, then of a figure.
+/// Time series by resource name, then by metric name.
 type Resources = BTreeMap<String, BTreeMap<String, [Tier; 3]>>;
 
 #[derive(Clone, Serialize, Deserialize)]

@@ -26,7 +26,7 @@ pub(crate) struct Source {
     topic_id: Uuid,
     pub(crate) partition: i32,
     leader: i32,
-    /// From here on the outcome of transactions is not known.
+    /// The last stable offset. Records from this offset on may belong to open transactions.
     pub(crate) last_stable_offset: i64,
 }
 
@@ -84,7 +84,7 @@ impl Source {
             self.kafka.run(async move |admin: &Admin| admin.call(&target, &request).await).await?;
         ApiError::check(response.error_code)?;
         let Some(data) = response.responses.pop().and_then(|mut topic| topic.partitions.pop()) else {
-            // A broker responds so to a client that exceeds its quota.
+            // A broker returns an empty Fetch response to a client that exceeds its quota.
             let message = format!("The fetch was throttled for {} ms by a quota.", response.throttle_time_ms);
             return Err(ApiError::new(crate::api::ErrorKind::Busy, message));
         };

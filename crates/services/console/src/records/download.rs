@@ -18,8 +18,8 @@ pub(crate) const CSV_HEADER: &str = "\u{feff}partition,offset,timestamp,key,valu
 /// Appends one record of a partition.
 pub(crate) type Push = fn(&mut Vec<u8>, &mut Decoder, i32, &Entry, Stored<'_>);
 
-/// A line of JSON Lines. `NAME_base64` is there if the bytes do not follow from `NAME`: they are a string's UTF-8, or the very text
-/// of an object or array.
+/// One record in a JSON Lines download. `NAME_base64` is present unless the original bytes can be recovered from `NAME`, as a string's
+/// UTF-8 or as the exact text of an object or array.
 #[derive(Serialize)]
 struct Line {
     partition: i32,
@@ -65,7 +65,7 @@ fn text_of<'a>(decoded: &'a Decoded<'_>, bytes: Option<&[u8]>) -> Cow<'a, str> {
     }
 }
 
-/// The JSON, and if necessary the Base64 and the checksum.
+/// Converts a key or value to JSON. Also returns its Base64 and a checksum if the bytes cannot be recovered from the JSON.
 fn member(decoded: &Decoded<'_>, bytes: Option<&[u8]>) -> (Box<RawValue>, Option<String>, Option<String>) {
     let json = decoded
         .is_json()

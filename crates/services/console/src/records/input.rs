@@ -100,7 +100,8 @@ fn check_unique_members(json: &str) -> std::result::Result<(), String> {
     items.iter().try_for_each(|item| check_unique_members(item.get()))
 }
 
-/// JSON shows binary values, extensions and map keys as strings. Those that are unchanged at their place keep their type.
+/// Converts edited JSON to MessagePack. JSON shows binary values, extensions and map keys as strings; those that are unchanged from
+/// `original` keep their type.
 fn msgpack_value(json: Json, original: Option<&rmpv::Value>) -> rmpv::Value {
     let shown = |value| serde_json::from_str::<Json>(&serde_json::to_string(&AsJson(value)).ok()?).ok();
     match (json, original) {

@@ -96,7 +96,8 @@ pub(crate) fn format_cursor(positions: impl Iterator<Item = (i32, i64)>) -> Stri
 
 pub(crate) struct PartitionPlan {
     pub(crate) source: Source,
-    /// The offsets that exist, from the first in the time range on. Timestamps need not increase, so any later one can be in it too.
+    /// The offsets from the first record in the time range to the log end. Timestamps can be out of order, so any later record may be
+    /// in the range too.
     pub(crate) bounds: Range<i64>,
     /// The offsets before the first record that is after the time range.
     estimate: i64,
@@ -109,7 +110,7 @@ pub(crate) struct Plan {
     pub(crate) partitions: Vec<PartitionPlan>,
     /// The partitions whose offsets are not known.
     pub(crate) failures: Vec<(i32, ApiError)>,
-    /// Set if a key's hashes narrowed the partitions.
+    /// The partitions to which the searched key hashes, if the scan is limited to them.
     pub(crate) key_partitions: Option<Vec<i32>>,
 }
 

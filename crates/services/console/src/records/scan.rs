@@ -96,7 +96,7 @@ pub(crate) struct Scan<'a> {
     started: Instant,
 }
 
-/// `Break` ends the scan; its reader has left, or has enough.
+/// Receives a scan's events. `Break` ends the scan, because the client has disconnected or has enough records.
 type Sink<'s> = &'s mut dyn FnMut(Event<'_>) -> ControlFlow<()>;
 
 impl<'a> Scan<'a> {
@@ -142,7 +142,8 @@ impl<'a> Scan<'a> {
         if self.load_first_chunks(sink)?.is_break() {
             return Ok(EndReason::Limit);
         }
-        // The clock costs as much as a search in a small record, but one expression can take long.
+        // Read the clock only every 64 records, because that costs as much as searching a small record. An expression filter can be
+        // slow, so it is checked after each record.
         let clock_stride = if matches!(*self.selection.filter, Filter::Expression(_)) { 1 } else { 64 };
         let (mut reported, mut steps) = (Instant::now(), 0_u64);
         while let Some((_, index)) = self.heads.pop() {

@@ -38,7 +38,7 @@ impl Timelines {
             async move { kafka.offsets(&*topics, spec, IsolationLevel::ReadUncommitted).await }
         };
         let (starts, ends) = tokio::join!(list(OffsetSpec::Earliest), list(OffsetSpec::Latest));
-        // A partition without a record at or after a time counts with its end.
+        // For a partition without a record at or after the timestamp, use its end offset.
         let sum = |found: &Offsets| -> i64 {
             ends.keys()
                 .filter_map(|it| {

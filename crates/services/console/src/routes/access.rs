@@ -33,7 +33,7 @@ fn name_in<T: PartialEq>(table: &[(&str, T)], value: &T) -> Option<String> {
     table.iter().find(|it| it.1 == *value).map(|it| it.0.to_owned())
 }
 
-/// The value that has this name in any case. The words that only filters have are refused.
+/// Parses an ACL enum value by name, ignoring case. Rejects UNKNOWN and the filter-only values ANY and MATCH.
 fn named<T: Copy>(what: &str, text: &str, table: impl IntoIterator<Item = (&'static str, T)>) -> Result<T> {
     let table: Vec<_> = table.into_iter().filter(|it| !matches!(it.0, "UNKNOWN" | "ANY" | "MATCH")).collect();
     table.iter().find(|it| it.0.eq_ignore_ascii_case(text.trim())).map(|it| it.1).ok_or_else(|| {

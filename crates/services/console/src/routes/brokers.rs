@@ -16,7 +16,7 @@ use crate::error::Result;
 use crate::kafka::{Kafka, LogDirectories};
 
 const MAX_OUT_OF_SYNC: usize = 1_000;
-/// Without a leader the request for the quorum is not refused but held.
+/// The timeout for DescribeQuorum, which blocks instead of failing while the quorum has no leader.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The cluster at one moment, as the caller may see it.
@@ -35,7 +35,8 @@ impl Snapshot {
         let work = async move |admin: &Admin| Ok((View::of_brokers(admin, &metadata).await?, metadata));
         let (mut view, metadata) = call.kafka.run(work).await?;
         let directories = call.kafka.log_directories(view.brokers(), (!with_sizes).then(Vec::new)).await;
-        // A held request would delay all others on its connection, so a cluster that can lose its quorum gets a second one.
+        // A blocked DescribeQuorum would delay all other requests on its connection, so a multi-node cluster gets a separate client for
+        // it.
         let kafka = match view.members.len() {
             1 => call.kafka.clone(),
             _ => Kafka::new(

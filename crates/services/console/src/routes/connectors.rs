@@ -44,7 +44,7 @@ pub(super) async fn forward(
     }
     let request = request.body(body).map_err(|error| ApiError::invalid(format!("Invalid path: {error}")))?;
     let response = context.peers().send(request).await?;
-    // The page would take a 401 for the end of its own session.
+    // Map 401 to 403, because the front end treats a 401 as the expiry of its console session.
     let status =
         if response.status() == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { response.status() };
     Ok((status, [(header::CONTENT_TYPE, "application/json")], response.into_body()).into_response())

@@ -164,7 +164,7 @@ pub(super) async fn preview_reset(
     let shifted = |by: i64| {
         partitions.iter().filter_map(|key| Some((key.clone(), committed(key)?.saturating_add(by)))).collect()
     };
-    // The client's own shift knows only the offsets of consumer groups.
+    // Shifted offsets are computed here, because the admin client's shift supports only consumer groups.
     let (reset, shifted) = match request.target {
         ResetTarget::Start => (Some(OffsetReset::Earliest), BTreeMap::new()),
         ResetTarget::End => (Some(OffsetReset::Latest), BTreeMap::new()),

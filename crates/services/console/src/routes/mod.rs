@@ -59,7 +59,8 @@ pub(crate) fn is_session(path: &str) -> bool {
     matches!(path, "/api/session" | "/api/session/oidc" | "/api/session/oidc/callback")
 }
 
-/// Reads, produced records, and requests that their handler or SQL records. The registry and Connect may be other programs.
+/// Exempts reads, produce requests, and requests that their handler or the SQL service audits. Changes to the registry and Connect are
+/// audited here, because those may be external servers.
 pub(crate) fn is_exempt_from_audit(_: &axum::http::Method, path: &str) -> bool {
     matches!(
         Vec::from_iter(path.split('/').skip(2)).as_slice(),
@@ -83,7 +84,7 @@ fn refuse_dot_segments(path: &str, service: &str) -> crate::error::Result<()> {
     Ok(())
 }
 
-/// The routes that read-only mode allows. Those of other services decide by method and path.
+/// The routes that read-only mode allows. Handlers that proxy to other services enforce it themselves, by method and path.
 fn reads() -> Router<Arc<Console>> {
     Router::new()
         .route("/session", get(session::current).post(session::sign_in).delete(session::sign_out))

@@ -288,7 +288,7 @@ pub(super) async fn overview(call: Call) -> Result<Json<Overview>> {
         produce_p99_ms: nodes.iter().flatten().filter_map(|it| it.produce_ms[1]).reduce(f64::max),
         disk_bytes,
         disk_free_bytes: free().min(),
-        // As if the logs grew evenly over the directories.
+        // The estimate assumes that all log directories grow at the same rate.
         disk_days_left: free()
             .min()
             .zip(growth)

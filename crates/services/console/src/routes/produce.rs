@@ -178,7 +178,7 @@ async fn registered(
 
 /// Produces the records. Fails if none was written.
 async fn send(call: &Call, name: &str, mut records: Vec<Record>) -> Result<ProducedMany> {
-    // A producer would create a topic that does not exist.
+    // Check that the topic exists, because the producer would auto-create it.
     let topic = call.kafka.topic(name).await?;
     call.kafka.require(&topic, AclOperation::Write)?;
     for record in &mut records {

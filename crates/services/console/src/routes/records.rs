@@ -182,7 +182,7 @@ pub(super) async fn timeline(
     Ok(Json(call.console.timelines.get(&call.kafka, topic, &query).await))
 }
 
-/// A source for each partition of a topic, which knows where the open transactions begin.
+/// Returns a function that creates the fetch source of a topic's partition, with its last stable offset.
 pub(super) async fn sources(
     call: &Call,
     name: &str,

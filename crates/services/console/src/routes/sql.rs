@@ -41,7 +41,7 @@ pub(super) async fn forward(
     }
     let invalid = |error| ApiError::invalid(format!("The SQL service's URL is invalid: {error}"));
     let response = context.peers().stream(request.body(body).map_err(invalid)?).await?;
-    // The page would take a 401 for the end of its own session.
+    // Map 401 to 403, because the front end treats a 401 as the expiry of its console session.
     let status =
         if response.status() == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { response.status() };
     let headers = [("content-type", "application/json"), ("x-accel-buffering", "no")];

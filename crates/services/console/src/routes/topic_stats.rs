@@ -17,7 +17,7 @@ use crate::lag;
 
 const MAX_TOPICS: usize = 1_000;
 
-/// All that is asked of the brokers. What a broker refuses is missing.
+/// The topic statistics fetched from the brokers. Entries whose requests were rejected are missing.
 struct Figures {
     starts: Offsets,
     ends: Offsets,

@@ -150,7 +150,7 @@ fn a_share_group_has_members_and_lag_and_can_be_reset() {
     let world = World::new(TestBroker::builder().topic("t", 1), &[]);
     let mut consumer = SharedShareConsumer::builder(world.broker.bootstrap_servers(), ID).build().unwrap();
     block_on(consumer.subscribe(["t"])).unwrap();
-    // The group starts at the end that its first fetch finds.
+    // The share group starts at the log end offset as of its first fetch, so produce until a record arrives.
     let mut records = 0;
     while block_on(consumer.poll(Duration::from_millis(200))).unwrap().is_empty() {
         // As in Kafka, the stored start offset is that before the last acknowledgement, so lag in time can count from this record.

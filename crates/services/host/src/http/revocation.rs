@@ -15,7 +15,8 @@ use crate::context::Common;
 use crate::error::HttpError;
 use crate::sessions;
 
-/// Most checks end at the authenticator's cache. A broker gets one for each `authentication.cache.ms`.
+/// How often a streaming response's credentials are rechecked. Most checks hit the authentication cache; a broker is contacted once per
+/// `authentication.cache.ms`.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How a request was authenticated.

@@ -39,7 +39,7 @@ pub fn run_until_signal(
         ready(host.url());
         std::future::pending::<Infallible>().await
     };
-    // The signal is polled first, so its handlers are in place before the announcement.
+    // Poll the shutdown signal first, so that its handlers are installed before `ready` is called.
     let signal = headwater_client::run(async |runtime| {
         let Either::First(signal) = select2(runtime.shutdown_signal(), announce).await;
         Ok::<_, headwater_client::Error>(signal)
@@ -56,7 +56,7 @@ pub fn run_until_signal(
 /// Standard input is not a supervisor's socket, or the services cannot start.
 pub fn run_child(table: &[&'static Service]) -> Result<(), StartError> {
     let receive = || {
-        // An orderly stop needs the node, so without the node there is nothing to wait for.
+        // Exit immediately if the parent node dies, because a graceful shutdown needs its broker.
         headwater_runtime::os::become_dependent_child()?;
         let (message, listeners) =
             handoff::receive(&UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?))?;

@@ -164,9 +164,10 @@ pub(crate) async fn restore_quotas(admin: &Admin, quotas: &[Quota]) -> Result<Ve
     Ok(omissions)
 }
 
-/// Returns the omission of a cluster without an authorizer.
+/// Restores the ACLs. If the cluster has no authorizer, returns a message that they were not restored.
 pub(crate) async fn restore_acls(admin: &Admin, mut acls: Vec<AclBinding>) -> Result<Option<String>> {
-    // The cluster's own ACLs can take away the permission to create more, so they are in the last request. Denials come before grants.
+    // ACLs on the cluster resource can revoke this user's permission to create more, so they are in the last request. DENY ACLs are
+    // created before ALLOW ACLs.
     acls.sort_by_key(|it| {
         (
             it.pattern.resource_type == AclResourceType::Cluster,

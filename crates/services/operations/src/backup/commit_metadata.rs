@@ -9,7 +9,7 @@ use headwater_client::consumer::LogPosition;
 const STREAMS_VERSION: u8 = 2;
 const EXTENSION_VERSION: u8 = 1;
 
-/// A commit without the old topic's id, with which a consumer would take the restored topic for a recreated one.
+/// Removes the old topic id from a committed offset's metadata. Otherwise a consumer would treat the restored topic as recreated.
 pub(crate) fn portable(offset: i64, metadata: &str, topic_id: Uuid) -> CommittedOffset {
     let committed = CommittedOffset { metadata: metadata.to_owned(), ..offset.into() };
     match LogPosition::from(&committed).topic_id {

@@ -36,7 +36,8 @@ impl<'a> CommitPause<'a> {
         }
     }
 
-    /// Failures are ignored, because the proof of a cut does not depend on the pause.
+    /// Asks all brokers to pause transaction commits. Failures are ignored, because the backup verifies the consistency of its offsets
+    /// independently.
     async fn send(&mut self, duration_ms: u64) {
         let request = ListTransactionsRequest {
             state_filters: vec![PAUSE_COMMITS_FILTER.to_owned()],

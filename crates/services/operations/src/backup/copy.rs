@@ -24,7 +24,7 @@ const SAVE_INTERVAL_MS: u64 = 5_000;
 struct Job {
     name: TopicPartition,
     offsets: Range<i64>,
-    /// For a tail, the transactions to leave out. A `read_committed` fetch cannot pass an open one.
+    /// When copying past the first open transaction, where a `read_committed` fetch would stop: the uncommitted transactions to skip.
     uncommitted: Option<Uncommitted>,
     /// The end offset and the leader epoch of the last record in `writer`.
     last_record: Option<(i64, i32)>,
@@ -92,7 +92,7 @@ impl Run<'_> {
         let directory = self.directory_of(name)?;
         let stored = self.stored(name);
         let writer = RecordWriter::new(directory, stored.generation);
-        // The offsets of a tail are copied again.
+        // Records after an open transaction are copied again later, so those files need a new generation.
         stored.generation += u32::from(uncommitted.is_some());
         Ok(Job { name: name.clone(), offsets, uncommitted, last_record: None, last_epoch: -1, writer })
     }

@@ -1,4 +1,4 @@
-//! Reads group offsets and end offsets at a moment at which no transaction is committing.
+//! Takes a *cut*, the backup's consistency point: group offsets and end offsets, read while no transaction is committing.
 //!
 //! A commit writes its markers to the partitions one by one. If every producer's coordinator reports the same transaction in the same
 //! state before and after the offsets are read, and none is preparing a commit, then no commit marker was written in between. Each
@@ -26,7 +26,7 @@ const CONCURRENT_REQUESTS: usize = 64;
 
 #[derive(Default)]
 pub(super) struct Cut {
-    /// Last stable offsets from before the cut. Every earlier transaction is complete in it.
+    /// The last stable offsets, read before the consistency point. All transactions below them are complete at that point.
     pub stable_offsets: BTreeMap<TopicPartition, i64>,
     /// High watermarks. Partitions that cannot be read are missing.
     pub end_offsets: BTreeMap<TopicPartition, i64>,
@@ -51,7 +51,7 @@ fn is_committing(transactions: &Transactions) -> bool {
     transactions.values().any(|it| it.state == TransactionState::PrepareCommit)
 }
 
-/// Adds the keys whose values differ to `active`. Returns whether it had all of them.
+/// Adds the keys whose values have changed to `active`. Returns whether all of them were already in it.
 fn note_changes<K: Ord + Clone, V: PartialEq>(
     before: &BTreeMap<K, V>,
     after: &BTreeMap<K, V>,
@@ -121,7 +121,7 @@ impl Search<'_> {
                 self.runtime.sleep(RETRY_INTERVAL).await;
                 continue;
             };
-            // A pause continues, so that producers which were not seen yet cannot commit before these reads.
+            // Any commit pause is still in effect, so that producers not seen yet cannot commit before these reads.
             let later_transactions = self.all_transactions().await;
             let knew_all_ids = note_changes(&transactions, &later_transactions, &mut active_ids);
             if !active_ids.is_empty() && self.doubt.is_none() {
@@ -224,7 +224,7 @@ impl Search<'_> {
                         *last_ms = it.last_timestamp.max(*last_ms);
                     }
                 }
-                // The copy of that partition fails too, and reports it.
+                // Copying this partition fails with the same authorization error, which is reported then.
                 Err(error) if error.is(ErrorCode::TopicAuthorizationFailed) => {}
                 Err(error) => self.doubt = Some(format!("the producers of {partition} are unknown: {error}")),
             }
@@ -268,7 +268,8 @@ impl Search<'_> {
     }
 }
 
-/// The order in which end offsets are read. Without transactions, a position is written after its records, and a schema before them.
+/// The order in which the topics' end offsets are read. Without transactions, a source offset is written after its records, and a
+/// schema before them.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Stage {
     Positions,

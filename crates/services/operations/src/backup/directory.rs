@@ -39,7 +39,7 @@ pub(super) struct BackupDirectory {
     root: PathBuf,
     /// The directory lock, held while a backup is written.
     _lock: Option<File>,
-    /// They must succeed before a manifest names their files.
+    /// The pending file syncs, which must succeed before a manifest references those files.
     syncs: RefCell<VecDeque<JoinHandle<Result<()>>>>,
 }
 
@@ -114,7 +114,7 @@ impl BackupDirectory {
         self.rename(&temporary, PROGRESS)
     }
 
-    /// Makes the manifest that of the last complete backup.
+    /// Saves the manifest and publishes it as the latest complete backup.
     pub(super) fn commit(&self, manifest: &Manifest) -> Result<()> {
         self.save_progress(manifest)?;
         self.rename(&self.root.join(PROGRESS), MANIFEST)

@@ -105,7 +105,7 @@ pub(crate) struct Partition {
     /// In a repartition topic, the end of the last offsets that were purged before they were copied.
     #[serde(default)]
     pub purged_before: i64,
-    /// Offsets, from and before, that retention deleted between two runs.
+    /// The offset ranges (end exclusive) that retention deleted between two backup runs.
     pub gaps: Vec<(i64, i64)>,
     /// Committed offsets, by group id.
     pub commits: BTreeMap<String, Commit>,
@@ -138,7 +138,8 @@ pub(crate) struct RecordFile {
     pub generation: u32,
     /// The file's records from this offset on are not part of the partition.
     pub end_offset: Option<i64>,
-    /// Only batches that were uncompressed in the cluster were packed. In older files all were.
+    /// Whether compressed batches keep their original codec, so that only uncompressed ones were merged into zstd batches. In older
+    /// files, all batches were.
     #[serde(default)]
     pub keeps_codecs: bool,
     pub first_timestamp: i64,
@@ -157,7 +158,7 @@ pub(crate) struct Commit {
 }
 
 impl Topic {
-    /// An invalid id is refused where the topic's files are located.
+    /// The topic id, or zero if it is invalid. An invalid id is rejected when the topic's directory is resolved.
     pub(crate) fn uuid(&self) -> Uuid {
         self.id.parse().unwrap_or(Uuid::ZERO)
     }

@@ -238,7 +238,8 @@ fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
     ))
 }
 
-/// Of each name the topic that existed at the chosen time. Topics that were deleted by then are restored only by name.
+/// For each topic name, selects the topic that existed at the restore time. Topics deleted by then are restored only if explicitly
+/// named.
 fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'a Topic>> {
     let until_ms = options.until_ms.unwrap_or(i64::MAX);
     let mut chosen = BTreeMap::<&str, &Topic>::new();

@@ -19,7 +19,7 @@ impl Run<'_> {
         for (name, start) in self.list_offsets(OffsetSpec::Earliest).await {
             self.stored(&name).start_offset = start;
         }
-        // First, because a repair forgets the last record's leader epoch.
+        // Check for truncation first, because repairing the backup's files discards the last record's leader epoch.
         self.follow_truncations().await?;
         for name in Vec::from_iter(self.partitions.keys().cloned()) {
             let directory = self.directory_of(&name)?;
@@ -121,7 +121,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Empties the tail. Its records before `offset`, which the cluster has deleted, become final.
+    /// Clears the provisional `tail` files. Their records before `offset`, which the cluster has deleted, are kept permanently.
     pub(super) fn keep_deleted_tail(&mut self, name: &TopicPartition, offset: i64) -> Result<()> {
         let stored = self.stored(name);
         let tail = std::mem::take(&mut stored.tail);

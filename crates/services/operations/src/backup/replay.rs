@@ -209,7 +209,7 @@ impl<'a> Replayer<'a> {
         Ok(if count < records.len() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
     }
 
-    /// An interrupted run is continued only if the partition ends with the record that it must end with.
+    /// Before resuming an interrupted restore, checks that the partition's last record is the expected one from the backup.
     async fn check_last_record(&self, cursor: &Cursor, expected: &Record<'_>) -> Result<()> {
         self.consumer.assign(vec![cursor.name.clone()]);
         self.consumer.seek(&cursor.name, cursor.target.end - 1)?;
@@ -235,7 +235,7 @@ impl<'a> Replayer<'a> {
 }
 
 impl Cursor {
-    /// The next record has this old offset, so groups that had committed at most that continue with it.
+    /// Translates the committed offsets up to `old_offset`, the next record's original offset, to that record's new offset.
     fn pass(&mut self, old_offset: i64) {
         while let Some((group, commit)) = self.groups.pop_if(|(_, commit)| commit.offset <= old_offset) {
             self.translated.push((group, CommittedOffset { offset: self.next, ..commit }));

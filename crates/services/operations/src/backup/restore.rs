@@ -138,7 +138,8 @@ impl<'a> Restore<'a> {
         let replayed = self.fill(selection, targets, omissions, observer).await?;
         let groups =
             selection.is_partial.then(|| replayed.commits.keys().map(|group| group.id.clone()).collect());
-        // A group with members fails the run. Its repetition compares the records, so they must not be compacted yet.
+        // Commit offsets before restoring topic settings. The commit fails if a group has members, and the retried restore compares
+        // records, which must not have been compacted.
         omissions.extend(self.commit_offsets(replayed.commits).await?);
         omissions.extend(settings::restore(admin, &Vec::from_iter(selection.unfinished().cloned())).await?);
         // After the topics' settings, because a group's dead-letter topic must accept dead letters.
@@ -147,7 +148,8 @@ impl<'a> Restore<'a> {
         if !selection.is_partial {
             omissions.extend(cluster_state::restore_quotas(admin, &manifest.quotas).await?);
         }
-        // The marks stay until the end, so that a run can be repeated. By then the ACLs may deny this user their removal.
+        // The marker group's offsets are removed last, so that a failed restore can be resumed. The restored ACLs may deny this user
+        // that removal.
         omissions.extend(cluster_state::restore_acls(admin, selection.acls(manifest)).await?);
         if let Err(error) = self.remove_marks(targets).await {
             omissions.push(format!("Delete the group {MARKER_GROUP}, or backups will skip the restored topics. It was not deleted: {error}"));
@@ -179,7 +181,8 @@ impl<'a> Restore<'a> {
             settings.get(&it.name).is_some_and(|own| exact::origins(&own.values).nearest() == Some(it.uuid()))
         };
         let copies = BTreeSet::from_iter(topics.iter().filter(is_copy).map(|it| &it.name));
-        // A run that has marked copies has checked all brokers, and its repetition must keep the offsets too.
+        // Skip the check for stopped brokers if an earlier run already marked topics as exact copies: it checked all brokers, and the
+        // resumed restore must preserve offsets too.
         if copies.is_empty()
             && !names.is_empty()
             && let Some(cause) = exact::stopped_broker(&self.admin).await?
@@ -260,7 +263,7 @@ impl<'a> Restore<'a> {
         Ok(records)
     }
 
-    /// Returns the omissions of a cluster without share groups.
+    /// Restores the groups' offsets. Returns a message for each share group that the cluster does not support.
     async fn commit_offsets(&self, commits: BTreeMap<Group, GroupOffsets>) -> Result<Vec<String>> {
         let mut omissions = Vec::new();
         for (group, offsets) in commits.into_iter().filter(|(group, _)| group.id != MARKER_GROUP) {

@@ -98,7 +98,7 @@ pub async fn backup(
         run.failures.extend(doubts);
     }
     let unread = cluster_state::save(&admin, &mut run.manifest).await;
-    // The owner of single topics need not have permissions on the cluster.
+    // Unreadable cluster state fails only a full backup. A user who backs up selected topics may lack cluster permissions.
     if only.is_empty() {
         run.failures.extend(unread)
     } else {

@@ -86,7 +86,7 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
             names.insert(entry);
             continue;
         };
-        // A prefixed ACL that covers the prefix as a name covers every topic that begins with it.
+        // Describe the prefix as if it were a topic name: a prefixed ACL that matches it also matches every topic with that prefix.
         let described = admin.describe_topics(&[prefix.to_owned()]).await?;
         if described
             .iter()

@@ -1,8 +1,8 @@
 //! Evens out the number of replicas and their bytes.
 //!
-//! The cost of a broker is its distance from the mean in both. That cost is linear, so a move pays only while one broker is above the
-//! mean and the other below it: no replica is copied to a broker that must then give one away. Where only the bytes differ, a large
-//! replica is exchanged for a small one. No step spreads a topic less evenly than it was.
+//! A broker's cost is its distance from the mean in replica count and in bytes. The cost is linear, so a move reduces it only while one
+//! broker is above the mean and the other below it: no replica is copied to a broker that must then give one away. If only the bytes
+//! differ, a large replica is swapped for a small one. No step spreads a topic less evenly.
 
 use std::collections::BTreeSet;
 
@@ -157,7 +157,7 @@ fn exchange_within_topics(layout: &mut Layout<'_>, mean: Mean, from: i32, to: i3
     has_changed
 }
 
-/// The replica to move, and the one that comes back for it if no single move pays.
+/// The best replica to move, and the replica to swap it with if no single move improves the balance.
 fn best_step(
     mean: Mean,
     from: Load,

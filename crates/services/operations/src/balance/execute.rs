@@ -67,7 +67,7 @@ pub async fn execute_with(
     if !earlier.is_empty() {
         let count = earlier.len() as u64;
         mover.observer.say(&format!("Waiting for {} that began earlier.", things(count, "reassignment")));
-        // The earlier run may have had a lower limit.
+        // Apply the current throttle, because the earlier run may have set a lower one.
         mover.set_rates(&inventory.view.brokers(), Some(throttle)).await?;
         mover.wait_for_reassignments(0, count).await?;
     }
@@ -178,7 +178,7 @@ impl Mover<'_> {
                 match (stall::cause(&inventory, &moves), stalled_since) {
                     (None, _) => {
                         stalled_since = None;
-                        // A copy can be the first read of a corrupt range.
+                        // Check again for corrupt ranges, which may be detected only when the new replica fetches them.
                         check_copyable(self.admin, &|name| moves.iter().any(|(it, _)| it == name)).await?;
                     }
                     (Some(cause), None) => {

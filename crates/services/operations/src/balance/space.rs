@@ -13,7 +13,7 @@ pub(super) fn free_in(directory: &LogDirectory) -> Option<u64> {
     Some(directory.usable_bytes?.saturating_sub(reserve))
 }
 
-/// The same for the directories of a broker that take replicas, with each file system counted once.
+/// The free bytes above the reserve in a broker's log directories that accept replicas, with each file system counted once.
 pub(super) fn free_on(directories: &[LogDirectory]) -> Option<u64> {
     let mut file_systems: Vec<&LogDirectory> = Vec::new();
     for directory in directories.iter().filter(|it| it.takes_replicas) {

@@ -42,7 +42,8 @@ impl TopicSpread<'_> {
         let mean_count = order.iter().map(|(count, _)| count).sum::<usize>() as f64 / order.len() as f64;
         let mean_bytes = self.bytes.values().sum::<u64>() as f64 / order.len() as f64;
         for &(most, from) in order.iter().rev() {
-            // Replicas of this size bring the sender to the mean in bytes and in count together, so it needs none back.
+            // Moving replicas of this size brings the source broker to the mean in both bytes and replica count, so no reverse move is
+            // needed.
             let size = ((self.bytes[&from] as f64 - mean_bytes) / (most as f64 - mean_count).max(1.0)) as u64;
             for &(_, to) in order.iter().take_while(|(count, _)| count + 2 <= most) {
                 if self.blocked.contains(&(from, to)) {

@@ -7,7 +7,8 @@ use super::{Facts, Finding, word};
 /// `transaction.max.timeout.ms` by default: a transaction that no coordinator knows after this long will never end.
 const HANGING_MS: i64 = 900_000;
 const LONG_TRANSACTION_MS: i64 = 300_000;
-/// Clients commit every five seconds by default, so a shorter look cannot tell their pace.
+/// The minimum time between measurements for checking lag growth. Consumers commit every five seconds by default, so a shorter interval
+/// cannot show their rate.
 pub(super) const MIN_LAG_INTERVAL_MS: i64 = 10_000;
 const MIN_LAG_GROWTH: u64 = 100;
 /// The threshold for large records: half of the default `max.message.bytes`.
@@ -53,7 +54,8 @@ pub(super) fn hanging_transactions(facts: &Facts) -> Vec<Finding> {
     findings.collect()
 }
 
-/// Half, because a group that keeps up has committed only part of the interval.
+/// Reports groups that committed less than half of the records produced. The margin is needed because even a group that keeps up
+/// commits with a delay.
 pub(super) fn growing_lag(facts: &Facts) -> Vec<Finding> {
     let is_falling_behind =
         |produced: u64, consumed: u64| consumed * 2 < produced && produced - consumed >= MIN_LAG_GROWTH;

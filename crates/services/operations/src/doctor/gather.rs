@@ -39,7 +39,7 @@ struct OffsetSnapshot {
     shares: BTreeMap<String, BTreeMap<TopicPartition, ShareProgress>>,
 }
 
-/// The first of two looks at a cluster. The traffic between them shows growing lag and tiny batches.
+/// The first of two measurements of a cluster. The traffic between them shows growing lag and tiny batches.
 ///
 /// Partitions and groups that cannot be read are left out. Times are milliseconds since 1970.
 pub struct Examination {
@@ -59,7 +59,7 @@ impl Examination {
         Ok(Self { inventory, unknown, settings, began_ms, first })
     }
 
-    /// Takes the second look. The commands in findings name `bootstrap_servers`, or else a broker that is up.
+    /// Takes the second measurement. Suggested commands use `bootstrap_servers`, or else a broker that is up.
     pub async fn finish(
         self,
         admin: &Admin,

@@ -35,8 +35,8 @@ pub(super) fn stalled_share_groups(facts: &Facts) -> Vec<Finding> {
         .iter()
         .filter(|it| facts.interval_ms >= MIN_LAG_INTERVAL_MS && !it.has_delivery_times);
     let findings = groups.filter_map(|group| {
-        // One record in back-off holds the start offset while the others flow, so the lag must also grow with the traffic. By half,
-        // because lags and end offsets are not read at the same time.
+        // One record in back-off also blocks the start offset while others are consumed, so a stall requires the lag to grow too. The
+        // threshold is half of the new records, because lags and end offsets are not read at the same time.
         let stalled = group.progress.iter().filter(|(name, [before, after])| {
             before.lag >= MIN_STALLED_LAG
                 && after.start_offset == before.start_offset

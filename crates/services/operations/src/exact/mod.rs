@@ -61,7 +61,7 @@ pub(crate) async fn obstacle(admin: &Admin, topics: &[String]) -> Result<Option<
             return Ok(Some(format!("broker {} does not support exact copies", broker.broker_id)));
         }
     }
-    // CreatePartitions needs ALTER, which it checks first.
+    // Test the ALTER permission with a validate-only CreatePartitions request, which the broker authorizes before any other check.
     let trials =
         topics.iter().map(|topic| NewPartitions { topic: topic.clone(), total: 1, assignments: None });
     let mut outcomes = admin.create_partitions(trials.collect(), true).await?.into_iter();

@@ -1,4 +1,5 @@
-//! What a copy does not show about its source. It is stored in the target, as the offset metadata of a consumer group.
+//! Mirror checkpoints: the source partition state that the copied log does not contain. They are stored in the target cluster, as a
+//! consumer group's offset metadata.
 
 use headwater_client::admin::CommittedOffset;
 use headwater_client::{Admin, TopicPartition};

@@ -99,7 +99,7 @@ pub struct Mirror<'a> {
     options: MirrorOptions<'a>,
     topics: BTreeMap<String, MirroredTopic>,
     partitions: BTreeMap<TopicPartition, Mirrored>,
-    /// If the target has its own `_schemas`, which is then not in `topics`.
+    /// The schema merge, if the target has its own `_schemas` topic. That topic is then not in `topics`.
     schemas: Option<SchemaMerge>,
     /// Since the last refresh of the topics.
     notes: BTreeSet<String>,

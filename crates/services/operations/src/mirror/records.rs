@@ -37,7 +37,8 @@ impl Mirror<'_> {
         self.outages.clear();
         let running = self.partitions.keys().filter(|name| self.topics[&name.topic].failure.is_none());
         let mut listed = BTreeMap::from_iter(running.map(|name| (name.clone(), [0; 5])));
-        // In this order, no offset exceeds a later one of the same log, and a copy never ends after its source.
+        // The order of these lookups keeps the results consistent while logs grow: no offset exceeds one listed later for the same log,
+        // and a copy's end offset never exceeds its source's.
         let lookups = [
             (true, Earliest, ReadUncommitted),
             (true, Latest, ReadUncommitted),

@@ -56,7 +56,7 @@ impl Key {
 }
 
 struct Entry {
-    /// Of the key's first record, so that a schema is written after those that it references.
+    /// The offset of the key's first record. It orders the writes, so that a schema is written after those that it references.
     offset: i64,
     key_bytes: Vec<u8>,
     value: Value,
@@ -75,7 +75,7 @@ impl Entry {
         self.value["deleted"] == true
     }
 
-    /// What an id stands for, without the defaults that only some registries write.
+    /// The schema definition that an id identifies, without the default values that only some registries write.
     fn definition(&self) -> [Option<&Value>; 5] {
         let is_default = |it: &Value| {
             it.is_null() || it.as_str() == Some("AVRO") || it.as_array().is_some_and(Vec::is_empty)
@@ -126,7 +126,8 @@ impl Registry {
         key.subject.take_if(|subject| subject.is_empty());
         let value = value.map(serde_json::from_slice).transpose()?.map(Value::Object);
         match (key.keytype.as_str(), value) {
-            // These two are applied here, because in the target they would also delete its own versions.
+            // Records that delete a whole subject are applied here and not copied, because they would also delete the target's own
+            // versions.
             ("DELETE_SUBJECT", Some(value)) => {
                 let schema =
                     |version| Key { keytype: "SCHEMA".to_owned(), subject: key.subject.clone(), version };

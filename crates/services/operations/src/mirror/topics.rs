@@ -131,7 +131,7 @@ impl Mirror<'_> {
         };
         let durability = durability_notes(&sources, &targets);
         self.topics.retain(|name, _| sources.contains_key(name));
-        // Each partition must have its topic, even if a request below fails.
+        // Remove the partitions now, so that none is left without an entry in `topics` if a request below fails.
         self.partitions.retain(|name, _| sources.contains_key(&name.topic));
         let mut schema_topic_ids = None;
         for (name, source) in sources {
@@ -201,7 +201,7 @@ impl Mirror<'_> {
             None => topic.stop("the user lacks DESCRIBE_CONFIGS in the source."),
         }
         let Some((target, settings)) = target else { return Ok(topic) };
-        // Cluster ids do not show this: many clusters are formatted with the id from an example.
+        // Detect the same cluster by topic id, not by cluster id: many clusters are formatted with the id from an example.
         if target.id == source.id {
             return Err(Error::Refused(format!(
                 "The source and the target are the same cluster: {name} has the same topic id in both."

@@ -25,7 +25,7 @@ const BATCH_BYTES: usize = 128 << 10;
 /// Kafka's defaults, for a principal that may not describe a topic's settings.
 const DEFAULT_MESSAGE_BYTES: usize = 1_048_588;
 const DEFAULT_AHEAD_MS: i64 = 3_600_000;
-/// The default idle timeout where a watermark delays no result. Waiting longer then only keeps state longer.
+/// The default watermark idle timeout for queries that use watermarks only to expire state. A longer timeout there delays no results.
 const RETENTION_IDLE_TIMEOUT_MS: u64 = 60_000;
 const TRANSACTION_MARGIN_MS: usize = 10_000;
 
@@ -175,7 +175,8 @@ pub(super) async fn start(
                 .map_or(BadRecords::Skip, |topic| BadRecords::DeadLetter(topic.to_owned())),
         );
     let policy = Policy::of(&properties);
-    // All later results for a misplaced key would be wrong. A query of plan format 1 has always gone on, and only reports it.
+    // A key in the wrong partition would make all its later results wrong. Queries of plan format 1 keep their old behavior: they
+    // report it and continue.
     let fails_if_misplaced = query.plan.uses_watermarks() && !matches!(policy, Policy::Skip);
     let pool = server.pool().await?.clone();
     let server = Arc::clone(server);

@@ -16,7 +16,8 @@ use crate::offsets::{partitions, ranges};
 use crate::properties::{self, OFFSET_RESET};
 use crate::server::Server;
 
-/// Within the shortest `offsets.retention.minutes`, together with the interval at which idle tasks commit.
+/// How often the offsets of inactive queries are committed again. This plus the commit interval of idle tasks must be within the
+/// minimum `offsets.retention.minutes`.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(15);
 
 async fn committed(server: &Server, application: &str) -> Result<BTreeMap<TopicPartition, CommittedOffset>> {

@@ -73,7 +73,8 @@ impl Server {
             }
             Ok(())
         };
-        // A server that runs nothing else is there to take its share of queries that are created later, on other servers.
+        // A dedicated SQL server follows the catalog even before its topic exists, so that it shares the work of queries created later
+        // on other servers.
         match server.context.advertised_url().ends_with(crate::SQL.prefix) {
             true => server.context.resume_if_topic_exists(&server.name("catalog"), resume),
             false => server.context.spawn("resume", resume),

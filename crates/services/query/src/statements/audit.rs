@@ -15,7 +15,7 @@ pub(super) fn record<T>(caller: &Caller, statement: &Statement, outcome: &Result
         None if status == StatusCode::FORBIDDEN => Event::new(Category::Denial, Outcome::Denied, "Statement"),
         None => return,
     };
-    // Only the message of a denial is known to quote nothing but names.
+    // Audit the error message only for an authorization failure. Other messages may quote more than resource names.
     let denial = outcome.as_ref().err().filter(|_| status == StatusCode::FORBIDDEN);
     caller.audit(event.detail(denial.map_or("", |failure| &failure.message)));
 }

@@ -26,7 +26,7 @@ async fn request(call: &Call, method: Method, path: &str, body: Option<Value>) -
     match call.send(method, &format!("{url}{path}"), body).await? {
         (status, body) if status.is_success() => Ok(body),
         (status, body) => {
-            // A 401 would make the caller's client doubt its credentials for this service.
+            // Map Connect's 401 to 403, because the client would treat a 401 as an authentication failure at the SQL service.
             let status = if status == StatusCode::UNAUTHORIZED { StatusCode::FORBIDDEN } else { status };
             Err(Failure::http(
                 status,

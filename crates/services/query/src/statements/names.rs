@@ -60,7 +60,8 @@ impl Execution<'_> {
         Err(Failure::http(StatusCode::FORBIDDEN, message))
     }
 
-    /// A name receives the rows that were meant for a topic that it hides, and supplies rows in its place.
+    /// Requires READ and WRITE on each topic that the name shadows, because SQL reads and inserts for that topic then use this stream
+    /// or table.
     async fn authorize_hiding(&self, source: &Source) -> Result<Vec<String>> {
         let hidden = hidden_topics(self.call.server.context.clients(), source).await?;
         for topic in &hidden {
@@ -75,7 +76,8 @@ impl Execution<'_> {
         Ok(hidden)
     }
 
-    /// Refuses another user's name that hides a topic without authorization, because the topic was created later.
+    /// Rejects another user's stream or table if its name shadows a topic that was created later, for which that user was never
+    /// authorized.
     pub(super) async fn require_unambiguous(&self, state: &State, source: &Source) -> Result<()> {
         let caller = &self.call.caller;
         let ownership = &state.owners.sources[&source.name];

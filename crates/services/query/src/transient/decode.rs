@@ -14,7 +14,7 @@ use crate::server::cores;
 /// One thread merges the partitions and runs the query's other stages, so more decoders would wait for it.
 const MAX_THREADS: usize = 8;
 
-/// Yields the rows of a chunk's first records, and the records whose rows did not fit.
+/// A decoding task. It returns the rows decoded from a chunk, and the records left over once the memory limit was reached.
 type Job = JoinHandle<(Decoded, Vec<SharedRecord>)>;
 
 pub(super) struct ParallelDecoder {

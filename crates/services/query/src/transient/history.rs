@@ -127,7 +127,7 @@ impl History {
         let select = if is_provisional { &self.select.provisional() } else { &*self.select };
         let max_bytes = call.server.context.settings().size("query.max.bytes");
         let mut run = block_in_place(|| Run::new(select, &host.as_host(), max_bytes))?;
-        // A LIMIT should not cost a survey of the whole topic.
+        // With a LIMIT, buffer more rows, so that the query can finish without inferring types from the whole topic.
         let room = if is_provisional && select.limit.is_some() { max_bytes / 4 } else { MAX_ROW_BYTES };
         let mut response = Response {
             select,
@@ -183,7 +183,7 @@ impl History {
                 while let Some((partition, records)) = scan.next(call).await? {
                     block_in_place(|| records.iter().try_for_each(|record| feed_row(partition, record)))?;
                     response.rows(Vec::new()).await?;
-                    // Local pages never wait, and the query has to notice its cancellation.
+                    // Reading a local store never suspends, so yield to let the query be cancelled.
                     tokio::task::yield_now().await;
                 }
             }

@@ -270,7 +270,8 @@ impl Output {
     /// Ends the response of `/query` or `/query-stream`.
     pub(crate) async fn finish(mut self, outcome: Result<&str, Failure>) {
         let warnings = std::mem::take(&mut self.warnings);
-        // Clients of `/query-stream` take an object after the header for an error. That suits only a result that lacks records.
+        // Clients of `/query-stream` treat any object after the header as an error, so trailing warnings are sent only for an
+        // incomplete result.
         let has_ending = match self.layout {
             Layout::Objects { .. } => self.is_live || !warnings.is_empty(),
             Layout::Arrays { .. } => !self.is_live && self.is_incomplete && !warnings.is_empty(),

@@ -23,7 +23,7 @@ pub(crate) const STORE_PATH: &str = "/ksql/store";
 pub(crate) const PAGE_PATH: &str = "/ksql/store/page";
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(5);
 const PAGE_BYTES: usize = 256 << 10;
-/// More searches for a key in a partition that may have it cost more than a scan.
+/// The maximum number of key lookups, counted once for each candidate partition. Above it, a table scan is cheaper.
 const MAX_SEARCHES: usize = 10_000;
 
 #[derive(Serialize, Deserialize)]

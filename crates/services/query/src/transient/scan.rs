@@ -43,7 +43,7 @@ struct Part {
     /// Each record with its [`size`].
     queue: VecDeque<(SharedRecord, usize)>,
     is_paused: bool,
-    /// The records before this offset no longer wait for partitions without records.
+    /// Records before this offset can be merged without waiting for idle partitions.
     released_end: i64,
     /// The value of `released_end` after the current wait.
     waiting_end: i64,
@@ -70,7 +70,7 @@ impl Part {
         self.lags() && self.queue.is_empty()
     }
 
-    /// Whether the next record has not yet waited for the partitions without records.
+    /// Whether the next record must still wait for idle partitions, which may receive an earlier record.
     fn is_unreleased(&self) -> bool {
         self.queue.front().is_some_and(|(record, _)| record.offset() >= self.released_end)
     }
@@ -92,7 +92,7 @@ pub(super) struct Scan {
     gap: Option<Discontinuity>,
     /// How long a record after the end offsets waits for partitions without records, which may still get an earlier one.
     pub idle_timeout: Option<Duration>,
-    /// Whether the last merge stopped at such a record.
+    /// Whether the last merge stopped at a record that must wait for idle partitions.
     is_waiting: bool,
     /// The end of the current wait.
     release_at: Option<Instant>,
@@ -173,7 +173,8 @@ impl Scan {
         Ok(())
     }
 
-    /// Starts a wait for the records that are known now, or ends it. They are then merged with all that were written until its end.
+    /// Starts the idle timeout for the records known so far, or releases them once it has expired. They are then merged with all
+    /// records written until that time.
     async fn advance_wait(&mut self, timeout: Duration) {
         let Some(release_at) = self.release_at else {
             self.release_at = Some(Instant::now() + timeout);
@@ -199,7 +200,8 @@ impl Scan {
         }
     }
 
-    /// A result that has an end must not mix the records of two logs.
+    /// Resumes after a log discontinuity. A bounded scan fails if the topic was truncated or recreated, so that its result does not mix
+    /// two logs.
     async fn resume_after(&mut self, discontinuity: &Discontinuity) -> Result<()> {
         if discontinuity.kind != DiscontinuityKind::RecordsDeleted {
             if !self.follows {
@@ -296,7 +298,7 @@ impl Scan {
         }
     }
 
-    /// The records that no record still to be fetched precedes.
+    /// Takes buffered records in merge order, until an unfetched record could come next.
     pub(super) fn merge<T: Ord>(&mut self, order: impl Fn(&SharedRecord) -> T) -> Vec<SharedRecord> {
         let mut parts: Vec<&mut Part> = self.parts.values_mut().collect();
         let head =
@@ -379,7 +381,7 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
 
 /// Examines the keys of the oldest and the newest records.
 pub(crate) async fn key_placement(call: &Call, topic: &str) -> Result<KeyPlacement> {
-    // EXPLAIN needs no READ, and CREATE is refused later.
+    // Missing READ permission is not an error here: EXPLAIN does not need it, and CREATE is rejected later.
     if !call.caller.may(AclOperation::Read, headwater_host::Resource::Topic(topic)).await? {
         return Ok(KeyPlacement::Unknown);
     }

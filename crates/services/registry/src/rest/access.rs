@@ -44,8 +44,8 @@ impl Call {
         self.require(AclOperation::Describe, subject).await
     }
 
-    /// The outcome of a search in `subject`. A caller that may not read the subject gets only a version that a readable schema
-    /// references, and no error of the search.
+    /// Authorizes the result of a version lookup in `subject`. A caller that may not read the subject gets the version only if a
+    /// readable schema references it; otherwise it gets the authorization error, even if the lookup failed.
     pub(super) async fn readable_version(
         &self,
         state: &Registry,
@@ -188,7 +188,7 @@ impl Call {
             admin.describe_configs(vec![wanted], false, false).await.swap_remove(0).1
         });
         match described.await? {
-            // In front of another cluster, the services' principal need not have DESCRIBE_CONFIGS on it.
+            // On an external cluster, the services' principal may lack DESCRIBE_CONFIGS; strict mode is then off.
             Err(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => Ok(false),
             settings => Ok(settings?.iter().any(|it| {
                 it.name == STRICT_SETTING

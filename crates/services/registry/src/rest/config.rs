@@ -82,7 +82,8 @@ pub(super) async fn delete_mode(call: Call) -> Reply {
     .await
 }
 
-/// The scope whose mode the request changes. A subject's own mode could lift the registry's, so every mode is a global setting.
+/// Authorizes a mode change and returns its scope. It always requires ALTER on the cluster, because a subject's mode can override the
+/// registry's.
 async fn mode_scope(call: &Call) -> Result<Subject, Failure> {
     if !call.instance.context.settings().boolean("mode.mutability") {
         return Err(Failure {

@@ -50,7 +50,7 @@ fn one_instance_writes_and_another_takes_over() {
     }
     let leaders: Vec<usize> = (0..3).filter(|index| instances[*index].is_leader()).collect();
     assert_eq!(leaders.len(), 1);
-    // As from an instance that still takes this one for the leader.
+    // Simulate a request forwarded by an instance that wrongly considers this follower the leader.
     let forwarded = ["X-Forward: true".to_owned()];
     instances[(leaders[0] + 1) % 3]
         .send(&forwarded, "PUT /config/settled", &json!({"compatibility": "FULL"}))

@@ -57,7 +57,8 @@ fn replay(registry: &Instance, exchange: &Value) -> crate::support::Reply {
 
 /// Exchanges where Headwater differs on purpose.
 fn is_excepted(path: &str) -> bool {
-    // Jetty's HTML page; the community edition drops rule sets silently. Both are tested below.
+    // Confluent returns Jetty's HTML error page for the first path, and its community edition silently drops rule sets for the second.
+    // Both cases are tested below.
     path.starts_with("/subjects/a%01b/") || path.starts_with("/subjects/rs/")
 }
 

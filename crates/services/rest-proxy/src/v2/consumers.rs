@@ -79,7 +79,7 @@ pub(super) async fn create(call: Call, Path(group): Path<String>, body: Bytes) -
     let mut format = Format::Binary;
     let mut timeout = call.proxy.context.settings().millis("consumer.request.timeout.ms");
     let builder = call.caller.clients().config()?.consumer().client_id("headwater-rest").group(&group);
-    // Connect and SQL write in transactions by default.
+    // Default to `read_committed`, because Connect and SQL write in transactions by default.
     let mut builder =
         builder.set("isolation.level", "read_committed").set("fetch.max.bytes", FETCH_MAX_BYTES);
     for (setting, value) in settings.iter().filter(|(_, value)| !value.is_null()) {

@@ -31,7 +31,8 @@ struct Link {
 }
 
 impl Resource {
-    /// `name` follows the cluster in the resource name. `links` are members, each with its path below `url`.
+    /// Creates a v3 resource. `name` is appended to the cluster's CRN, and `links` pairs each JSON field name with a path relative to
+    /// `url`.
     pub(super) fn new(
         kind: &'static str,
         cluster_id: &str,

@@ -37,7 +37,7 @@ struct Shared {
     http: Arc<Http>,
     threads: Arc<Semaphore>,
     settings: CacheSettings,
-    /// The context in which the records of a subject mean an id. Subjects of one context share the parsed schema.
+    /// The schema context for each subject and schema id. Subjects in the same context share the parsed schema.
     contexts: Cache<(String, SchemaId), Arc<str>>,
     /// Cached schemas, by context and id. A parse failure is permanent, so it is cached too.
     schemas: Cache<(Arc<str>, SchemaId), Result<Arc<ResolvedSchema>>>,

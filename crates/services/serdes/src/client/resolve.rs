@@ -24,7 +24,7 @@ fn context_of(subject: &str) -> &str {
     end.map_or("", |end| &subject[..end + ":.:".len()])
 }
 
-/// A reference without a context is in that of the subject that has it.
+/// Qualifies a reference that has no schema context with the context of the referencing subject, `owner`.
 fn qualified(owner: &str, reference: &Reference) -> Reference {
     let context = if context_of(&reference.subject).is_empty() { context_of(owner) } else { "" };
     Reference { subject: format!("{context}{}", reference.subject), ..reference.clone() }

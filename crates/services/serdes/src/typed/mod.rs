@@ -103,7 +103,7 @@ pub struct Serde<M> {
     settings: Settings,
     /// The cached writers, one set for values and one for keys.
     writers: Arc<[Writers; 2]>,
-    /// The first sources of records with the type's own schema. They are found without a lock.
+    /// A lock-free cache of the first few topics and schema id prefixes that were seen with the Rust type's own schema.
     own_prefixes: Arc<[OnceLock<OwnPrefix>; MAX_OWN_PREFIXES]>,
 }
 

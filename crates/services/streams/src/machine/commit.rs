@@ -14,7 +14,7 @@ const MAX_CHANGELOGS: usize = 48;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct CommitInfo {
-    /// Offsets that were copied to another cluster belong to topics with other ids.
+    /// The hash of the cluster id. It detects offsets that were copied from another cluster, where the topics have other ids.
     pub(crate) cluster: i32,
     pub(crate) topic_id: Uuid,
     /// The number of records that could not be processed. Only the task's first input has it, so the sum over a group's offsets is the

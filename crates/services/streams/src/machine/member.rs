@@ -138,7 +138,7 @@ impl Member {
         }
     }
 
-    /// Whether the coordinator cannot have given the member's tasks to another one yet.
+    /// Whether the member's lease is valid, so that the coordinator cannot have reassigned its tasks yet.
     pub(crate) fn has_lease(&self, now_ms: u64) -> bool {
         self.epoch().is_some() && now_ms < self.lease_end_ms
     }
@@ -158,7 +158,8 @@ impl Member {
         self.status.as_deref()
     }
 
-    /// Whether the member is in the group, and the thread has taken all that the coordinator can assign at the moment.
+    /// Whether the member is in the group, the coordinator is not withholding tasks, and the stream thread has picked up the latest
+    /// assignment.
     pub(crate) fn is_settled(&self) -> bool {
         self.epoch().is_some() && self.status.is_none() && !self.target_is_new
     }
@@ -185,7 +186,8 @@ impl Member {
         }
     }
 
-    /// The thread has dropped all tasks and their uncommitted work. A lost member rejoins; another one checks that it still is a member.
+    /// Reports that the thread has dropped all tasks and their uncommitted work. A lost or stalled member rejoins; otherwise an
+    /// immediate heartbeat checks the membership.
     pub(crate) fn tasks_dropped(&mut self) {
         self.held.clear();
         self.due_ms = 0;

@@ -64,7 +64,7 @@ impl StoreReader {
         })
     }
 
-    /// The store, which also converts its keys and values.
+    /// The store's definition, which also serializes and deserializes its keys and values.
     #[must_use]
     pub fn spec(&self) -> &StoreSpec {
         &self.spec

@@ -11,7 +11,7 @@ use headwater_topology::{Entry, Window};
 use crate::error::{Error, ErrorKind, Result};
 
 const VERSION: u8 = 1;
-/// An error's tag is its index here plus 1. Other kinds travel as the last one.
+/// An error kind is encoded as its index in this list plus 1. Unlisted kinds are encoded as the last entry.
 const ERROR_KINDS: [ErrorKind; 3] = [ErrorKind::Unavailable, ErrorKind::Config, ErrorKind::State];
 
 /// A query of a store, with serialized keys.

@@ -38,7 +38,7 @@ pub(crate) struct BufferedStore {
     uncommitted_bytes: usize,
     /// A filter over the store's committed contents, used to skip disk reads that cannot find anything.
     filter: Option<WindowFilter>,
-    /// The position that the store has with the changes. It is stored by the next commit.
+    /// The store's changelog position, including the uncommitted changes. The next commit persists it.
     pub(crate) checkpoint: Checkpoint,
 }
 

@@ -58,7 +58,7 @@ pub(super) struct Disk {
 struct Numbers {
     highest: u32,
     garbage: BTreeSet<u32>,
-    /// The key after which the collection of the first garbage number continues.
+    /// The key after which garbage collection of the first removed store resumes.
     cursor: Option<Vec<u8>>,
 }
 
@@ -124,7 +124,8 @@ fn decode_store(key: &[u8], value: &[u8]) -> Option<ExistingStore> {
     })
 }
 
-/// A bound that is longer than any key is cut, since fjall refuses it. The cut key is the largest one before the bound.
+/// Converts a store's key range to database bounds. fjall rejects a bound above the maximum key size, so it is truncated to the largest
+/// valid key before it.
 fn bounds(number: u32, from: &[u8], to: Option<&[u8]>) -> (Bound<Vec<u8>>, Bound<Vec<u8>>) {
     let cut = |key: &[u8]| {
         key.get(..MAX_KEY_BYTES).filter(|it| it.len() < key.len()).map(|it| prefixed(number, it))

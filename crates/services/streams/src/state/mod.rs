@@ -53,7 +53,7 @@ pub(crate) enum StoreStatus {
 /// The database for the stores of an instance with a state directory.
 pub(crate) enum Storage<'a> {
     Own,
-    /// A directory that already has its own database keeps using that.
+    /// The pool's shared database, unless the instance directory already has its own database.
     Shared(&'a SharedDatabase),
     /// The topology has no stores.
     None,
@@ -179,7 +179,7 @@ impl State {
         lock(&self.registry).slots.iter().map(|(id, slot)| (id.clone(), slot.store.checkpoint())).collect()
     }
 
-    /// Removes the stores that every call during the last `delay_ms` has found unused.
+    /// Removes the stores that have been unused for `delay_ms`, counted from the first call that found them unused.
     pub(crate) fn remove_unused(&self, now_ms: u64, delay_ms: u64) -> Result<(), StoreError> {
         let is_expired = |_: &StoreId, slot: &mut Slot| {
             slot.status.is_none()

@@ -61,7 +61,7 @@ fn release_tables(keyspace: &Keyspace) -> std::result::Result<(), LsmError> {
     tree.drop_range::<&[u8], _>(..)?;
     // A queued flush would write a new table from the memtables.
     tree.clear()?;
-    // A table is closed with the last version that has it. No reader is left that needs an old version.
+    // Drop the old LSM tree versions, which keep their table files open. No reader needs them any more.
     tree.get_version_history_lock().maintenance(keyspace.path(), SeqNo::MAX)
 }
 

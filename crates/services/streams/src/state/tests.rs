@@ -226,7 +226,7 @@ fn deleting_an_application_releases_its_tables() {
     let directory = StateDir::new("released");
     let database = SharedDatabase::new(&directory.0);
     let (disk, _) = database.open("app").unwrap();
-    // A sealed journal keeps such a handle too, and with it the keyspace's directory.
+    // Hold a keyspace handle, as a sealed journal does. It keeps the keyspace's directory from being deleted.
     let keyspace = disk.database.fjall.keyspace("app", fjall::KeyspaceCreateOptions::default).unwrap();
     drop(disk);
     keyspace.insert("key", "value").unwrap();

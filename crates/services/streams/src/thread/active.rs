@@ -46,7 +46,8 @@ struct Input {
     info: CommitInfo,
     /// The topic's partition count, if its keys are checked.
     hashed_partitions: Option<i32>,
-    /// The id of the log in which the input continues, after the buffered records, at an offset that may be lower.
+    /// After a discontinuity, the topic id that applies once the buffered records are processed. The input may then resume at a lower
+    /// offset.
     continues_in: Option<Uuid>,
 }
 
@@ -200,7 +201,7 @@ impl ActiveTask {
         self.task.set_cache_bytes(bytes);
     }
 
-    /// Whether an input topic has been given the task's partition since the task started.
+    /// Whether an input partition that did not exist when the task started has been created since.
     pub(super) fn has_new_input(&self, instance: &Instance) -> bool {
         self.inputs.iter().filter(|input| !input.exists).any(|input| {
             let count = lock(&instance.partition_counts).get(&input.partition.topic).copied();
@@ -286,7 +287,7 @@ impl ActiveTask {
         environment: Environment<'_>,
         output: &mut Output<'_>,
     ) -> Result<bool> {
-        // A commit is fenced by the offsets that it includes, so there is no output before one is known.
+        // Produce no output until an input offset is known, because a commit without offsets cannot be fenced.
         if !self.has_offsets() || self.awaits_first_commit {
             return Ok(false);
         }
@@ -336,7 +337,7 @@ impl ActiveTask {
     async fn handle_unusable(&mut self, instance: &Instance, output: &mut Output<'_>) -> Result<()> {
         for found in self.task.take_unusable().into_iter().chain(std::mem::take(&mut self.unusable)) {
             if unusable::decide(&instance.config, &found).is_break() {
-                // Any other record may have changed state, so the work before it cannot be committed.
+                // Unless deserialization failed, the record may have changed state, so the work before it cannot be committed.
                 if found.cause != Cause::Unreadable {
                     return Err(Error::new(ErrorKind::BadRecord, found.to_string()));
                 }

@@ -1,4 +1,4 @@
-//! The way of a task from its assignment to its first record: acquire the stores, look up offsets, restore.
+//! Opens an assigned task: acquires its stores, looks up its offsets and restores its state.
 //!
 //! The order of the lookups matters. The committed offsets are read first and only once no transaction that changes them is open.
 //! The changelogs' end offsets are read after that, so they include all state that belongs to those offsets.
@@ -236,7 +236,8 @@ impl Opening {
         Ok((count, ready))
     }
 
-    /// A task whose stores a fenced thread of this process still holds keeps waiting.
+    /// Acquires the stores of waiting tasks and starts their offset lookup. A task keeps waiting while a fenced thread of this process
+    /// still holds its stores.
     fn start_lookup(&mut self) -> Result<()> {
         let mut tasks = Vec::new();
         for (id, role) in self.waiting.clone() {

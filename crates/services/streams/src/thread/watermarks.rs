@@ -47,7 +47,7 @@ impl Watermarks {
         Watermarks { probe: Probe { instance: Arc::clone(instance), admin }, thread, rounds }
     }
 
-    /// A new task may lack a watermark that the running rounds take as known.
+    /// Cancels the running watermark lookups, because they assume a previous watermark that a new task may not have received.
     pub(super) fn restart(&mut self) {
         self.rounds.fill_with(|| None);
     }
@@ -161,7 +161,8 @@ impl Probe {
         }
     }
 
-    /// `wanted`, unless records that exist now may precede it. Those that are written later come after it in live processing too.
+    /// The alignment watermark: `wanted`, or an earlier time if lagging partitions may still have records before it. Records written
+    /// after this call are ignored, because live processing would also handle them later.
     async fn alignment_time(&self, topics: &[String], wanted: i64) -> Result<i64> {
         let ranges = self.ranges(topics).await?;
         let commits = self.await_commits(&ranges, CATCH_UP_TIMEOUT).await?;

@@ -27,7 +27,7 @@ use crate::state::{CommittedStore, StoreStatus};
 const TICK: Duration = Duration::from_millis(250);
 /// The wait while a task has records that it may process once `max.task.idle.ms` is over.
 const IDLING_TICK: Duration = Duration::from_millis(10);
-/// After this time the next producer or the transaction's timeout aborts the transaction.
+/// How long the thread tries to abort its transaction. After that, the next producer or the transaction timeout aborts it.
 const ABORT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Offsets expire by their commit time as soon as the group is empty, so idle tasks commit too. The shortest retention is a minute.
 const RECOMMIT_INTERVAL: Duration = Duration::from_secs(20);

@@ -48,7 +48,7 @@ where
     let records = [order(2), b"no schema id".to_vec(), order(3)]
         .map(|value| Record::new("orders", value).with_key("tea"));
 
-    // A client of its own has no schema in its cache.
+    // Use a new registry client, whose schema cache is empty.
     let orders = Topic::<String, Order>::new("orders", Text, RegistryFormat(new_serde(&new_client())));
     let app = Builder::new("app");
     let totals = app.stream(&orders).group_by_key().reduce("totals", |sum, order| sum.count += order.count);

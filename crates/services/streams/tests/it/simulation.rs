@@ -298,7 +298,7 @@ impl World {
         for _ in 0..2 {
             self.until("all tasks finish", || self.finished_tasks() == 2 * PARTITIONS as usize);
             self.run_for(Duration::from_secs(8));
-            // A lag of 0 covers only the records that a task can see yet.
+            // A lag of 0 does not count records that are not visible to the task yet.
             self.until("all events are counted", || self.total_count() >= self.written.get() as i64);
         }
     }

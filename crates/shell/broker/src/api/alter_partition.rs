@@ -12,7 +12,7 @@ use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
 pub const ROW: Row = Row { key: ApiKey::AlterPartition, decides: ApiHandler::Controller(handle) };
 
-/// First version with the epochs of brokers.
+/// The first version that includes broker epochs.
 const EPOCHS_FROM: i16 = 3;
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

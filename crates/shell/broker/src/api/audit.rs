@@ -62,7 +62,7 @@ impl Drop for AuditedRequest {
     }
 }
 
-/// Records those of the topics that a Metadata request has created.
+/// Records an audit event for each of these topics that a Metadata request has auto-created.
 pub(super) fn record_auto_creation(server: &SharedServer, peer: &Peer, topics: &[String]) {
     let Some(log) = &server.audit else { return };
     let image = server.image();

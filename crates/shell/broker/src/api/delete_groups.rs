@@ -41,7 +41,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
     }))
 }
 
-/// Queues the deletion at once. The coordinator refuses it for a share group that has state; then that is deleted first.
+/// Queues the group's deletion immediately. The coordinator rejects it for a share group that has share state; the state is then
+/// deleted and the deletion retried.
 fn delete(broker: &Arc<Broker>, group: String) -> impl Future<Output = DeletableGroupResult> + use<> {
     let share_state = broker.groups.ask(BeginStateDeletion { group: group.clone(), topics: None });
     let (deleted, broker) = (broker.groups.ask(DeleteGroup { group: group.clone() }), Arc::clone(broker));

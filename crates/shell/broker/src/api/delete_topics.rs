@@ -17,7 +17,7 @@ use super::{ApiHandler, Close, ControllerRequest, Reply, Row};
 
 pub const ROW: Row = Row { key: ApiKey::DeleteTopics, decides: ApiHandler::Controller(handle) };
 
-/// The first version whose clients may be refused for a quota.
+/// The first version in which the controller mutation quota can reject the request.
 const QUOTA_REFUSES_FROM: i16 = 5;
 
 fn handle(request: &ControllerRequest<'_>, body: &mut [u8]) -> Result<Reply, Close> {

@@ -137,7 +137,7 @@ async fn has_topic(broker: &Arc<Broker>, topic: InternalTopic) -> bool {
     false
 }
 
-/// Node, host and port of the leader of a partition, as a listener shows them.
+/// The node id of a partition's leader, and its host and port on the given listener.
 fn leader(broker: &Broker, listener: &str, topic: &str, index: Option<i32>) -> Option<(i32, String, i32)> {
     let image = broker.image();
     let topic = image.topics.by_name(topic)?;

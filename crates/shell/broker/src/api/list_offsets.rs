@@ -180,7 +180,8 @@ fn find(
         FetchBound::LogEnd => offsets.log_end,
     };
     let at = |offset: Offset, leader_epoch| Ok(ListedOffset { offset, timestamp: -1, leader_epoch });
-    // A smaller offset than the one given before the restart would send a consumer back.
+    // Until the high watermark reaches the start of the leader epoch, the result could be lower than one returned before a restart,
+    // which would rewind a consumer.
     let not_yet = (bound != FetchBound::LogEnd && offsets.epoch_start > offsets.high_watermark).then_some(
         match version {
             5.. => ErrorCode::OffsetNotAvailable,

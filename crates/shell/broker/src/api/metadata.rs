@@ -159,8 +159,8 @@ enum RequestedTopics<'a> {
 }
 
 impl<'a> RequestedTopics<'a> {
-    /// One id in the request makes all of it a request by ids, in which names do not count: the Java client sends an
-    /// empty name beside the id.
+    /// Determines the requested topics. If any topic has an id, all are looked up by id and names are ignored: the Java client sends an
+    /// empty name with each id.
     fn of(message: &'a MetadataRequest, version: i16) -> Self {
         let Some(topics) = &message.topics else { return RequestedTopics::All };
         if version == 0 && topics.is_empty() {
@@ -179,7 +179,7 @@ impl<'a> RequestedTopics<'a> {
     }
 }
 
-/// Every topic that was named gets the same error.
+/// Builds a response with INVALID_REQUEST for every requested topic.
 fn invalid(message: &MetadataRequest) -> MetadataResponse {
     let named = message.topics.iter().flatten();
     let refused = named.map(|topic| MetadataResponseTopic {

@@ -128,7 +128,7 @@ fn response(
             let Some(partition) = image.topics.partition(topic_id, PartitionIndex(answer.index)) else {
                 continue;
             };
-            // A replica has its new role a moment before the image shows it.
+            // Prefer the leader that the local replica follows, because the replica is updated before the metadata image is published.
             let (leader, epoch) = match broker.replica_by_id(topic_id, answer.index).map(|it| it.role()) {
                 Ok(Role::Follower { epoch, leader }) => (leader, epoch),
                 _ => (partition.leader, partition.leader_epoch),

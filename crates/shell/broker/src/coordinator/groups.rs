@@ -40,7 +40,7 @@ pub struct GroupService {
 }
 
 impl GroupCoordinators {
-    /// Group coordinators of a node whose metadata is not read yet.
+    /// Creates the group coordinator runtime, before the node's metadata is loaded.
     #[must_use]
     pub fn new(runtime: Runtime, config: Arc<LiveConfig>, table: Arc<PartitionTable>) -> Arc<Self> {
         Self::with_service(
@@ -120,7 +120,8 @@ impl CoordinatorService for GroupService {
         machine.group_ids()
     }
 
-    /// Apache Kafka refuses a log in which a group is deleted before its members, or a member before its partitions.
+    /// The record's group and its position in the deletion order. Apache Kafka rejects a log in which a group is deleted before its
+    /// members, or a member before its assignments.
     fn subject(record_key: &[u8]) -> Option<Subject> {
         let (key, part) = match RecordKey::decode(record_key).ok()? {
             RecordKey::OffsetCommit(key) => (key.group, None),

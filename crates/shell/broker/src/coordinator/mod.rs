@@ -41,7 +41,7 @@ pub use runtime::{CoordinatorCounts, CoordinatorMetrics, CoordinatorRuntime, Sha
 pub use shares::{SHARE_STATE_TOPIC, ShareCoordinators, ShareService};
 pub use transactions::{ProducerIdSource, TRANSACTIONS_TOPIC, TransactionCoordinators, TransactionService};
 
-/// A Produce version under whose rules our own batches are checked.
+/// The Produce version whose validation rules apply to the coordinator's batches.
 const APPEND_VERSION: i16 = 12;
 
 type Context<'a, M> = headwater_coordinator::Context<'a, <M as Machine>::Config>;
@@ -61,7 +61,7 @@ pub trait CoordinatorService: Send + Sync + 'static {
     /// The name of its data in log messages, such as "transactions".
     const CONTENT: &'static str;
 
-    /// How many effects of one coordinator are carried out side by side.
+    /// The maximum number of effects that one coordinator runs concurrently.
     const EFFECTS_AT_ONCE: usize = 1;
 
     /// The current configuration of the state machine.

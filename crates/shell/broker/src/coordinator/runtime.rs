@@ -48,7 +48,7 @@ pub struct CoordinatorCounts {
     pub load_ms: Vec<u64>,
 }
 
-/// The metadata as it is now, for all coordinators of one kind.
+/// The current metadata image, shared by all coordinators of one kind.
 #[derive(Clone, Default)]
 pub struct SharedImage(Arc<Mutex<Arc<Image>>>);
 
@@ -77,7 +77,7 @@ pub struct CoordinatorRuntime<S: CoordinatorService> {
 }
 
 impl<S: CoordinatorService> CoordinatorRuntime<S> {
-    /// Coordinators of a node whose metadata is not read yet.
+    /// Creates the runtime for one kind of coordinator, before the node's metadata is loaded.
     #[must_use]
     pub fn with_service(runtime: Runtime, table: Arc<PartitionTable>, service: S) -> Arc<Self> {
         Arc::new(Self {

@@ -51,7 +51,7 @@ pub(super) struct Status {
     pub(super) queued: AtomicUsize,
     /// How long the partition took to be read, in milliseconds.
     pub(super) load_ms: AtomicU64,
-    /// The coordinator cannot begin before a transaction has ended.
+    /// Whether loading is waiting for the marker of an open transaction.
     pub(super) awaits_markers: AtomicBool,
     /// The topic changes that the coordinator has not processed yet. Kept outside the queue, which may be full.
     changed_topics: Mutex<Option<ChangedTopics>>,

@@ -27,7 +27,7 @@ pub struct ShareService {
 }
 
 impl ShareCoordinators {
-    /// Share coordinators of a node whose metadata is not read yet.
+    /// Creates the share coordinator runtime, before the node's metadata is loaded.
     #[must_use]
     pub fn new(runtime: Runtime, config: Arc<LiveConfig>, table: Arc<PartitionTable>) -> Arc<Self> {
         Self::with_service(runtime, table, ShareService { config })

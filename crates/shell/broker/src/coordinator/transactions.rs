@@ -48,7 +48,7 @@ pub struct TransactionService {
 }
 
 impl TransactionCoordinators {
-    /// Transaction coordinators of a node whose metadata is not read yet.
+    /// Creates the transaction coordinator runtime, before the node's metadata is loaded.
     #[must_use]
     pub fn new(
         runtime: Runtime,

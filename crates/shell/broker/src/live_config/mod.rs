@@ -27,7 +27,7 @@ pub struct LiveConfig {
 }
 
 impl LiveConfig {
-    /// The configuration of a node whose metadata is not read yet.
+    /// Creates the configuration from the file alone, before the dynamic settings are loaded from the metadata.
     #[must_use]
     pub fn new(file: NodeConfig) -> Arc<Self> {
         let current = Arc::new(file.clone());

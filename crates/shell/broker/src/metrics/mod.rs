@@ -16,7 +16,7 @@ use windows::Windows;
 
 /// The counters of one core.
 #[derive(Debug, Default)]
-// Two cores never write to one cache line, nor to two that are fetched together.
+// Avoids false sharing between cores, including of adjacent cache lines that the CPU prefetches together.
 #[repr(align(128))]
 pub struct CoreMetrics {
     /// Requests by API.

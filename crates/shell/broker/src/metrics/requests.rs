@@ -171,7 +171,7 @@ impl Default for Requests {
 }
 
 impl Requests {
-    /// An API's metrics, if it was ever asked for on this core.
+    /// An API's metrics; `None` if this core has received no request for it.
     #[must_use]
     pub fn of(&self, key: ApiKey) -> Option<&ApiMetrics> {
         self.apis[slot(key)].get().map(|api| &**api)

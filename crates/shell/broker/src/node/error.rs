@@ -17,7 +17,7 @@ pub enum NodeError {
     /// An address cannot be listened on.
     #[error("{0}: {reason}", reason = listen_failure(.1))]
     Listen(String, #[source] io::Error),
-    /// A listener's certificate, its key or the keys of its tokens cannot be used.
+    /// A listener's certificate, private key or token verification keys cannot be used.
     #[error("{0}")]
     Certificate(String),
     /// The metadata cannot be loaded.

@@ -74,7 +74,7 @@ fn report_failure(directory: &LogDirectory, error: &QuorumError, served: bool) {
         // The directory is intact, and the node reports the error when it stops.
     } else if served {
         tracing::error!(%error, "metadata quorum stopped");
-        // At once: nothing may report the directory as online from here on.
+        // Take the directory offline immediately, so that it is no longer reported as online.
         directory.fail(&error.to_string());
     } else if matches!(error, QuorumError::Io { .. } | QuorumError::Storage(_)) {
         // The startup code reports the error. Only storage errors take the directory offline.
@@ -207,7 +207,8 @@ impl Driver {
         Err(error)
     }
 
-    /// Brings loader, controller and the rest of the node in line with the replica.
+    /// Applies the replica's newly committed records and leadership changes to the metadata loader, the controller and the rest of the
+    /// node.
     async fn settle(&mut self) -> Result<(), QuorumError> {
         let images = self.loader.load(&mut self.replica)?;
         let applied = self.loader.applied();

@@ -51,7 +51,7 @@ pub enum QuorumError {
     /// The cluster uses features that this version lacks. The controllers are other nodes, and only they can lower the levels.
     #[error("{}{}", feature_lines(.0), missing::advice_for_cluster(.0))]
     MissingInCluster(Vec<Missing>),
-    /// The first records of a new cluster, or those of a new leader, cannot be decided.
+    /// The controller cannot generate its activation records, for a new cluster or a new leader epoch.
     #[error("the controller cannot become active: {0}")]
     Activation(String),
     /// The log no longer accepts records.

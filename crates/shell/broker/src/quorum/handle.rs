@@ -167,7 +167,7 @@ impl QuorumHandle {
         self.image.store(image);
     }
 
-    /// A receiver of images from now on; it may skip some, but never goes back.
+    /// Subscribes to new metadata images. The receiver may skip images, but never sees an older one.
     #[must_use]
     pub fn images(&self) -> watch::Receiver<Arc<Image>> {
         self.changed.clone()

@@ -50,7 +50,7 @@ pub(super) fn load(disk: Arc<dyn Disk>, config: &QuorumConfig, now: Now) -> Resu
     if raft.is_only_voter() {
         loader.read(raft.log(), log_end)?;
     }
-    // The first image that is published is a change from nothing.
+    // Discard the intermediate images: the first published image is a delta from the empty image.
     drop(loader.take_images());
     let bootstrap = bootstrap(&*disk, config, loader.image())?;
     if raft.is_only_voter() {
@@ -123,7 +123,7 @@ fn load_one(
     Ok(())
 }
 
-/// Gives the log its snapshots up to the one that is `used`, and removes those from before its start.
+/// Registers the snapshots up to `used` with the log, and deletes those that end before the log start offset.
 fn attach_snapshots(
     disk: &dyn Disk,
     log: &mut MetadataLog,

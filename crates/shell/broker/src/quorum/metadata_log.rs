@@ -101,8 +101,8 @@ impl MetadataLog {
         self.snapshots.push(info);
     }
 
-    /// Whether the log goes on where a snapshot ends. It does not when it has lost its tail, or when the node ended between
-    /// fetching the snapshot and dropping the log.
+    /// Whether the log continues from a snapshot's end offset. False if the log has lost its tail, or if the node stopped between
+    /// fetching the snapshot and discarding the old log.
     pub(super) fn continues(&self, id: SnapshotId) -> bool {
         let holds = |end: LogEnd| end.epoch == id.epoch && end.offset >= id.end_offset;
         self.start_offset() == id.end_offset || self.end_of_epoch(id.epoch).is_some_and(holds)

@@ -12,7 +12,7 @@ use headwater_runtime::sync::{mpsc, oneshot, watch};
 
 use super::operation::PendingOperation;
 
-/// Publications that may wait for slow subscribers before the driver waits too.
+/// The capacity of the publication queue. The quorum driver waits when slow subscribers have filled it.
 pub(super) const QUEUE: usize = 256;
 
 /// Keeps state that follows from the metadata: partitions, caches.

@@ -26,7 +26,7 @@ pub(super) struct Snapshots {
     retention: Limits,
     bytes_since: u64,
     last_at: Tick,
-    /// The last image that ends with a batch and outside a transaction.
+    /// The latest image at a batch boundary and outside a metadata transaction.
     image: Image,
     writing: Option<oneshot::Receiver<Written>>,
     written: Option<Written>,
@@ -135,7 +135,7 @@ impl Snapshots {
         directory.background.submit(Box::new(write)).await;
     }
 
-    /// Moves the log's start to a snapshot and removes the snapshots before it, as far as retention says so.
+    /// Applies metadata retention: advances the log start offset to a snapshot and deletes the older snapshots.
     async fn clean(&mut self, runtime: &Runtime, directory: &LogDirectory, log: &mut MetadataLog) {
         match self.remove_old(runtime.wall_clock_ms(), directory, log).await {
             Ok(None) => {}

@@ -99,7 +99,7 @@ fn leave_request(broker: &Broker, partition: &Partition) -> Option<request::Part
     let image = broker.image();
     let known = image.topics.partition(partition.id.topic_id, partition.id.partition)?;
     let member = |node: &NodeId| {
-        // No replica joins, so no other broker epoch has to be compared.
+        // No replica joins the ISR, so the other brokers' epochs need no check and are left unset.
         request::BrokerState {
             broker_id: node.0,
             broker_epoch: if *node == broker.node_id { LEAVING_EPOCH } else { -1 },

@@ -10,7 +10,8 @@ use headwater_storage::partition::{FollowError, LeaderOffsets, Partition, Purpos
 
 /// A change to a follower's log.
 pub(super) enum Change {
-    /// The records at this place of the response's body were fetched from `from` on. Without a `purpose` they continue the log.
+    /// Records fetched at offset `from`; `records` is their byte range in the response body. Without a `purpose` they are appended at
+    /// the log end.
     Records {
         from: Offset,
         purpose: Option<Purpose>,
@@ -26,7 +27,7 @@ pub(super) enum Change {
     Reset(Reset),
 }
 
-/// A partition that follows in `epoch`, and the change of its log.
+/// A change to a follower's log, valid only in the leader epoch `epoch`.
 pub(super) struct PartitionChange {
     pub partition: Arc<Partition>,
     pub epoch: LeaderEpoch,
@@ -46,7 +47,8 @@ impl PartitionChange {
                         partition.follow_leader_log_start(epoch, leader.log_start_offset)
                     }
                     _ if !partition.reconcile(epoch, from, records, leader, now_ms)? => Ok(()),
-                    // Only the high watermark is taken, because the session may not repeat it. The next fetch gets the new records.
+                    // Apply only the high watermark of a probe response, because the fetch session may not repeat it. The next fetch
+                    // gets the new records.
                     Some(Purpose::Probe) => {
                         partition.append_as_follower(epoch, from + 1, &[], leader, now_ms)
                     }

@@ -119,7 +119,8 @@ impl ReplicaFetcher {
         }
     }
 
-    /// The wait stays as configured if the user has set it, or if records could arrive without completing the fetch.
+    /// The maximum fetch wait of an idle follower. It stays at `replica.fetch.wait.max.ms` if the user has set that, or if records
+    /// could arrive without completing the fetch.
     fn idle_wait_ms(&self, positions: &Positions) -> i32 {
         let config = self.broker.config.file();
         let partitions = &self.assigned.partitions;
@@ -359,7 +360,7 @@ impl ReplicaFetcher {
         }
     }
 
-    /// Logs an error that says that the leader cannot read its log. False for any other.
+    /// Logs the error if it means that the leader cannot read its log, and returns whether it does.
     fn report_unreadable(&self, partition: &Partition, offset: Offset, error: ErrorCode) -> bool {
         let is_unreadable = matches!(error, ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError);
         if is_unreadable {

@@ -47,7 +47,7 @@ impl BrokerConnections {
 
     /// Waits until a broker process is connected or disconnected, according to `is_connected`.
     pub async fn until(&self, incarnation: Incarnation, is_connected: bool) {
-        // There is no error while `self` can send.
+        // The wait cannot fail, because `self` holds the channel's sender.
         let _ = self.0.subscribe().wait_for(|open| open.contains_key(&incarnation) == is_connected).await;
     }
 }

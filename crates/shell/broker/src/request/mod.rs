@@ -21,8 +21,8 @@ pub use session::Session;
 /// The role that a listener serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// A broker: clients and other brokers come here.
+    /// A broker listener, used by clients and other brokers.
     Broker,
-    /// A controller: brokers, other controllers and some tools come here.
+    /// A controller listener, used by brokers, other controllers and some tools.
     Controller,
 }

@@ -121,7 +121,7 @@ impl Peer {
         self.authorizer.allows_with_some_topic(self.client(), operation)
     }
 
-    /// Those of the topics with which the peer may not do an operation.
+    /// The topics among `names` on which the peer is not authorized for the operation.
     pub fn denied_topics<'n>(
         &self,
         operation: AclOperation,

@@ -1,4 +1,5 @@
-//! The task that feeds the schemas topic to the validator: when a batch asks for it, and otherwise once a second.
+//! The task that applies the schemas topic to the validator: when a batch's validation requests a catch-up, and otherwise once a
+//! second.
 
 mod source;
 

@@ -1,7 +1,7 @@
 //! Acquires records of one share partition for a fetch.
 //!
-//! The machine says where to read, the log is read without the lock, and the machine then acquires among the batches that were
-//! found. Two fetches may read the same batches; the second gets what the first has left, and reads again if that is nothing.
+//! The state machine selects the read offset, the log is read without the lock, and the state machine then acquires records from the
+//! batches read. If two fetches read the same batches, the second acquires the remaining records, or reads again if none remain.
 
 use std::io;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use super::batches::{ScannedBatches, Walk, WalkError};
 
 /// The maximum number of reads in one call that finds only records that cannot be delivered yet. Other requests run after that.
 const MAX_READS: usize = 16;
-/// Acquired records are copied into a batch of their own if they are less than this part of the batches that hold them.
+/// Acquired records are copied into new batches if their count is at most the offset span of the stored batches divided by this.
 const SPARSE_DIVISOR: i64 = 4;
 
 /// The remaining limits of a fetch.
@@ -166,8 +166,8 @@ impl LeaderSharePartition {
         Ok(Some(delivery))
     }
 
-    /// With order by key, a batch of 500 records of one key would otherwise be sent 500 times. If the copy fails, the whole batches
-    /// are sent.
+    /// Copies the acquired records out of their batches if they are only a small part. With ordering by key, a batch of 500 records of
+    /// one key would otherwise be sent 500 times. If the copy fails, the whole batches are sent.
     fn extract_if_sparse(&self, delivery: &mut Delivery, next: NextRead, mode: ReadMode) {
         let offsets = delivery.slice.end_offset_bound.0 - delivery.slice.base_offset.0;
         if next.may_be_sparse && delivery.record_count() * SPARSE_DIVISOR <= offsets {

@@ -233,7 +233,8 @@ fn is_part_of(batch: &BatchHeader, transaction: &AbortedTransaction) -> bool {
         && (transaction.first_offset..transaction.last_offset).contains(&batch.base_offset)
 }
 
-/// Of several headers with the name, the last counts, as with `Headers.lastHeader`.
+/// Extracts a record's key hash and delivery time. If the delivery time header is repeated, the last one applies, as with
+/// `Headers.lastHeader`.
 fn inspect(record: &Record<'_>) -> RecordInfo {
     let deliver_at = record.headers().filter(|header| header.key == DELIVER_AT_HEADER.as_bytes()).last();
     RecordInfo {

@@ -15,7 +15,8 @@ use super::{LeaderSharePartition, dead_letters};
 
 /// How long deliveries wait for the check for an offset reset.
 const RESET_CHECK_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long the back-offs of a group without consumers are kept. A group that was deleted never comes back for them.
+/// How long redelivery back-offs are kept for a group without consumers. Without a limit, those of a deleted group would never be
+/// freed.
 const BACKOFF_RETENTION: Duration = Duration::from_hours(7 * 24);
 
 struct Driver<'a> {
@@ -61,7 +62,7 @@ pub(super) async fn keep_backoffs(partition: &LeaderSharePartition) {
     }
 }
 
-/// Applies changed settings, and ends with the leader epoch.
+/// Applies changed group settings to the share partition, until its leader epoch ends.
 async fn follow_metadata(partition: &LeaderSharePartition) -> Result<(), ErrorCode> {
     let mut images = partition.context.server.quorum.images();
     // The error means that the node stops.
@@ -96,7 +97,7 @@ async fn detect_reset(partition: &LeaderSharePartition, stored: &Cell<Stored>) -
             {
                 return Err(ErrorCode::NotLeaderOrFollower);
             }
-            // After another error the next write fails too.
+            // Other coordinator errors need no handling here, because they also fail the next state write.
             Ok(_) => {}
             Err(_) => partition.check_due.notify_one(),
         }
@@ -133,7 +134,7 @@ impl<'a> Driver<'a> {
                 active.machine.expire(now);
             }
             active.drain(now);
-            // A timer that is still ahead is kept, so that requests do not wake the task for each new lock.
+            // Keep a timer that has not expired yet, so that requests need not wake the task for each new acquisition lock.
             let kept = active.timer_ms.filter(|timer_ms| *timer_ms > now.monotonic_ms);
             active.timer_ms = active.machine.next_deadline_ms(now).into_iter().chain(kept).min();
             let letters =
@@ -168,7 +169,8 @@ impl<'a> Driver<'a> {
         Box::pin(async move { context.persist(write).await.map(|()| stored.set(written)) })
     }
 
-    /// After any error but an unavailable coordinator, the stored state is no longer the one that was loaded.
+    /// Handles the result of a state write. Any error except COORDINATOR_NOT_AVAILABLE closes the share partition, because the stored
+    /// state no longer matches the loaded one.
     fn write_completed(&mut self, outcome: Result<(), ErrorCode>) -> Result<(), ErrorCode> {
         self.partition
             .step(|active, now| (active.machine.write_completed(now, outcome.map_err(client_error)), true))?;

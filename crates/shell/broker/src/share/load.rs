@@ -31,7 +31,7 @@ pub(super) async fn load(partition: &LeaderSharePartition) -> Result<Stored, Err
     if is_new {
         let reset = partition.settings().reset;
         start_offset = resolve_start(partition, reset).await?;
-        // The next leader would resolve `latest` again and skip the records in between.
+        // Store the resolved start offset. Otherwise the next leader would resolve `latest` again and skip the records in between.
         if reset != OffsetReset::Earliest {
             has_unstored_count = partition.offsets()?.log_end == Offset::ZERO;
             let delivery_complete_count = if has_unstored_count { -1 } else { 0 };
@@ -69,7 +69,8 @@ async fn read_valid_state(partition: &LeaderSharePartition) -> Result<StoredStat
     // The previous leader can have written until this read, so the state is checked again.
     let valid = match (valid_part(partition, &state, previous)?, rewound) {
         (Some(valid), _) => {
-            // If the read has not stored the current epoch, the coordinator knew it already, and the state can be this leader's own.
+            // If the read did not store the current leader epoch, the coordinator already knew it. This leader may then have written
+            // the state itself, so do not rewind it.
             if stored_leader_epoch(partition).await? != current {
                 return Ok(state);
             }
@@ -117,7 +118,8 @@ fn valid_part(
     Ok(state.truncated_to(end).filter(|_| end >= Offset::ZERO))
 }
 
-/// Only an initialization moves the start offset back. It also clears the batches and the leader epoch.
+/// Lowers the stored start offset by reinitializing the share state, the only operation that can. This also clears the state batches
+/// and the leader epoch.
 async fn rewind(
     partition: &LeaderSharePartition,
     state: &StoredState,
@@ -147,7 +149,8 @@ async fn write_state(
     persist(partition, WriteState { key, state_epoch, leader_epoch: partition.leader_epoch, write }).await
 }
 
-/// Waits for a coordinator that is unavailable: the Java client fails if a fetch returns that error.
+/// Runs a share state operation, retrying while the coordinator is unavailable, because the Java client fails if a fetch returns that
+/// error.
 async fn persist<O: StateOperation>(
     partition: &LeaderSharePartition,
     operation: O,

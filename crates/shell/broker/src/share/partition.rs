@@ -288,7 +288,8 @@ impl LeaderSharePartition {
             let now_ms = self.now().monotonic_ms;
             let was_idle =
                 active.last_fetch_ms.replace(now_ms).is_none_or(|last_ms| now_ms - last_ms >= IDLE_MS);
-            // A known member does not wait: a slow one with `fetch.max.wait.ms=0` would never get records.
+            // Only a new member waits for the offset reset check. Otherwise a slow member with `fetch.max.wait.ms=0` would never get
+            // records.
             active.awaits_reset_check |= is_new;
             if is_new || was_idle {
                 self.check_due.notify_one();
@@ -339,7 +340,8 @@ impl LeaderSharePartition {
         }
     }
 
-    /// Takes a fetch that ends out of the queue. It may have been woken for records that it has not acquired.
+    /// Removes a finished fetch from the wait queue and wakes the next one, because this one may not have acquired the records that it
+    /// was woken for.
     pub(crate) fn unpark(&self, fetch: &Arc<ParkedFetch>) {
         self.log.unpark(fetch);
         let mut state = lock(&self.state);

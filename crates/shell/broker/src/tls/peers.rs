@@ -8,7 +8,7 @@ use headwater_tls::{ClientTerms, Connector, try_handshake};
 
 use super::Tls;
 
-/// Both ends of the connections among nodes on one listener, as one configuration has them.
+/// The server and client TLS settings of one inter-node listener.
 pub(super) struct PeerTls<'a> {
     pub(super) listener: &'a Tls,
     pub(super) link: ClientTerms,

@@ -31,7 +31,7 @@ struct ActiveTls {
     link: Option<LinkSecurity>,
 }
 
-/// The link that a configuration has to other nodes' listeners of this name.
+/// The settings for outgoing connections to other nodes on the listener `name`; `None` if nodes do not connect to each other on it.
 fn link_to<'a>(config: &'a NodeConfig, name: &str) -> Option<&'a NodeLink> {
     if config.listeners.controller_names.first().is_some_and(|first| first == name) {
         Some(&config.links.controllers)

@@ -111,7 +111,7 @@ fn entry(principal: String, host: String, operation: i8, permission_type: i8) ->
     AccessControlEntry { principal, host, operation, permission_type }
 }
 
-/// These responses identify a result only by its position.
+/// Pairs request entries with their results by position, because ACL responses have no other identifier.
 fn pair<K, T>(keys: Vec<K>, results: impl ExactSizeIterator<Item = Result<T>>) -> Result<Each<K, T>> {
     if results.len() != keys.len() {
         let message = format!("the response has {} results for {} entries", results.len(), keys.len());

@@ -169,7 +169,8 @@ impl Core {
         true
     }
 
-    /// Without DESCRIBE_CONFIGS, a copy cannot be told from a recreated topic.
+    /// Reads the topics' `headwater.copy.origin`. Without DESCRIBE_CONFIGS, an exact copy cannot be distinguished from a recreated
+    /// topic.
     async fn origins(&self, topics: BTreeSet<&str>) -> BTreeMap<String, Result<TopicOrigins>> {
         let request = |topic| {
             (ConfigResource::new(ResourceType::Topic, topic), Some(vec![TopicOrigins::SETTING.to_owned()]))
@@ -212,7 +213,7 @@ impl Core {
                 if is_other_topic(position.topic_id, topic.id) {
                     replaced.insert(key.topic.as_str());
                 } else if (0..partition.leader_epoch).contains(&position.leader_epoch) {
-                    // Without a current epoch, a retry after an election is not fenced.
+                    // Send −1 as the current leader epoch, so that a retry after a leader election is not fenced.
                     epochs.push((key.clone(), (position.leader_epoch, -1)));
                 }
             }

@@ -45,7 +45,7 @@ pub trait Buffer: Clone + Debug + Deref<Target = Vec<u8>> + From<Vec<u8>> {
     /// The source of the records of a batch whose uncompressed records are in this buffer.
     fn into_source(self, batch: &BatchView<'_>) -> Self::Source;
 
-    /// Stores the topic id in a source that no record shares yet, if it has room for one.
+    /// Stores the topic id in a source before records share it. Does nothing for source types without a topic id.
     fn set_topic_id(_source: &mut Self::Source, _topic_id: Uuid) {}
 }
 

@@ -391,7 +391,7 @@ impl Cluster {
     }
 }
 
-/// Whether another attempt, at this broker or another, would end the same way.
+/// Whether a connection error is permanent, so that a retry at any broker would fail too.
 fn is_final(kind: LinkErrorKind) -> bool {
     match kind {
         LinkErrorKind::UnsupportedVersion | LinkErrorKind::Handshake => true,

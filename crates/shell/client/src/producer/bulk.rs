@@ -36,7 +36,7 @@ impl BulkCompletion {
 
 impl Drop for BulkCompletion {
     fn drop(&mut self) {
-        // With unsettled records the producer itself was dropped, which the delivery reports as closed.
+        // Records without a result mean that the producer was dropped. Send nothing then, so that the delivery fails as closed.
         if let Some(sender) = self.sender.take().filter(|_| self.unsettled.get() == 0) {
             let _ = sender.send(self.outcome.replace(Err(Error::closed())));
         }

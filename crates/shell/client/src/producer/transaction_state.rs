@@ -219,7 +219,8 @@ impl Core {
         let verdict = |answer: &EndTxnResponse| check(answer.error_code);
         let ask = || self.ask_coordinator(&target, &request, state.protocol().end(), deadline, verdict);
         let answer = match ask().await {
-            // A deposed coordinator of Apache Kafka fences by its stale epoch, so the coordinator is looked up once more.
+            // An Apache Kafka coordinator that has lost leadership can wrongly report fencing from its stale producer epoch, so look up
+            // the coordinator again and retry once.
             Err(error) if error.is_fenced() => {
                 self.cluster.lost(&target);
                 ask().await

@@ -165,7 +165,8 @@ impl ShareConsumer {
         self.poll_unreceived(timeout).await.map(ShareRecords::received)
     }
 
-    /// Returns the same records again until they are marked as received, since a result for another thread may never arrive.
+    /// Polls, but returns the same records again until they are marked as received, because a caller on another thread may drop its
+    /// future before it gets them.
     pub(crate) async fn poll_unreceived(&self, timeout: Duration) -> Result<ShareRecords> {
         let core = &self.core;
         let deadline = core.cluster.now() + timeout;

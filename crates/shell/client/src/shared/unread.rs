@@ -21,8 +21,8 @@ struct State {
     results: u64,
 }
 
-/// Allows one poll. A poll marks all earlier results as handled, so only a caller that has found nothing here may start one. The
-/// permit of a dropped call expires with the next result.
+/// A permit for one poll. A poll marks all earlier results as processed, so only a caller that has found the buffer empty gets a
+/// permit. The permit of a cancelled call expires with the next poll result.
 #[derive(Clone, Copy)]
 pub(super) struct PollPermit(u64);
 

@@ -143,7 +143,7 @@ impl Deserializer<bool> for Number {
     }
 }
 
-/// JSON of whatever serde can write and read.
+/// JSON, for any type that serde can serialize and deserialize.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Json;
 

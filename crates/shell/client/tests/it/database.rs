@@ -16,7 +16,7 @@ fn sum(orders: i64) -> i64 {
     orders * (orders + 1) / 2
 }
 
-/// By partition: how many orders count, and their sum.
+/// For each partition, the number of processed orders and their sum.
 fn counted(file: &std::path::Path) -> Vec<(i64, i64)> {
     let database = Connection::open(file).expect("the program has made it");
     let query =

@@ -141,7 +141,7 @@ impl Disk for RealDisk {
             for entry in std::fs::read_dir(&path)? {
                 let entry = entry?;
                 let name = entry.file_name().to_string_lossy().into_owned();
-                // As Java does, a link counts as what it points to; a dangling one as a file.
+                // Follow symbolic links, as Java does. A dangling link counts as a file.
                 let is_dir = match entry.file_type()? {
                     kind if kind.is_symlink() => entry.path().is_dir(),
                     kind => kind.is_dir(),

@@ -18,7 +18,7 @@ use tokio::net::TcpStream;
 /// The maximum size of one `sendfile` call, so that one connection cannot hold its core for long.
 const SEND_FILE_CHUNK: u64 = 1 << 20;
 
-/// Buffer for files that `sendfile` does not take: those of some file systems, and those that are not real (tests).
+/// The copy buffer size for when `sendfile` cannot be used: on some file systems, and with in-memory files in tests.
 const COPY_CHUNK: u64 = 64 << 10;
 
 pub(crate) struct RealListener {

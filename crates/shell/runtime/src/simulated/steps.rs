@@ -289,7 +289,7 @@ impl SimNode {
         }
     }
 
-    /// Takes note of a sync of a file, by the file's hash.
+    /// Records the start of a sync of the file with this hash, and counts it if it overlaps another.
     pub(super) fn sync_begins(&self, file: u64) {
         let mut world = self.shared.world();
         let meets = world.syncing.contains(&file);

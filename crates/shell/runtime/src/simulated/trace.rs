@@ -68,7 +68,7 @@ impl Trace {
         }
     }
 
-    /// Adds a line of words to the printed trace only.
+    /// Prints a message in the trace, without adding it to the trace hash.
     pub(crate) fn say(&self, now: u64, node: u32, words: std::fmt::Arguments<'_>) {
         if self.print {
             eprintln!("{:>14} n{node} {words}", Nanos(now));

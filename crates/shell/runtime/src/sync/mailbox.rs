@@ -104,7 +104,7 @@ impl Mailbox {
                     state.server = Some(context.waker().clone());
                     return Poll::Pending;
                 }
-                // The emptied vectors go back, so that their memory is used again.
+                // Swap in the emptied vectors, to reuse their allocations.
                 std::mem::swap(&mut arrivals, &mut state.arrivals);
                 std::mem::swap(&mut wakers, &mut state.wakers);
                 Poll::Ready(state.stopping)

@@ -57,7 +57,8 @@ impl Notify {
         }
     }
 
-    /// A future of the next wake-up, counted from now for [`Notify::notify_waiters`].
+    /// Returns a future for the next notification. It receives any [`Notify::notify_waiters`] after this call, even before it is
+    /// polled.
     pub fn notified(&self) -> Notified<'_> {
         Notified { notify: self, generation: lock(&self.state).generation, id: None, done: false }
     }

@@ -124,7 +124,7 @@ impl Permit {
 }
 
 impl Permits {
-    /// Returns permits that were taken and forgotten.
+    /// Releases permits whose guard was dropped without releasing them.
     pub(crate) fn restore(&self, count: u64) {
         self.release(count);
     }

@@ -26,7 +26,7 @@ impl Wakeup {
     }
 }
 
-/// Keeps a wake-up of the polled task in `slot`; nothing to do when the slot already wakes it.
+/// Stores the polled task's waker in `slot`, unless the stored one already wakes that task.
 pub(crate) fn store_waker(slot: &mut Option<Wakeup>, waker: &Waker) {
     match slot {
         Some(old) if old.waker.will_wake(waker) => {}

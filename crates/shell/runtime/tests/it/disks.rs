@@ -76,7 +76,7 @@ fn truncation_frees_reserved_space() {
         let file = disk.open("f", OpenMode::Create).unwrap();
         let taken = || std::fs::metadata(folder.join("f")).unwrap().blocks() * 512;
         file.reserve(1 << 20).unwrap();
-        // A file system that cannot reserve has taken nothing.
+        // A file system that does not support preallocation allocates no blocks.
         assert!(taken() == 0 || taken() >= 1 << 20, "{}", taken());
         file.truncate(0).unwrap();
         assert_eq!(taken(), 0);

@@ -160,7 +160,7 @@ fn a_kill_resets_connections_and_a_power_loss_does_not() {
                 assert_eq!(read.unwrap().unwrap_err().kind(), io::ErrorKind::ConnectionReset);
                 assert_eq!(connect.unwrap().err().unwrap().kind(), io::ErrorKind::ConnectionRefused);
             }
-            // After the restart the old connection is unknown there, and new ones work.
+            // The restarted server rejects the old connection and accepts new ones.
             start_server(&world, server);
             client.sleep(Duration::from_millis(5)).await;
             assert!(append(&stream, 2).await.is_err());

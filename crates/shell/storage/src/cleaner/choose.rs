@@ -1,5 +1,5 @@
-//! Which log is compacted next (`LogCleanerManager.grabFilthiestCompactedLog`): of those that are dirty enough, or whose
-//! records wait too long, the one with the largest share of dirty bytes.
+//! Selects the next log to compact (`LogCleanerManager.grabFilthiestCompactedLog`): the one with the highest dirty ratio, among those
+//! that are dirty enough or exceed `max.compaction.lag.ms`.
 
 use std::sync::Arc;
 

@@ -529,7 +529,8 @@ impl Partition {
                 format!("copied batches start at {first}, but the log ends at {expected}"),
             ),
             AppendError::TooLarge { .. } => (ErrorCode::RecordListTooLarge, error.to_string()),
-            // The log cannot rule out a duplicate. The producer retries, and a damaged leader hands over.
+            // A damaged log cannot check for a duplicate batch. The producer retries this error, and the damaged leader hands over its
+            // leadership.
             AppendError::Log(LogError::Damaged(_) | LogError::Corrupt { .. }) => {
                 (ErrorCode::KafkaStorageError, error.to_string())
             }

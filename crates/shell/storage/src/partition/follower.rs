@@ -410,7 +410,8 @@ mod tests {
         let read = partition.read(&request, None);
         assert_eq!((read.error, read.high_watermark, read.bytes() > 0), (ErrorCode::None, Offset(1), true));
 
-        // The leader has compacted the offsets that follow, so the epochs of the log hide the truncation from a move.
+        // The leader has compacted the next offsets away, so a log directory move cannot detect the truncation from the log's leader
+        // epochs.
         let mut batch = BatchBuilder::new(BatchOptions::default());
         batch.append(1, Some(b"key"), Some(b"value"), &[]);
         let mut batch = batch.build();

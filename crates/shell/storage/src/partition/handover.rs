@@ -14,7 +14,8 @@ use super::{Partition, Role, State};
 /// Backoff after the first handover of a damaged log that did not repair it. It doubles, because every replica may be damaged at the same offset.
 const FIRST_BACKOFF_MS: u64 = 60_000;
 const MAX_BACKOFF_MS: u64 = 64 * FIRST_BACKOFF_MS;
-/// How long a new leader keeps a damaged log. The previous leader may need that time to repair another range from it.
+/// The minimum time before a new leader with a damaged log gives up leadership. The previous leader may need that time to repair
+/// another range from it.
 const MIN_TENURE_MS: u64 = 3_000;
 
 /// Why a replica should leave the ISR.
@@ -45,7 +46,7 @@ pub(super) struct Handover {
     awaits_repair: bool,
     /// The replica has handed over its damaged log since it last completed a repair.
     has_handed_over: bool,
-    /// Attempts that did not end the impairment.
+    /// The number of handover attempts after which the replica was still impaired; it determines the backoff.
     attempts: u32,
     /// The monotonic time before which a leader with a damaged log does not try again to give up leadership.
     not_before_ms: u64,
@@ -59,8 +60,8 @@ impl Handover {
         self.draining == Some(epoch)
     }
 
-    /// A damaged replica that is elected while another one is in the ISR hands over without a delay. It does so only once: if the
-    /// leadership returns, the other replicas may be damaged too.
+    /// Starts the new leader's minimum tenure, unless its log is damaged and the ISR has another replica, so that it can hand over
+    /// immediately. That exception applies only once: if the leadership returns, the other replicas may be damaged too.
     pub(super) fn elected(&mut self, now_ms: u64, is_damaged: bool, isr_size: usize) {
         if !is_damaged || isr_size < 2 || self.has_handed_over {
             self.not_before_ms = self.not_before_ms.max(now_ms + MIN_TENURE_MS);
@@ -136,8 +137,8 @@ impl Partition {
         }
     }
 
-    /// The leader has returned a damaged range, or cannot read it either. Only then does a handover count for the backoff: a preferred
-    /// leader can be elected again before it had time for the repair.
+    /// Records that the leader responded to a repair fetch, with the range or a read error. Only then does the preceding handover
+    /// increase the backoff, because a preferred leader can be re-elected before it had time for the repair.
     pub fn count_repair_attempt(&self) {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         if std::mem::take(&mut state.handover.awaits_repair) {

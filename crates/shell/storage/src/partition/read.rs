@@ -324,7 +324,8 @@ impl Partition {
         Err(ErrorCode::KafkaStorageError)
     }
 
-    /// The CRC does not cover the base offset of the batch that a search found, so the offset is read as a fetch would read it.
+    /// Verifies the result of a timestamp search by reading its offset as a fetch would, because the CRC does not cover a batch's base
+    /// offset.
     fn verify_timed(&self, found: TimestampMatch) -> Result<TimestampMatch, LogError> {
         self.check_complete_before(found.map_or(Offset(i64::MAX), |(found, _)| found.offset))?;
         let Some((TimestampOffset { offset, .. }, _)) = found else { return Ok(None) };
@@ -446,7 +447,7 @@ impl State {
         }
         let verification = self.stalls.verification(request.from);
         let plan = self.log.plan_read(request.from, upper)?;
-        // The only replica cannot get missing batches back, so it serves the rest.
+        // A partition's only replica cannot repair missing batches, so reads skip them.
         Ok((read, plan.map(|plan| plan.verifying(verification).skipping_missing(self.is_only_replica()))))
     }
 }

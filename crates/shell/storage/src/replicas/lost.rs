@@ -29,7 +29,7 @@ use crate::incarnation_mark::IncarnationMark;
 /// The data losses that were detected at startup.
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
-    /// Replicas that have lost records which other brokers may have, until the controller knows.
+    /// Replicas that have lost records which other brokers may have, and whose loss has not been reported to the controller yet.
     unreported: BTreeSet<TopicIdPartition>,
     /// Whether any replica has lost records, even one that is its partition's only replica.
     found_any: bool,
@@ -83,7 +83,7 @@ impl Storage {
         for (directory, clean_epoch) in self.data.with_clean_epochs() {
             if registration.is_some_and(|it| is_rolled_back(directory, clean_epoch, it)) {
                 tracing::error!(dir = %directory.path, "the log directory is older than the broker's last run; its replicas count as lost");
-                // The start removes the clean shutdown marker, which may be the only evidence.
+                // Persist the rollback, because startup removes the clean shutdown marker, which may be its only evidence.
                 Run::ROLLED_BACK.store(directory);
                 rolled_back.insert(directory.id);
             }
@@ -106,7 +106,7 @@ impl Storage {
         run
     }
 
-    /// The controller has committed the losses, so the directories that were rolled back are up to date.
+    /// Stores the current run number in the rolled-back directories. Call it once the controller has committed their losses.
     pub async fn rollbacks_reported(&self) {
         self.store_run(|directory| self.is_rolled_back(directory)).await;
     }
@@ -134,7 +134,7 @@ impl Storage {
             .then_some(registration.epoch)
     }
 
-    /// Whether replicas that are opened now may be those of the previous process.
+    /// Whether the startup check for lost records still applies to replicas that are opened now.
     pub(super) fn checks_for_losses(&self) -> bool {
         planted!(self.runtime.planted(), EmptyLastLeaderElected | EmptyReplicaStaysInSync, return false);
         !lock(&self.losses).is_complete

@@ -36,7 +36,7 @@ pub struct Replicas {
 }
 
 impl Replicas {
-    /// Replicas of a node whose metadata is not read yet.
+    /// Creates the replica manager, before the node's metadata is loaded.
     #[must_use]
     pub fn new(storage: Arc<Storage>) -> Self {
         Self { storage, was_registered: false }
@@ -53,7 +53,7 @@ impl Replicas {
         let mut touched: BTreeSet<Uuid> = touched.collect();
         let is_registered = self.is_registered(image);
         if !std::mem::replace(&mut self.was_registered, is_registered) && is_registered {
-            // From now on a damaged log may be replaced.
+            // Retry the logs that could not be opened: once the broker is registered, a damaged log may be replaced.
             let (topics, _) = self.storage.partitions.topics();
             touched.extend(topics.iter().filter(|topic| topic.unopened() > 0).map(|topic| topic.id));
             // The previous process may have reported a loss and ended before it reported the replica's new directory.

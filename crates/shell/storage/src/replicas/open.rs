@@ -291,8 +291,8 @@ fn check_for_losses(
     Ok(log)
 }
 
-/// Creates an empty directory for an only replica that the checkpoints know, so that it is opened as a log that has lost its end.
-/// Returns whether it did.
+/// Recreates the missing directory of an unreplicated partition that has a checkpointed offset, so that it is opened as a log that has
+/// lost its tail. Returns whether the directory was created.
 fn recreate_lost_directory(opening: &Opening) -> Result<bool, LogError> {
     if opening.is_replicated || !opening.is_checked || opening.checkpoint() == Offset::ZERO {
         return Ok(false);

@@ -62,8 +62,8 @@ impl Replicas {
         });
     }
 
-    /// Whether a replica that was reported as lost can have its real directory again. Until another replica leads, `LOST` marks this
-    /// one as empty for an unclean election, and is all that keeps Apache Kafka's controller from electing it cleanly.
+    /// Whether a replica assigned to the `LOST` directory may report its real directory again. Until another replica leads, `LOST`
+    /// marks this one as empty for an unclean election, and is all that keeps Apache Kafka's controller from electing it cleanly.
     fn may_leave_lost_directory(&self, registration: &Registration) -> bool {
         let node = self.node_id();
         match registration.directory(node) {

@@ -68,8 +68,8 @@ impl Run {
     }
 }
 
-/// Whether the broker used `directory` under `registration`, and the directory has no trace of that. `clean_epoch` is the broker
-/// epoch in its clean shutdown marker.
+/// Whether `directory` was restored from an older copy: `registration` lists it, but its run number or clean shutdown marker predates
+/// that registration. `clean_epoch` is the broker epoch in the marker.
 pub(super) fn is_rolled_back(
     directory: &LogDirectory,
     clean_epoch: Option<i64>,

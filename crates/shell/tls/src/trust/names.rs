@@ -29,7 +29,7 @@ impl CanonicalName {
         Self::decoded(name, text)
     }
 
-    /// The name as its principal has it, where every string type is read as UTF-8 (`certificate.rs`).
+    /// Decodes a distinguished name as for a Kafka principal, where every string type is read as UTF-8 (`certificate.rs`).
     fn of_principal(name: &X509Name<'_>) -> Self {
         Self::decoded(name, |it| Some(String::from_utf8_lossy(it.as_slice()).into_owned()))
     }
@@ -73,8 +73,8 @@ fn normalized(text: &str) -> String {
     folded.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Whether a CN is subject to constraints on DNS names. That of a server is if [`check_server_name`] could match it. That of a
-/// client is, as in Java, only if it is a valid host name, which `svc_orders` and `Alice Smith` are not.
+/// Whether DNS name constraints apply to a CN. For a server they apply if [`check_server_name`] could match the CN. For a client, as in
+/// Java, they apply only if the CN is a valid host name, which `svc_orders` and `Alice Smith` are not.
 fn is_host_name(name: &str, role: Role) -> bool {
     let has_only =
         |others: &[u8]| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || others.contains(&byte));
@@ -171,7 +171,8 @@ fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     }
 }
 
-/// As [`is_within`], but a wildcard also overlaps each name that it matches, and a directory name the principal that it becomes.
+/// As [`is_within`], but a wildcard name also overlaps each host that it matches, and a directory name is also compared as it is
+/// decoded for a Kafka principal.
 fn overlaps(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {
     match (name, base) {
         (GeneralName::DNSName(pattern), GeneralName::DNSName(host)) if matches_host(pattern, host) => {

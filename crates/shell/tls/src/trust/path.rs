@@ -239,7 +239,8 @@ fn validate(anchor: &Parsed<'_>, path: &[&Parsed<'_>], now: UnixTime, role: Role
                 .check_intermediate(path[1..index].iter().filter(|it| !it.is_self_issued()).count())?;
         }
         if is_peer || !certificate.is_self_issued() {
-            // Java ignores the constraints of an anchor. Here they hold, but a client's CN is a user's name and not a host's.
+            // Unlike Java, enforce the trust anchor's name constraints. A client's CN is a user name, so it is not checked against them
+            // as a host name.
             let peer = is_peer.then_some(role);
             check_constraints(anchor, certificate, peer.filter(|role| *role == Role::Server))?;
             above.iter().try_for_each(|ca| check_constraints(ca, certificate, peer))?;

@@ -1,7 +1,7 @@
 //! Certificate policies (RFC 5280, 6.1.3 d to f, 6.1.4 a, b and h to j, 6.1.5).
 //!
-//! No particular policy is asked for, so only one question matters: if a CA requires an explicit policy, is any policy valid for the
-//! whole path? The deepest level of the RFC's policy tree answers that, as the set of policies that it expects of the next certificate.
+//! No specific policy is requested, so the only check is that some policy is valid for the whole path if a CA requires an explicit
+//! policy. This needs only the deepest level of the RFC's policy tree: the set of policies expected of the next certificate.
 
 use std::collections::BTreeSet;
 

@@ -128,7 +128,7 @@ pub(super) fn flip_bit(world: &mut World, server: &Server) {
     }
     let Target { disk, path, position, mut bytes } = world.random.pick(&targets);
     let place = PartitionId { topic: partition.id.topic_id, partition: partition.id.partition.0 };
-    // Between the gaps of a compacted log, a wrong base offset can be as plausible as the right one.
+    // Do not flip the base offset in a compacted log, whose offset gaps can make a wrong value undetectable.
     let first = if world.client.history.borrow().is_compacted(place) { BASE_OFFSET_BYTES } else { 0 };
     let end = if world.random.chance(2) { UNCOVERED_BYTES } else { bytes.len() as u64 };
     let bit = 8 * first + world.random.below(8 * (end - first));

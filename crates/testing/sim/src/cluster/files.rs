@@ -54,7 +54,8 @@ pub(super) fn lose_segment(world: &mut World, server: &Server) {
     world.count(|counts| counts.lost_segments += 1);
 }
 
-/// A segment is not in the manifest before its first sync, or while it is being replaced.
+/// Whether the manifest lists the segment, so that its loss is detectable. A segment is not listed before its first sync, or while it
+/// is being replaced.
 fn is_protected(world: &World, folder: &str, base: Offset, file: &File) -> bool {
     if world.plan.ground.planted == PlantedBug::NoManifest {
         return true;

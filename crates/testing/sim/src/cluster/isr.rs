@@ -53,7 +53,7 @@ impl IsrWatch {
                 if !is_silent || may_delay {
                     member.last_fetching = now;
                 }
-                // An election puts the leader into the ISR.
+                // The leader is exempt, because an election adds it to the ISR without a fetch.
                 if is_in_sync && !member.is_in_sync && state.leader != node {
                     let is_online =
                         image.cluster.broker(node).is_some_and(|it| it.has_online_directory(directory));

@@ -244,7 +244,8 @@ pub(super) fn read(replica: &Arc<Partition>, from: Offset) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// The replicas that must have what `leader` has committed, each with that offset; none unless it leads in the image's epoch.
+/// The replicas that must have all records that `leader` has committed, each with the committed offset. Empty unless `leader` leads in
+/// the image's leader epoch.
 fn holders<'a>(
     leader: &Partition,
     replicas: &'a Replicas,

@@ -259,7 +259,7 @@ impl World {
                     self.count(|counts| counts.clean_stops += 1);
                     server.kill();
                 }
-                // A stop that is the first to write to the failed directory has to report the error.
+                // A shutdown is expected to fail if it makes the first write to the failed directory.
                 Phase::StopFailed(_) if has_failed_directory => server.kill(),
                 phase @ (Phase::Failed(_) | Phase::StopFailed(_)) => {
                     require("no_node_gives_up", self.ailing.contains(&id), || {

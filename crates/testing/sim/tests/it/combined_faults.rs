@@ -1,5 +1,5 @@
-//! Faults that lose records, or stop writes, only in combination. Any seed may draw these; here the kinds are given, so that few seeds
-//! suffice to find the planted bug.
+//! Faults that lose records or stop writes only in combination. Any seed may select them at random; these tests fix the fault kinds, so
+//! that a few seeds suffice to find the planted bug.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

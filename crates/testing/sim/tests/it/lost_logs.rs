@@ -1,4 +1,4 @@
-//! A replica is trusted to have its records only with evidence, and a replica that has them is trusted.
+//! Tests that a replica that has lost its log is not treated as complete, and that an intact replica stays electable.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -64,7 +64,7 @@ impl Cluster {
             configs.iter().map(|(key, value)| ((*key).to_owned(), Some((*value).to_owned()))).collect();
         self.three.create(topic);
         self.write(name);
-        // New partitions are listed in the checkpoints by then.
+        // Wait until the new partition is listed in the checkpoint files.
         self.three.sim.run_for(Duration::from_millis(200));
     }
 
@@ -490,7 +490,7 @@ fn the_only_replica_names_its_loss_and_continues_after_it() {
 #[test]
 fn topics_that_differ_in_case_never_share_a_directory() {
     let cluster = Cluster::new(Setup { voters: &[1], ..USUAL });
-    // The controller does not know this broker's file system.
+    // Only this broker's file system is case-insensitive, which the controller does not know.
     cluster.node(3).disks()[0].ignore_case();
     let mut topic = NewTopic::new("T");
     topic.assignments = vec![(0, vec![2, 3])];

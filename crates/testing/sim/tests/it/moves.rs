@@ -79,7 +79,7 @@ fn a_copy_that_a_power_loss_has_torn_does_not_take_the_place_of_the_log() {
         let sim = bench.sim.clone();
         moved += sim.run_until(async move {
             bench.start().await;
-            // One batch a segment, in the copy as well.
+            // Tiny indexes limit each segment to one batch, in the future replica too.
             let short = [("segment.index.bytes", "8"), ("index.interval.bytes", "1")];
             let topic = bench.topic_with("t", &short).await;
             for _ in 0..40 {

@@ -79,7 +79,7 @@ fn d7_a_leader_that_is_elected_again_before_its_repair_soon_hands_over_again() {
     let three = with_two_replicas(ThreeNodes::with_voters(1, &[], PlantedBug::Nothing, vec![3]), 30);
     let [damaged, healthy, _] = &three.nodes[..] else { panic!("three nodes") };
     let whole = flip(damaged, 1, 70);
-    // The fetch that rejoins the ISR comes a whole round trip before the one for the repair.
+    // Delay the link, so that the replica rejoins the ISR a long round trip before its repair fetch.
     three.sim.set_link_delay(damaged.node(), healthy.node(), Duration::from_millis(400));
     three.until(|it| it.all_partitions(|it| it.leader == healthy.id() && it.isr.len() == 2));
     administer(&three, async |admin| {

@@ -221,7 +221,7 @@ impl Definition {
         self.scope = Scope::PerBroker;
         self
     }
-    /// Settable for one broker or all while they run.
+    /// Marks the setting as dynamically configurable, per broker or cluster-wide.
     #[must_use]
     pub const fn cluster_wide(mut self) -> Self {
         self.scope = Scope::ClusterWide;
@@ -257,7 +257,7 @@ impl Definition {
         self.extension = true;
         self.internal()
     }
-    /// Settable for one broker or all, and only while they run.
+    /// Marks the setting as configurable only dynamically, per broker or cluster-wide.
     #[must_use]
     pub const fn dynamic_only(mut self) -> Self {
         self.scope = Scope::ClusterWide;

@@ -73,7 +73,8 @@ fn module(class: Token, tokens: &mut Tokens<'_>) -> Result<LoginModule, String> 
     Ok(LoginModule { class, options })
 }
 
-/// The rest of a password with a space or a quote in it is read as a key, so only keys that are known are shown.
+/// Hides an unknown JAAS option name in error messages, because part of a password that contains a space or a quote can be parsed as an
+/// option name.
 fn shown(key: &str) -> &str {
     let known = ["username", "password", "tokenauth", "clientId", "clientSecret", "scope", "null"];
     let families = ["user_", "unsecuredLogin", "unsecuredValidator", "extension_", "ssl."];

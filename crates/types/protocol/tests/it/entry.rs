@@ -47,7 +47,7 @@ fn recode<M: Message>(bytes: &[u8], version: i16) -> Result<Recoded, DecodeError
     let mut r = Reader::new(bytes);
     let message = M::decode_message(&mut r, version)?;
     let mut w = Writer::new();
-    // What was read in a version can always be written in it, but for strings that grew by replacement characters.
+    // A decoded message can always be encoded in the same version, unless replacement characters have made a string too long.
     match message.encode_message(&mut w, version) {
         Ok(()) => Ok(Recoded { bytes: w.into_bytes(), remaining: r.remaining() }),
         Err(EncodeError::StringTooLong) => Ok(Recoded { bytes: Vec::new(), remaining: r.remaining() }),

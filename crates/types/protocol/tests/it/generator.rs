@@ -37,7 +37,7 @@ struct Generator<'a> {
     message: &'a Message,
     version: i16,
     random: Random,
-    /// How many more values may be made, which ends deep messages.
+    /// The number of values that may still be generated, which bounds the size of deeply nested messages.
     room: usize,
 }
 
@@ -207,7 +207,7 @@ impl<'a> Generator<'a> {
         }
     }
 
-    /// The bytes of a field's default, with which a tagged field is left out.
+    /// The encoded default of a field. A tagged field with this value is omitted.
     fn default(&self, field: &Field) -> Vec<u8> {
         let mut bytes = Vec::new();
         let given = field.default.as_deref().unwrap_or_default();

@@ -63,7 +63,7 @@ fn hostile_bytes_cost_little() {
             total += 1;
         }
     });
-    // A mutation that is never noticed would test nothing.
+    // Mutations that the decoder never rejects would test nothing.
     assert!(refused > total / 3, "only {refused} of {total} were refused");
 }
 

@@ -1,4 +1,4 @@
-//! Seeded numbers (SplitMix64), so that a failure names all that is needed to see it again.
+//! A seeded random number generator (SplitMix64), so that a failure can be reproduced from its message.
 
 /// A stream of numbers from one seed.
 pub struct Random(u64);

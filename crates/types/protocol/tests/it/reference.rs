@@ -28,7 +28,7 @@ fn jars() -> Option<PathBuf> {
     jars
 }
 
-/// Key and value of a coordinator's record, read and written again by the enumerations of a module.
+/// Decodes and re-encodes a coordinator record's key and value with the module's `RecordKey` and `RecordValue`.
 macro_rules! coordinator {
     ($module:ident, $kind:expr, $version:expr, $key:expr, $value:expr) => {{
         use headwater_protocol::$module::{RecordKey, RecordValue};

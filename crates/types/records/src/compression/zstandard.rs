@@ -4,8 +4,8 @@ use zstd::zstd_safe::{
     CCtx, CParameter, DCtx, DParameter, InBuffer, OutBuffer, ResetDirective, compress_bound,
 };
 
-/// log₂ of the largest window a frame may ask for, as zstd's own default: 128 MiB. The memory is touched only as far
-/// as bytes come out, and given back after a batch that needed more than a scratch may keep.
+/// log₂ of the largest window that a frame may declare: zstd's default of 128 MiB. The memory is touched only as output is produced,
+/// and is freed after a batch that needed more than the scratch buffers keep.
 const WINDOW_LOG_MAX: u32 = 27;
 /// Kafka's default zstd compression level.
 const DEFAULT_LEVEL: i32 = 3;

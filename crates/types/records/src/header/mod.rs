@@ -194,7 +194,7 @@ pub enum BatchError {
 /// offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BatchHeader {
-    /// Offset of the first record (of the first that the batch was written with, after compaction).
+    /// The offset of the batch's original first record, which compaction may have removed.
     pub base_offset: Offset,
     /// The number of bytes in the batch after the length field; at least 49. Use [`BatchHeader::size`].
     pub batch_length: i32,

@@ -195,7 +195,7 @@ fn skip_headers(cursor: &mut Cursor<'_>, count: i32) -> Result<(), &'static str>
     if count < 0 {
         return Err("Found invalid number of record headers");
     }
-    // A header takes two bytes at least, so a false count ends soon.
+    // Each header consumes at least two bytes, so the input size bounds this loop even if the count is false.
     for _ in 0..count {
         if cursor.bytes()?.is_none() {
             return Err("Invalid negative header key size");
@@ -292,7 +292,7 @@ impl<'a> Records<'a> {
         }
     }
 
-    /// The next record of an old format; the header's base offset is what its messages count from.
+    /// Reads the next record in message format 0 or 1. Its offset is relative to the header's base offset.
     #[cold]
     fn next_old(&mut self) -> Result<Record<'a>, RecordParseError> {
         let message = legacy::message(self.bytes)

@@ -35,7 +35,7 @@ fn first_batch(bytes: &[u8]) -> Result<Option<(usize, i8)>, Refusal> {
     Ok((size <= bytes.len()).then_some((size, magic)))
 }
 
-/// The one batch in `bytes`, of a known codec, with a good checksum and a header that fits.
+/// Checks that `bytes` holds exactly one batch, with a known codec, a valid checksum and a valid header.
 pub(super) fn check<'a>(bytes: &'a [u8], rules: &Rules<'_>) -> Result<(BatchView<'a>, Codec), Refusal> {
     let bytes = check_request(bytes, rules.produce_version)
         .map_err(|refusal| Refusal { of_request: true, ..refusal })?;

@@ -73,8 +73,8 @@ pub struct Validated {
     pub header: BatchHeader,
     /// Bytes of the batch; what followed it in the request is to be left out.
     pub size: usize,
-    /// The offset of the largest timestamp as the time index has it, minus the base offset: that of the last record; −1
-    /// when no record has a timestamp.
+    /// The offset delta that the time index stores for the largest timestamp, which is that of the last record; −1 if no record has a
+    /// timestamp.
     pub max_timestamp_offset_delta: i32,
     /// The codec the client used.
     pub source_codec: Codec,

@@ -387,7 +387,7 @@ fn r2() -> Vec<Case> {
         Case::new("r2 one byte beyond", length(exact + 1), NONE),
         Case::new("r2 far beyond", length(i32::MAX), NONE)
             .reference(Reference::Differs("refused UNKNOWN_SERVER_ERROR")),
-        // What is left over is not a whole batch, so it is dropped, but the checksum fails.
+        // The trailing byte is dropped as a partial batch, and the shortened batch fails its checksum.
         Case::new("r2 one byte less", length(exact - 1), "refused CORRUPT_MESSAGE: Record is corrupt"),
         Case::new("r2 empty", vec![], NONE),
         Case::new("r2 ten bytes", vec![0; 10], NONE),

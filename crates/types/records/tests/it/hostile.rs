@@ -199,7 +199,7 @@ fn r4_bombs_are_refused_at_the_limit() {
             let mut scratch = Scratch::new();
             let (refusal, peak) = peak(|| validate_in_place(&mut bytes, &rules, &mut scratch).unwrap_err());
             let taken = computed() - begin;
-            // A repeated 0xff is a malformed record before it is too large.
+            // A bomb of repeated 0xff bytes is rejected as a malformed record before it reaches the size limit.
             let name = refusal.error.name();
             assert!(["MESSAGE_TOO_LARGE", "INVALID_RECORD"].contains(&name), "{codec:?}: {name}");
             assert!(compression.is_none() || name == "MESSAGE_TOO_LARGE");

@@ -88,7 +88,7 @@ fn read_theirs(folder: &Path) -> Vec<String> {
     out
 }
 
-/// Writes random batches of ours and gives the text of what was put into them.
+/// Writes random batches with this crate's builder, and returns their expected contents as text.
 fn write_ours(folder: &Path, seed: u64) -> Vec<String> {
     let mut random = Random::new(seed);
     let (mut bytes, mut out) = (Vec::new(), Vec::new());

@@ -87,7 +87,7 @@ pub fn run(arguments: &ConsumeArguments) -> Result<ExitCode, Failure> {
         (false, false) => None,
     };
     let decoder = Decoder::new(registry, arguments.decode);
-    // A filter sees decoded records also where their bytes are shown.
+    // The filter always evaluates decoded records, even if the output shows their raw bytes.
     let has_filter = arguments.selection.filter.is_some();
     let filter_decoder =
         Decoder::for_filter(if has_filter { arguments.registry.find(&arguments.server)? } else { None });

@@ -209,7 +209,7 @@ async fn read(
     }
     let deadline = Instant::now() + MARKER_TIMEOUT;
     for GroupLag { positions, .. } in &mut groups {
-        // Without READ on a topic, its lag includes the markers.
+        // Without READ on a topic, its lag includes transaction markers.
         if let Err(error) = discount_markers(&new_consumer, positions, deadline).await {
             tracing::debug!(%error, "cannot check a lag for transaction markers");
         }

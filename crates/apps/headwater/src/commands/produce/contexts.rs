@@ -15,7 +15,7 @@ const MAX_CHECKED_IDS: usize = 200;
 pub struct ContextCheck {
     /// `None` after a failure of the registry, which an import does not need.
     registry: Option<RegistryClient>,
-    /// The subjects of the exported topics, each with an id.
+    /// The pairs of an exported topic's subject and a schema id that are already checked.
     checked: BTreeSet<(String, SchemaId)>,
 }
 

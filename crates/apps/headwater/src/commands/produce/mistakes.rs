@@ -15,7 +15,7 @@ impl<'a> Mistakes<'a> {
         Self { separator, saw_carriage_return: false, saw_missing_separator: false, saw_open_quote: false }
     }
 
-    /// The warnings about the record of a line; each continues the words "line N".
+    /// The warnings about one input line's record. Each is printed after the prefix "line N".
     pub fn check(&mut self, record: &Record) -> Vec<String> {
         let (key, value) = (record.key.as_deref(), record.value.as_deref().unwrap_or_default());
         let mut warnings = Vec::new();

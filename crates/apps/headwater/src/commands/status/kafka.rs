@@ -134,7 +134,7 @@ impl Broker<'_> {
         };
         match report {
             Ok(report) => health.integrity.of_cluster = report,
-            // Such a user sees no log directories either.
+            // A user without cluster authorization cannot describe log directories either, so no warning is added.
             Err(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => {}
             Err(error) => health
                 .findings

@@ -167,7 +167,7 @@ fn look(arguments: &StatusArguments) -> Result<Health, Failure> {
     let timeout = arguments.timeout();
     let interval = Duration::from_secs_f64(arguments.interval_s.clamp(0.05, 60.0));
     let broker = arguments.broker(timeout)?;
-    // A node of this machine that a file or the environment names is shown with its metrics.
+    // If the broker address comes from a file or the environment and belongs to a local node, show that node's metrics too.
     let local =
         broker.as_deref().filter(|_| arguments.bootstrap_server.is_none()).and_then(credentials::node_at);
     match (&arguments.metrics, &broker.filter(|_| local.is_none())) {

@@ -72,7 +72,7 @@ fn a_restore_keeps_offsets_and_codecs_and_the_origins_positions_are_valid() {
     target.assert_has_gaps();
     assert_eq!(target.codecs("orders"), [Codec::Gzip, Codec::None]);
 
-    // The copy of a copy still knows the first origin.
+    // A backup of a restored topic still records the original source topic.
     target.fill("orders", 14..20);
     target.ok("backup again");
     target.ok("topics delete orders");

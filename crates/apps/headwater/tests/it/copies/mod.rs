@@ -189,7 +189,7 @@ impl<'a> Node<'a> {
         let bytes = std::fs::read(&path).unwrap();
         let last = headwater_records::batches(&bytes).last().unwrap().unwrap();
         std::fs::write(&path, &bytes[..bytes.len() - last.bytes().len()]).unwrap();
-        // With its checkpoints, the node would notice the loss and not use the offsets again.
+        // Delete the checkpoints, or the node would detect the loss and not reuse the offsets.
         for name in ["../recovery-point-offset-checkpoint", "../replication-offset-checkpoint"] {
             std::fs::remove_file(path.with_file_name(name)).unwrap();
         }

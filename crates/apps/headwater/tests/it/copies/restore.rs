@@ -129,7 +129,7 @@ fn a_repeated_restore_does_not_change_a_promoted_topic_or_its_groups() {
     let node = Node::start(&user, 9092, &[AUTHORIZER, "allow.everyone.if.no.acl.found=true"]);
     node.fill("orders", 0..10);
     node.commit("billing", "orders", 4);
-    // The restore cannot delete its marks, as if it were killed before that.
+    // Without DELETE on the group `headwater-restore`, the restore cannot clean up that group, as if it were killed before that step.
     node.ok("kafka-acls --add --allow-principal User:* --operation Read --group headwater-restore");
     user.until("kafka-acls --list --bootstrap-server HOST:9092", "headwater-restore");
     node.ok("backup saved");

@@ -16,7 +16,7 @@ const PACKAGE: &str = "org.apache.kafka.common.security.oauthbearer";
 
 fn start() -> Platform {
     let overrides = [
-        // It enables OAUTHBEARER. No request goes to these URLs.
+        // The OIDC settings enable OAUTHBEARER. No request goes to these URLs.
         "headwater.services.oidc.issuer.url=https://provider.invalid",
         "headwater.services.oidc.console.url=https://console.invalid",
         "headwater.services.oidc.client.id=headwater",

@@ -23,7 +23,7 @@ pub fn typed(name: &str, fields: Vec<(&str, Schema, Value)>) -> Struct {
     Struct::from_values(schema, fields.into_iter().map(|(.., value)| value).collect())
 }
 
-/// A struct of optional fields. Null is a string.
+/// A struct of optional fields. A null value gets a string schema.
 pub fn row(fields: &[(&str, Value)]) -> Struct {
     let schema = |value: &Value| Schema::optional(value.schema_type().unwrap_or(SchemaType::String));
     typed("row", fields.iter().map(|(name, value)| (*name, schema(value), value.clone())).collect())
@@ -111,7 +111,7 @@ async fn one_batch_with_repeated_keys_deletes_and_bad_rows() {
         )
         .await;
         assert_eq!(database.rows("SELECT * FROM mixed ORDER BY id").await, ["1|b", "3|d", "9|x"]);
-        // The last record of 1 is bad, so the one before it counts.
+        // The last record of key 1 is invalid, so the row gets the previous record's value.
         let records = vec![
             name(1, "e"),
             named("mixed", 1, Value::Null),

@@ -27,7 +27,7 @@ fn pipeline(setting: &Named<String>) -> Result<Vec<Document>, ConfigProblem> {
     parse_documents(setting).map_err(|reason| setting.invalid(reason))
 }
 
-/// Other stages can change the order or the `_id` of the documents.
+/// Whether the pipeline has only `$match` stages. Other stages can change the order or the `_id` of the documents.
 fn only_filters(stages: &[Document]) -> bool {
     stages.iter().all(|stage| stage.contains_key("$match"))
 }

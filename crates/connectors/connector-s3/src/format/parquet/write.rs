@@ -15,7 +15,7 @@ use parquet::schema::types::TypePtr;
 use super::{require, schema, single_column};
 use crate::format::{Codec, Encoder, Part, unwritable};
 
-/// The levels at which a column is passed to the Parquet writer in one call, rounded up to whole rows.
+/// The number of definition and repetition levels passed to the Parquet writer in one call, rounded up to whole rows.
 const WRITE_BATCH_LEVELS: usize = 4096;
 
 #[derive(Default)]

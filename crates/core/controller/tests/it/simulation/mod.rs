@@ -1,5 +1,5 @@
-//! A controller among brokers that start, stop, crash and fall behind, from a seed. It fails over in the middle of its decisions.
-//! Brokers have no logs here: it is only known which of them have all committed records of a partition.
+//! A seeded simulation of a controller with brokers that start, stop, crash and lag. The controller fails over partway through its
+//! decisions. Brokers have no logs: the simulation tracks only which of them have all committed records of a partition.
 //!
 //! `play.rs` has the simulated actions, `quorum.rs` the controllers, and `invariants.rs` the checks.
 

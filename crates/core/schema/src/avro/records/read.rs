@@ -34,7 +34,8 @@ pub(super) trait Output {
         0
     }
 
-    /// Wraps the output from `start` on, a bare value of a union, in the name of its branch if the encoder would choose another.
+    /// Wraps the union value written from `start` on in an object with its branch name, if the encoder would otherwise choose another
+    /// branch.
     fn name_if_needed(
         &mut self,
         _schema: &AvroSchema,

@@ -17,7 +17,8 @@ impl Node {
         }
     }
 
-    /// Two records, two enums or two fixed types. Only their names tell them apart, so a bare value that fits both is ambiguous.
+    /// Whether both types are records, both enums or both fixed types. Such union branches differ only by name, so an unwrapped value
+    /// that matches both is ambiguous.
     pub(super) fn is_same_kind(&self, other: &Self) -> bool {
         self.naming.is_some() && std::mem::discriminant(&self.shape) == std::mem::discriminant(&other.shape)
     }

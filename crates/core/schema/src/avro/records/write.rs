@@ -125,8 +125,8 @@ impl Encoder<'_> {
         Some(())
     }
 
-    /// A string for a decimal is its bytes in the standard style. In the plain style it is its digits, so that `n/a`
-    /// does not become a number, unless it has a control character, which people do not write.
+    /// Converts a JSON value to Avro bytes. For a decimal, the standard style reads a string as raw bytes. The plain style parses it as
+    /// digits, so that `n/a` does not become a number, unless it has a control character, which typed input never has.
     fn bytes(&self, node: &Node, value: &Value, size: Option<usize>) -> Option<Vec<u8>> {
         let is_plain = self.style == AvroStyle::Plain && !self.is_in_default;
         let as_bytes = |text: &str| {
@@ -256,7 +256,8 @@ impl Encoder<'_> {
         Err(furthest.map_or_else(|| self.no_branch(branches, value), |(_, stop)| stop))
     }
 
-    /// Fails if `value`, whose `content` fits the branch `index`, also fits a later one that only its name could rule out.
+    /// Fails if `value`, whose `content` matches the union branch `index`, also matches a later branch and so needs an explicit branch
+    /// name.
     fn check_unambiguous(
         &mut self,
         branches: &[NodeId],

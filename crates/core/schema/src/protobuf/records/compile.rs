@@ -65,7 +65,7 @@ fn place(result: &mut Messages, parent: Option<MessageId>, declared: &[ast::Mess
     let mut ids = Vec::new();
     for message in declared {
         let Some(id) = result.by_name.get(&qualify(&scope, &message.name)).copied() else { break };
-        // A name with a dot can denote a message that is also declared elsewhere. It keeps its first place.
+        // A dotted name can resolve to a message that is also declared elsewhere. Keep the message index of the first declaration.
         if result.messages[id].place.is_none() {
             result.messages[id].place = Some((parent, ids.len()));
             result.messages[id].nested = place(result, Some(id), &message.messages);
@@ -139,7 +139,8 @@ impl<'a> Index<'a> {
             }
             self.add_extends(&name, &message.extends, declared.is_proto3)?;
         }
-        // A later definition replaces an earlier one, unless the JSON form of the type depends on its fields.
+        // A later definition replaces an earlier one, except for well-known types with a special JSON mapping, which depends on their
+        // fields.
         if declared.is_well_known || Special::of(&name).is_none() {
             self.types.insert(name, declared);
         }

@@ -101,7 +101,7 @@ fn copy(occurrences: &[Occurrence<'_>], out: &mut Vec<u8>) {
     occurrences.iter().for_each(|it| out.extend_from_slice(it.bytes));
 }
 
-/// Appends one nested message, whose occurrences are its parts.
+/// Merges an edit into a singular nested message and appends it. Multiple occurrences of the field are concatenated first.
 fn merge_nested(
     messages: &Messages,
     id: MessageId,

@@ -150,7 +150,7 @@ impl Messages {
         &self.messages[id].full_name
     }
 
-    /// A message of the schema's own file, which are the only ones that message indexes can name.
+    /// Looks up a message by name in the schema's own file. Message indexes cannot identify imported messages.
     pub fn named(&self, name: &str) -> Result<MessageId, SchemaError> {
         let own =
             |name: &str| self.by_name.get(name).copied().filter(|id| self.messages[*id].place.is_some());

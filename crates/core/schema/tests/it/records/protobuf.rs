@@ -155,7 +155,7 @@ fn nesting_and_output_are_bounded() {
         for record in [nested(&[0x92, 1], MAX_MESSAGE_DEPTH), [0xd3, 0x3e].repeat(100_000)] {
             assert!(everything.validate(&record).is_err_and(|it| it.is_limit()));
         }
-        // Each `Any` is only bytes to the one around it.
+        // A nested `Any` is opaque bytes to its parent, so the JSON printer must enforce the depth limit itself.
         let any = codec(Protobuf, "syntax = 'proto3'; message M { google.protobuf.Any a = 2; }");
         let anys = nested(b"\x0a\x14/google.protobuf.Any\x12", 2000);
         assert!(to_json(&any, &anys).is_err_and(|it| it.is_limit()));

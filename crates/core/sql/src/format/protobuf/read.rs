@@ -88,7 +88,7 @@ impl Layout {
         let (own, is_repeated) =
             (&field.field_type, matches!(field.label, ProtobufLabel::Repeated | ProtobufLabel::Map));
         let is_packed = is_repeated && wire_type == WireType::Delimited && own.wire_type() != wire_type;
-        // The stored text of a descriptor shows its groups as plain messages.
+        // Accept group encoding for a message field: a schema registered as a descriptor is stored with its groups as plain messages.
         let is_group = wire_type == WireType::StartGroup && matches!(own, ProtobufType::Message(_));
         if wire_type != own.wire_type() && !is_packed && !is_group {
             return Err(ValueError::malformed("The field has another wire type than its schema says."));

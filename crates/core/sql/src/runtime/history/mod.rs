@@ -105,7 +105,7 @@ fn sources(pipeline: &Pipeline) -> Vec<(&Pipeline, Option<Expr>)> {
     joined.chain([(pipeline, condition(pipeline, 0, true))]).collect()
 }
 
-/// The rows of its only input that satisfy a query's LIMIT, if each of them gives a row of the result at once.
+/// The number of input rows needed for LIMIT plus OFFSET; `None` unless the query only filters and projects.
 fn input_limit(select: &Select) -> Option<usize> {
     let is_row_by_row = select.order.is_empty()
         && !select.distinct
@@ -302,7 +302,7 @@ impl History {
     }
 }
 
-/// Passes a row through the stages, as far as it gets before the input ends.
+/// Passes a row through the stages until it is dropped, added to an aggregate, or reaches the output.
 fn pass(stages: &mut [Stage], output: &mut Output, row: &[Value], timestamp: i64) -> Result<()> {
     let Some((stage, rest)) = stages.split_first_mut() else { return output.add(row.to_vec()) };
     match stage {

@@ -15,7 +15,7 @@ use crate::runtime::decoder::Key;
 use crate::value::{Row, row_bytes};
 
 const MAX_BATCH_BYTES: usize = 1 << 20;
-/// The share of a B-tree's nodes that one entry takes.
+/// The estimated B-tree memory overhead per entry, in bytes.
 const NODE_BYTES: usize = 128;
 /// The memory of the rows that the first pass for a LIMIT keeps, unless the LIMIT needs more.
 const MAX_FIRST_PASS_BYTES: usize = 16 << 20;
@@ -75,7 +75,8 @@ impl Table {
         Ok(())
     }
 
-    /// The range of keys is fixed after a spill, because a run may have any key of it.
+    /// Drops the largest keys to keep the first pass within its memory limit. Does nothing after a spill, because a spilled run may
+    /// contain any key in the current range.
     fn drop_largest_keys(&mut self) {
         while let Keys::Smallest { min_count, .. } = self.keys
             && self.spill.is_none()

@@ -76,7 +76,7 @@ impl Backlog {
         self.batch.records().nth(*self.origins.get(self.next_record + index)?)
     }
 
-    /// Removes the first `count` records, and all that was consumed before the next one.
+    /// Removes the first `count` converted records, and all dropped or failed records that precede the next converted one.
     pub(super) fn take(&mut self, count: usize) -> Vec<DequeuedRecord<'_>> {
         let mut origins = self.origins[self.next_record..].iter().enumerate().peekable();
         self.next_record += count;
@@ -92,7 +92,7 @@ impl Backlog {
     }
 }
 
-/// The first record of each partition's run.
+/// The first record of each sequence of consecutive records from the same partition.
 pub(super) fn first_records(batch: &Batch) -> impl Iterator<Item = ConsumedRecord<'_>> {
     let mut previous = None;
     batch.records().filter(move |it| previous.replace((it.partition, it.topic)) != previous)

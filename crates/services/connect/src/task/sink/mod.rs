@@ -91,7 +91,7 @@ async fn subscribe(attempt: &Attempt<'_>) -> Result<SharedConsumer> {
         .get("group.protocol")
         .is_some_and(|protocol| protocol.eq_ignore_ascii_case("consumer"))
     {
-        // The partitions of a killed worker's task are free when its session ends, as its other work is.
+        // Use the worker's session timeout, so that a killed worker's partitions are reassigned as soon as its tasks are.
         for name in ["session.timeout.ms", "heartbeat.interval.ms"] {
             settings.set_default(name, worker.config.settings.integer(name));
         }
@@ -129,7 +129,7 @@ struct Running<'a, 'b> {
     has_written: bool,
     backlogs: VecDeque<Backlog>,
     progress: Progress,
-    /// The topics that the sink has been given since the last rebalance or discontinuity.
+    /// The topics passed to the sink's `set_topic` since the last rebalance or log discontinuity.
     described: HashSet<String>,
     /// Partitions that the consumer has moved after a discontinuity. Their earlier records are written first.
     discontinued: Vec<TopicPartition>,
@@ -225,7 +225,7 @@ impl Running<'_, '_> {
             context.add_to_gauge("missed_offsets", resume_at.offset - position.offset);
         }
         self.discontinued.push(partition.clone());
-        // The usual cause is an offset that a user has set.
+        // A position beyond the log end usually comes from an offset that a user has set.
         if kind == DiscontinuityKind::BeyondEnd {
             context.warn_of_gap(format!("{discontinuity}. The task applies auto.offset.reset."));
             return self
@@ -244,7 +244,8 @@ impl Running<'_, '_> {
         }
         for first in Vec::from_iter(backlog::first_records(&batch)) {
             self.attempt.task.status.note_topic(&Arc::from(first.topic));
-            // More partitions cause a rebalance, and a recreated topic causes a discontinuity.
+            // Describing a topic once is enough: added partitions cause a rebalance and a recreated topic causes a discontinuity, and
+            // both clear `described`.
             if self.sink.needs_topics() && self.described.insert(first.topic.to_owned()) {
                 let topic = self.consumer.partitions_for(first.topic).await.map_err(connect_error)?;
                 let id = self.progress.topic_id(&first.place()).unwrap_or(topic.id).to_string();
@@ -262,13 +263,13 @@ impl Running<'_, '_> {
 
     async fn flush(&mut self, flush: Flush) -> Result<()> {
         if !self.progress.is_all_durable() {
-            // More buffered records would not show that a flush works again.
+            // After a failed flush, buffering more records must not count as the end of the outage.
             let durable =
                 self.sink.flush(flush).await.inspect_err(|_| self.throttle.buffered_at_failure = i64::MAX)?;
             self.note_durable(durable);
         }
         if self.is_settled() && !self.is_revoking {
-            // Positions are also past transaction markers, which would otherwise count as lag forever.
+            // Advance to the consumer's positions, which are past transaction markers. Those would otherwise count as lag forever.
             self.progress.skip_to(&self.consumer.positions().await.map_err(connect_error)?);
         }
         Ok(())
@@ -290,7 +291,8 @@ impl Running<'_, '_> {
         self.commit().await;
         self.progress.forget(partitions);
         self.described.clear();
-        // The sink has forgotten what is not durable, also of the partitions that stay.
+        // The sink has discarded its non-durable records, including those of partitions that stay assigned, so seek back to read them
+        // again.
         let backlogs = std::mem::take(&mut self.backlogs);
         let unfinished =
             backlogs.iter().flat_map(|it| backlog::first_records(it.batch())).map(|it| it.place()).collect();

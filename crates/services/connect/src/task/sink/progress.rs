@@ -10,7 +10,8 @@ use headwater_connector_api::Durable;
 use super::backlog::first_records;
 
 struct Positions {
-    /// After what was put, dropped by a transform, or skipped, and is not durable yet: the last position of each leader epoch.
+    /// For each leader epoch, the position after the last record that is processed (put, dropped by a transform, or skipped) but not
+    /// durable yet.
     processed: Vec<LogPosition>,
     durable: LogPosition,
     committed: Option<LogPosition>,
@@ -111,7 +112,7 @@ impl Progress {
         }
     }
 
-    /// Forgets what is not durable. Returns the positions at which those partitions, and the `unfinished` ones, continue.
+    /// Discards non-durable progress. Returns the durable positions to seek to, for the affected partitions and the `unfinished` ones.
     pub(super) fn rewind(
         &mut self,
         unfinished: &BTreeSet<TopicPartition>,

@@ -22,7 +22,7 @@ use crate::task::Command;
 
 /// After this time a sink starts no further request.
 const BUDGET: Duration = Duration::from_millis(500);
-/// A sink that ignores the budget gets as many records as it has written in this time.
+/// For a sink that ignores the time budget, a `put` is limited to the number of records that it has been writing in this time.
 const MAX_PUT_TIME: Duration = Duration::from_secs(10);
 
 /// The state of a sink task that outlasts an attempt.
@@ -64,7 +64,7 @@ impl PutHost for WorkerPutHost {
         let partition =
             TopicPartition { topic: partition.topic.to_string(), partition: PartitionIndex(partition.index) };
         let (sender, response) = oneshot::channel();
-        // A request that cannot be sent drops its sender.
+        // A failed send drops `sender`, so awaiting the response reports the error.
         let _ = self.end_offset_requests.send((partition, sender)).await;
         response.await.map_err(|_| ConnectError::retriable("The put has ended."))?
     }

@@ -137,7 +137,8 @@ impl Events {
         self.pipeline.read_back(event).await?.map_or(Ok(Effect::None), |record| self.effect(&record))
     }
 
-    /// A row that is left out would count as extra, so anything but a row is an error.
+    /// Converts a scanned row's event to a comparable row. Fails if no row results, because its key would then be reported as extra in
+    /// the topic.
     pub(super) async fn of_scanned(&mut self, event: Record) -> Result<TableRow> {
         let context = format!("Cannot compare a row of {}", event.topic);
         match self.of_event(event).await.map_err(|error| error.context(&context))? {

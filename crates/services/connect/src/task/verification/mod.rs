@@ -86,7 +86,7 @@ impl Job {
                 "Only change capture from PostgreSQL, MySQL and MariaDB, and the JDBC sink, can be verified.",
             )
         };
-        // Not the task's context, whose status must not show the scan.
+        // Use a separate context, so that the scan's progress does not appear in the task's status.
         let context = self.connector.context(&self.worker.config);
         match self.connector.plugin {
             Plugin::Source(source) => {

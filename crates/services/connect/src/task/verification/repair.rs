@@ -66,7 +66,8 @@ impl<'a> Repair<'a> {
             Ok(())
         })?;
         let reads = self.encoded.records.len();
-        // The deletes get a present log position, and a table that has been renamed or dropped gets none.
+        // List the tables again, so that delete events have a current log position, and none are written for a renamed or dropped
+        // table.
         self.plan_deletes(keys, tables.list(properties, context).await?).await?;
         // Deletes go first, because an extra row may hold a unique value that a missing row needs in a sink.
         self.encoded.records.rotate_left(reads);
@@ -176,7 +177,7 @@ impl<'a> Repair<'a> {
     }
 }
 
-/// The error for a recent record, which could be a change of any key.
+/// The error for an unreadable record that may be newer than the table scan, and so could have changed any key.
 pub(super) fn unreadable(record: &ConsumedRecord<'_>) -> ConnectError {
     ConnectError::data(format!(
         "The new record at offset {} of {} is not a change event with a key.",

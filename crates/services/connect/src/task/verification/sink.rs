@@ -28,7 +28,7 @@ pub(super) async fn verify(job: &Job, mut tables: Box<dyn SinkTables>) -> Result
     reader.extend().await?;
     reader.recent = await_commits(job, &reader.ends).await?;
     let mut comparison = Comparison::default();
-    // Only the records tell which tables and columns there are.
+    // Read the topics first, because only their records identify the tables and columns to scan.
     read(job, &mut reader, &mut pipeline, &mut *tables, &mut comparison).await?;
     job.begin("reading the tables");
     let (sender, mut batches) = mpsc::channel(1);

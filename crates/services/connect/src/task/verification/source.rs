@@ -63,7 +63,7 @@ pub(super) async fn verify(
     drop(job.reach_barrier().await?);
 
     job.begin("reading the topics");
-    // The second round finds the records for which compaction has removed others during the first.
+    // Read twice: during the first pass, compaction may remove records in favor of newer ones, which the second pass reads.
     for _ in 0..2 {
         reader.extend().await?;
         while let Some(batch) = reader.next().await? {

@@ -87,7 +87,7 @@ impl<'a> TopicReader<'a> {
                 .insert(partition.clone(), self.consumer.position(partition).await.map_err(connect_error)?);
         }
         self.numbers.extend(partitions.into_iter().zip(self.numbers.len()..));
-        // In one step, so that the consumer never has a partition without a position.
+        // Assign and seek in one call, so that the consumer never has a partition without a position.
         let assign = self.consumer.run(async move |consumer| {
             consumer.assign(positions.keys().cloned().collect());
             positions.iter().try_for_each(|(partition, offset)| consumer.seek(partition, *offset))

@@ -66,7 +66,7 @@ impl<'de> Reader<'_, 'de> {
     }
 }
 
-/// Methods for types that need one kind of plan.
+/// Generates `Deserializer` methods that each accept one `Plan` variant, and otherwise return `PlanMismatch`.
 macro_rules! typed {
     ($($($method:ident)|+, $plan:pat, |$reader:ident, $visitor:ident| $read:expr;)*) => {$(
         typed!(@each $($method)+; $plan, $reader, $visitor, $read);

@@ -21,7 +21,7 @@ struct Writer<'a> {
     out: &'a mut Vec<u8>,
 }
 
-/// Methods for values that need one kind of plan.
+/// Generates `Serializer` methods for scalars, each of which requires one `Plan` variant.
 macro_rules! scalars {
     ($($method:ident($value:ident: $kind:ty), $plan:ident, $out:ident => $write:expr;)*) => {$(
         #[inline]

@@ -123,7 +123,7 @@ impl Fetch {
         })
     }
 
-    /// Whether replicas copy this partition from here at the throttled rate.
+    /// Whether the leader replication throttle applies to this partition on this broker.
     pub(super) fn is_throttled(&self, partition: &Partition) -> bool {
         partition.settings().is_throttled_leader(partition.id.partition, self.broker.node_id)
     }

@@ -46,7 +46,8 @@ impl Request<'_> {
 
     /// Checks that share groups are on and that the client may do an operation with a group.
     fn check_share_group(&self, operation: AclOperation, group: &str) -> Result<(), RequestError> {
-        /// The Java client replaces the message with its own, so the log has it too.
+        /// Rate-limits the warning that share groups are disabled. It is logged because the Java client replaces the response's error
+        /// message.
         static LINES: LineLimit = LineLimit::new();
         if self.broker.image().features.level("share.version") < 1 {
             if let Some(unlogged) = LINES.admit(self.broker.runtime.now()) {

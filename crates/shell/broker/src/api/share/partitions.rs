@@ -27,7 +27,7 @@ pub(super) fn lock_duration_ms(broker: &Broker, session: &SessionKey) -> i32 {
     i32::try_from(settings.partition.lock_duration_ms).unwrap_or(i32::MAX)
 }
 
-/// Acknowledgements that are applied and may wait for the share coordinator, or that were refused before.
+/// For each partition, the applied acknowledgements, which may still await the share coordinator, or the error that rejected them.
 pub(super) struct Acknowledged(Vec<(TopicIdPartition, Result<PendingAcknowledgement, ErrorCode>)>);
 
 impl Acknowledged {
@@ -108,7 +108,7 @@ impl<'a> LeaderHints<'a> {
         Self { broker, listener, endpoints: BTreeMap::new() }
     }
 
-    /// The leader's id and epoch for a partition with this error. Zeros, as in Kafka, where the error needs none.
+    /// The current leader's id and epoch for a partition that failed with NOT_LEADER_OR_FOLLOWER; zeros for other errors, as in Kafka.
     pub(super) fn leader(&mut self, id: TopicIdPartition, error: ErrorCode) -> (i32, i32) {
         if error != ErrorCode::NotLeaderOrFollower {
             return (0, 0);

@@ -34,7 +34,8 @@ fn queue<O: StateOperation>(
     async move { queued.ok_or(ErrorCode::ClusterAuthorizationFailed)?.await }
 }
 
-/// A row for each API: how a partition of the request becomes an operation, and the operation's output a result.
+/// Defines the handler of each share state API from two conversions: request partition to coordinator operation, and operation output
+/// to partition result.
 macro_rules! state_apis {
     ($($row:ident: $api:ident, $request:ident, $module:ident::{$response:ident, $topic:ident},
         |$key:ident, $data:ident| $operation:expr, |$output:pat_param| {$($field:ident: $value:expr),*};)*) => {

@@ -95,7 +95,7 @@ fn refusal(key: ApiKey, scope: Scope, version: i16) -> &'static str {
         | ApiKey::StreamsGroupDescribe
         | ApiKey::ConsumerGroupHeartbeat
         | ApiKey::ConsumerGroupDescribe => "GROUP_AUTHORIZATION_FAILED",
-        // The lists are empty; the nodes of a cluster are no secret to clients of its brokers.
+        // The list APIs return empty lists, and any client of a broker may see the cluster's nodes.
         ApiKey::ApiVersions | ApiKey::ListGroups | ApiKey::ListTransactions => "",
         ApiKey::DescribeCluster if scope == Scope::Broker => "",
         ApiKey::CreateDelegationToken

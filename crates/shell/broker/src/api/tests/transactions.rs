@@ -159,7 +159,7 @@ fn only_a_coordinator_that_can_still_commit_returns_a_fatal_error() {
         registration.isr = [broker.node_id, FOLLOWER].into();
         registration.partition_epoch = 100;
         partition.follow_registration(broker.node_id, &registration).wake();
-        // Fetches that waited in the sockets of a frozen leader look recent, but none follows them.
+        // Follower fetches that were queued in a frozen leader's sockets look recent, but no further fetch confirms its leadership.
         let stale_fetch = async || fetch_as_follower(&client, &partition).await;
         assert_eq!(errors(&client, &ahead, stale_fetch).await, [ErrorCode::NotCoordinator; 5]);
 

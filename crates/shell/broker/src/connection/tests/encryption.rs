@@ -39,7 +39,7 @@ struct Client {
     tls: ClientConnection,
 }
 
-/// Runs a test with a client that has this certificate, at a listener that asks for one as `ssl.client.auth` says.
+/// Runs a test with a client that presents the certificate `shown`, on a listener with the given `ssl.client.auth`.
 fn with_client<F>(
     client_auth: &'static str,
     shown: Option<&'static str>,
@@ -359,7 +359,7 @@ fn p1_plaintext_and_a_slow_handshake_close_a_tls_connection() {
         assert!(matches!(&ended, Ended::Refused(why) if why.starts_with("TLS: ")), "{ended:?}");
     });
     with_client("none", None, |broker, mut client| async move {
-        // The beginning of a handshake, of which the rest never comes.
+        // Send only the first bytes of a TLS handshake.
         client.stream.write_all(&[22, 3, 1, 2, 0, 1]).await.expect("sent");
         let before = broker.runtime.now();
         let ended = client.connection.run().await;

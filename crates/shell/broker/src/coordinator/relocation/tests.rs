@@ -104,7 +104,7 @@ fn commit(broker: &Broker, group: &str, partition: i32, offset: i64) -> Written 
     GroupRecord::Offset(key, Some(value)).encode().expect("short")
 }
 
-/// The groups of each partition with their offsets, once all serve.
+/// The groups and committed offsets of each partition, once all coordinators are loaded.
 async fn groups(broker: &Broker) -> Vec<String> {
     let look = |shard: &Shard| {
         let offsets: Vec<i64> = shard.committed_offsets().iter().map(|(.., offset)| *offset).collect();

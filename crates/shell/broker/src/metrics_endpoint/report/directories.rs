@@ -75,7 +75,7 @@ pub(super) fn write(
     syncs(text, &directories, windows);
 }
 
-/// Kafka has one histogram of flushes for the node; here each directory has one more of its own.
+/// Writes the flush latency histograms: one for the node, as in Kafka, and one for each log directory.
 fn syncs(text: &mut Text, directories: &[&LogDirectory], windows: &mut ScrapeWindows<'_>) {
     let all: Vec<Distribution> = directories
         .iter()

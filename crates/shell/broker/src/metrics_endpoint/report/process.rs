@@ -30,7 +30,7 @@ pub(super) fn write(text: &mut Text, broker: &Broker, windows: &mut ScrapeWindow
     for (core, used) in usage.core_cpu.iter().enumerate() {
         text.sample(CORES, &[("core", &core.to_string())], used.as_secs_f64());
     }
-    // One thread per core does what in Kafka network and handler threads do.
+    // Both idle metrics have the same value, because one thread per core does the work of Kafka's network and request handler threads.
     let busy: Duration = usage.core_cpu.iter().sum();
     let idle = windows.idle_share(busy, usage.core_cpu.len());
     for name in [

@@ -146,7 +146,7 @@ pub fn summary(
     text.sample(&format!("{name}_sum"), labels, all.sum_seconds() * 1e3);
 }
 
-/// The total time once more, as a histogram that can be added up over nodes.
+/// Writes the total request time as a histogram, which unlike the summary can be aggregated across nodes.
 fn buckets(text: &mut Text, used: &[UsedApi<'_>]) {
     const NAME: &str = "headwater_request_duration_seconds";
     text.family(

@@ -86,7 +86,7 @@ fn totals(text: &mut Text, broker: &Broker) {
     }
 }
 
-/// Share partitions that are in use, and the others where this broker is also their share coordinator.
+/// The loaded share partitions, plus unloaded ones for which this broker is both the partition leader and the share coordinator.
 async fn rows(broker: &Broker) -> Vec<Row> {
     let (_, stored) = broker.shares.context.coordinators.look(Shard::summaries).await;
     let stored = stored.into_iter().flatten().filter(|(_, summary)| summary.start_offset >= Offset::ZERO);

@@ -17,7 +17,7 @@ const LOOK_AT_ONCE: usize = 512;
 pub struct TopicSnapshots {
     /// The topics, sorted by name.
     pub topics: Vec<TopicSnapshot>,
-    /// Counts of all topics, those that are gone included.
+    /// The totals over all topics, including removed ones.
     pub all: Counts,
 }
 

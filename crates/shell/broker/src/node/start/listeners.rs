@@ -59,7 +59,7 @@ pub(super) async fn bind(
     Ok(listeners)
 }
 
-/// The IPv6 socket of a listener that is bound to an IPv4 address, if it is to have one and can.
+/// Binds an additional IPv6 socket for an IPv4 listener; `None` if the listener needs none or binding fails.
 async fn bind_ipv6(
     runtime: &Runtime,
     bound: &Bound,

@@ -19,7 +19,7 @@ async fn wait_until_durable(broker: &Broker) {
     let alone = broker.partitions.all().into_iter().filter(|partition| partition.is_alone());
     let waiting: Vec<_> = alone.filter_map(|partition| partition.wait_for_end()).collect();
     for ticket in waiting {
-        // Requests for the partition report a failure.
+        // Ignore a failed sync here: later requests for the partition return the error.
         let _ = ticket.await;
     }
 }

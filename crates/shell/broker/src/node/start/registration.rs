@@ -243,7 +243,7 @@ pub(super) async fn register_controller(
     }
 }
 
-/// A listener on all addresses is reached under the machine's name.
+/// The host to register: the configured one, or the machine's host name if that is empty.
 fn host(runtime: &Runtime, configured: &str) -> String {
     if configured.is_empty() { runtime.host_name() } else { configured.to_owned() }
 }

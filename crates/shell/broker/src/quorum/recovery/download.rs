@@ -18,7 +18,7 @@ use super::probe::{TIMEOUT_MS, connect};
 use crate::quorum::quorum_links::send;
 use crate::quorum::{QuorumConfig, storage};
 
-/// Well below the link's limit for a response.
+/// The size of one FetchSnapshot chunk, well below the connection's response size limit.
 const CHUNK_BYTES: i32 = 512 << 10;
 
 #[derive(Debug)]

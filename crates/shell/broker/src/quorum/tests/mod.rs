@@ -337,7 +337,7 @@ fn one_seed_one_history() {
 /// A bootstrap of several batches is a metadata transaction: a stop in its midst leaves nothing of it.
 #[test]
 fn a_large_bootstrap_is_all_or_nothing() {
-    // The batches are: control, three of the transaction.
+    // The bootstrap writes one control batch, then the three batches of the metadata transaction.
     for (written, aborted) in [(1, false), (2, true), (3, true), (4, false)] {
         let sim = Sim::new(written);
         let node = sim.add_node("node", 1);

@@ -149,7 +149,7 @@ impl Log {
     /// Waits until the callback has seen these acknowledged records.
     #[boxed]
     pub(super) async fn read_back(&self, written: &[RecordMetadata]) -> Result<()> {
-        // A broker does not report the offset of every duplicate that a retry has caused.
+        // A retried batch that the broker deduplicated may have no offset in the response. Read to the log end in that case.
         let outcome = if written.iter().any(|record| record.offset < 0) {
             self.read_to_end().await
         } else {

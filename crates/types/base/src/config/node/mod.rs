@@ -480,8 +480,8 @@ impl NodeConfig {
         self.values.long("broker.heartbeat.interval.ms")
     }
 
-    /// Time without a heartbeat after which this broker asks to be fenced. `None` if only Kafka's session applies, as it does when
-    /// one of its two settings is configured.
+    /// The time without a heartbeat after which the controller should fence this broker. `None` if only Kafka's session timeout
+    /// applies, as when `broker.session.timeout.ms` or `broker.heartbeat.interval.ms` is configured.
     #[must_use]
     pub fn failover_timeout_ms(&self) -> Option<i16> {
         if self.is_set("broker.session.timeout.ms") || self.is_set("broker.heartbeat.interval.ms") {

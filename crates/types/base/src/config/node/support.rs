@@ -8,7 +8,7 @@ use super::{authorizer, definition, definitions, encryption, logins, replication
 use crate::config::definition::{Definition, Fallback, Kind, Support};
 use crate::config::value::ConfigError;
 
-/// Checks what is set against what is implemented.
+/// Checks whether the configured settings are implemented.
 ///
 /// Returns a warning for each setting that has no effect.
 pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, ConfigError> {

@@ -20,7 +20,8 @@ const UNSUPPORTED: &[(&str, &str)] = &[
 const JAAS: &str = "KAFKA_CFG_LISTENER_NAME_<LISTENER>_PLAIN_SASL_JAAS_CONFIG";
 const STORES: &str = "KAFKA_CFG_SSL_KEYSTORE_LOCATION and the other KAFKA_CFG_SSL_ variables";
 
-/// Replaces Bitnami's variables with those of `apache/kafka`. In a configuration for another image they are ignored, as they are there.
+/// Replaces Bitnami's variables with those of `apache/kafka`. If the configuration is for another image, Bitnami's variables are
+/// ignored, as that image ignores them.
 pub(super) fn translate(variables: &mut Texts, file: &Texts) -> Result<(), Failure> {
     let is_other_image = match variables.contains_key("KAFKA_PROCESS_ROLES") {
         true => !variables.contains_key("KAFKA_CFG_PROCESS_ROLES"),

@@ -1,6 +1,7 @@
 //! Damaged ranges, truncated committed records, and directories without space. They appear only as findings.
 //!
-//! What the node's own metrics show is a problem. What another replica reports is a warning, unless no in-sync replica has the records.
+//! Damage in the node's own metrics has the severity `Problem`. Damage that another replica reports is a warning, unless no in-sync
+//! replica has the records.
 
 use headwater_health::{IntegrityReport, PartitionRange};
 

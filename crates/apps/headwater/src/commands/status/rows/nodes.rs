@@ -156,7 +156,7 @@ fn fields(health: &Health, out: &mut Object) {
 
 fn findings(health: &Health) -> Vec<(Severity, String)> {
     let view = &health.nodes.view;
-    // Brokers are counted as fenced, if there is a controller to fence them.
+    // Skip brokers while the quorum has a leader, because a broker that is down is then reported as fenced.
     let down = view.those(|it| !it.is_up && (it.broker.is_none() || view.leader.is_none()));
     let mut found: Vec<_> = down.iter().map(|id| (Severity::Problem, format!("node {id} is down"))).collect();
     if health.nodes.is_growth_unfinished() {

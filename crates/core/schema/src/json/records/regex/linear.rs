@@ -12,7 +12,7 @@ impl Matcher<'_> {
     pub(super) fn search_linear(&mut self) -> Result<bool, Exhausted> {
         let program = &self.regex.program;
         self.budget.spend(program.len())?;
-        // For each `Run`, the indexes of the characters at which its paths have entered it, in ascending order.
+        // For each `Run` instruction, the character indexes at which active match paths entered it, in ascending order.
         let mut entries = vec![VecDeque::new(); program.len()];
         let mut visited_at = vec![usize::MAX; program.len()];
         let mut active_runs = Vec::new();

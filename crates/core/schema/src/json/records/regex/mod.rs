@@ -87,7 +87,7 @@ impl Regex {
 
 /// An entry of the backtracking stack, applied when the current match attempt fails.
 enum Pending {
-    /// Continue at an instruction from `position`, and after that from each position back to `last`.
+    /// Backtrack to the instruction `at`, trying each text position from `position` back to `last`.
     Retry {
         at: usize,
         position: usize,
@@ -141,7 +141,8 @@ impl Matcher<'_> {
                 None => return Ok(false),
             }
         }
-        // A lookaround is not entered again, but its captures must be undone if the path around it fails.
+        // A lookaround is atomic, so drop its backtracking points. Keep the entries that restore its captures in case the enclosing
+        // match fails.
         self.budget.spend((self.pending.len() - floor) / 8)?;
         self.pending.extract_if(floor.., |it| matches!(it, Pending::Retry { .. })).for_each(drop);
         Ok(true)

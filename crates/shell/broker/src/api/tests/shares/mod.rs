@@ -225,7 +225,7 @@ fn a_backoff_ends_on_time_although_every_session_is_shorter() {
             queue.sleep(1_000).await;
             assert_eq!(queue.consumer(member).fetch(200).await, expected, "{member}");
         }
-        // The end of a session is no release, so it starts no back-off.
+        // Unlike an explicit release, closing a share session starts no redelivery back-off.
         queue.sleep(100).await;
         assert_eq!(queue.consumer("fifth").fetch(200).await, [(0, 3)]);
     });
