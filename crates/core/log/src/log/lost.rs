@@ -85,7 +85,7 @@ impl Log {
     /// each transaction whose marker may be lost, then empty batches. The leader writes them as a [repair](super::Repair::run), and
     /// the followers repair their logs with them.
     ///
-    /// Returns `None` if those transactions cannot be aborted: the range has too few offsets, or it is corrupt instead of missing,
+    /// Returns `None` if those transactions cannot be aborted: the range has too few offsets, or it does not end the segment,
     /// so that their markers may follow in the segment.
     ///
     /// # Errors
@@ -98,11 +98,12 @@ impl Log {
             None => self.producers.clone(),
         };
         let mut offset = damage.offsets.start.max(self.log_start_offset);
+        let ends_segment = damage.is_missing() && end == damage.offsets.end;
         let mut batches = Vec::new();
         for (_, id) in
             before.open_transactions().filter(|it| after.open_transactions().all(|open| open != *it))
         {
-            let Some(producer) = before.get(id).filter(|_| damage.is_missing() && offset < end) else {
+            let Some(producer) = before.get(id).filter(|_| ends_segment && offset < end) else {
                 return Ok(None);
             };
             // Use the producer's last timestamp, because the current time in the middle of the log would break offset lookups by

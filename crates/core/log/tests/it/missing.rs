@@ -410,3 +410,12 @@ fn a_lost_end_of_unknown_length_has_room_for_all_abort_markers() {
     let aborted = log.aborted_transactions(Offset(0), Offset(5)).unwrap();
     assert_eq!(Vec::from_iter(aborted.iter().map(|it| it.last_offset.0)), [2, 3]);
 }
+
+#[test]
+fn a_transaction_is_not_aborted_while_another_replica_may_have_its_marker() {
+    let (disk, healthy, context) = stopped(true);
+    let offsets = offsets_of(&healthy, 1);
+    lose(&disk, offsets.start, None);
+    let (log, _) = open(&disk, config(), context);
+    assert_eq!(log.batches_for_loss(&log.damage()[0], offsets.start + 4).unwrap(), None);
+}
