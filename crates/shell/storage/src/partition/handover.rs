@@ -48,6 +48,8 @@ pub(super) struct Handover {
     has_handed_over: bool,
     /// The number of handover attempts after which the replica was still impaired; it determines the backoff.
     attempts: u32,
+    /// The most other replicas that were in the ISR at once since the first handover.
+    most_peers: Option<usize>,
     /// The monotonic time before which a leader with a damaged log does not try again to give up leadership.
     not_before_ms: u64,
     /// Monotonic time before which the controller is not asked at all.
@@ -68,6 +70,18 @@ impl Handover {
         }
     }
 
+    /// Ends the backoff when the ISR has more other replicas than during the failed attempts, because the new one may have the range.
+    pub(super) fn isr_changed(&mut self, peers: usize) {
+        match self.most_peers {
+            None if self.has_handed_over => self.most_peers = Some(peers),
+            Some(most) if peers > most && self.attempts > 0 => {
+                self.repaired(true);
+                self.most_peers = Some(peers);
+            }
+            _ => {}
+        }
+    }
+
     fn back_off(&mut self, now_ms: u64) {
         self.attempts = self.attempts.saturating_add(1);
         self.not_before_ms =
@@ -79,6 +93,7 @@ impl Handover {
         self.attempts = 0;
         self.not_before_ms = 0;
         self.has_handed_over &= !is_complete;
+        self.most_peers = None;
     }
 }
 

@@ -62,6 +62,7 @@ impl Partition {
         let _whole = leads.then(|| lock(&self.cutting));
         let mut state = self.state();
         self.leader_epoch.store(if leads { epoch.0 } else { LeaderEpoch::NONE.0 }, Ordering::Release);
+        state.handover.isr_changed(registration.isr.iter().filter(|id| **id != node).count());
         match state.role {
             // The partition's registration has changed, but not its leader or leader epoch.
             Role::Leader { epoch: known, .. } if leads && known == epoch => {

@@ -465,6 +465,18 @@ fn replicas_with_missing_segments_repair_each_other() {
 }
 
 #[test]
+fn damaged_replicas_are_repaired_from_a_complete_one_that_returns_late() {
+    let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);
+    cluster.stop_in_order();
+    [3, 2].into_iter().for_each(|id| cluster.delete_segment(id, "many", 1));
+    cluster.start(&[2, 3]);
+    cluster.three.sim.run_for(Duration::from_secs(15));
+    cluster.start(&[1]);
+    let took_ms = cluster.three.until(|_| (1..=3).all(|id| cluster.stored_records(id, "many") == RECORDS));
+    assert!(took_ms < 30_000, "{took_ms}");
+}
+
+#[test]
 fn the_scrub_finds_a_segment_that_was_deleted_under_a_running_node() {
     let cluster = with_segments(&[3, 2, 1], PlantedBug::Nothing);
     cluster.delete_segment(2, "many", 1);
