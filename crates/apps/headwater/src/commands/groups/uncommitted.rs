@@ -52,8 +52,27 @@ pub async fn streams_assignment(admin: &Admin, group: &str) -> Result<BTreeSet<T
     Ok(assigned)
 }
 
+/// The client would retry ListOffsets for a deleted or leaderless partition until its timeout.
+async fn with_leader(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Vec<TopicPartition> {
+    let mut topics: Vec<String> = partitions.iter().map(|it| it.topic.clone()).collect();
+    topics.dedup();
+    let mut online = Vec::new();
+    if topics.is_empty() {
+        return online;
+    }
+    for (topic, described) in admin.describe_topics(&topics).await.unwrap_or_default() {
+        let led = described.into_iter().flat_map(|it| it.partitions).filter(|it| it.leader.is_some());
+        online.extend(
+            led.map(|it| TopicPartition { topic: topic.clone(), partition: PartitionIndex(it.index) }),
+        );
+    }
+    online.retain(|it| partitions.contains(it));
+    online
+}
+
 /// Omits the partitions whose offsets cannot be listed, such as deleted ones.
 pub async fn measure(admin: &Admin, partitions: &BTreeSet<TopicPartition>) -> Vec<UncommittedPartition> {
+    let partitions = with_leader(admin, partitions).await;
     let offsets = async |spec: OffsetSpec| {
         let listed =
             admin.list_offsets(partitions.iter().map(|it| (it.clone(), spec)).collect(), READ_ALL).await;
