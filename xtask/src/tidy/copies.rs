@@ -31,8 +31,14 @@ const MECHANISMS: &[Mechanism] = &[
     },
     Mechanism {
         is_in: |line| !line.text.trim_start().starts_with("//") && formats_percent_escape(line.text),
-        // Hive leaves non-ASCII characters unescaped, which that crate cannot do.
-        homes: &["crates/connectors/connector-s3/src/key.rs"],
+        // Hive leaves non-ASCII characters unescaped, which that crate cannot do. Two tests have the notations of their Java
+        // oracles, and the console's tests encode independently of the code that they test.
+        homes: &[
+            "crates/connectors/connector-s3/src/key.rs",
+            "crates/core/connect-data/tests/it/recorded.rs",
+            "crates/core/topology/tests/it/script.rs",
+            "crates/services/console/tests/it/support.rs",
+        ],
         advice: "use the crate percent-encoding",
     },
     Mechanism {

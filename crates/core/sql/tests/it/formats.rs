@@ -159,11 +159,15 @@ fn protobuf_groups_are_read_and_written() {
 
 #[test]
 fn value_errors_have_a_kind_and_keep_their_source() {
-    let truncated = read_json("[1,", &Type::array(Type::Integer)).unwrap_err();
+    let truncated = read_json("[1,", &Type::array(Type::Integer)).expect_err("an invalid value");
     assert_eq!(truncated.kind(), ValueErrorKind::Malformed);
     assert!(truncated.source().is_some_and(|source| source.is::<serde_json::Error>()));
-    assert_eq!(read_json("true", &Type::Integer).unwrap_err().kind(), ValueErrorKind::Mismatch);
-    let overflow = cast(&Value::Integer(100), &Type::Integer, &Type::decimal(2, 0)).unwrap_err();
+    assert_eq!(
+        read_json("true", &Type::Integer).expect_err("an invalid value").kind(),
+        ValueErrorKind::Mismatch
+    );
+    let overflow =
+        cast(&Value::Integer(100), &Type::Integer, &Type::decimal(2, 0)).expect_err("an invalid value");
     assert_eq!(overflow.kind(), ValueErrorKind::OutOfRange);
     assert_eq!(overflow.to_string(), "100 does not fit into DECIMAL(2, 0).");
 }
