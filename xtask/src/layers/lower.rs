@@ -96,13 +96,11 @@ pub(super) const ROWS: &[Row] = &[
         others: &[
             "base64",
             "bigdecimal",
-            "fancy-regex",
             "hashbrown",
             "jiff",
             "md-5",
             "percent-encoding",
             "regex",
-            "regex-syntax",
             "rustc-hash",
             "serde",
             "serde_json",

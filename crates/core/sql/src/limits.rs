@@ -32,12 +32,6 @@ pub const MAX_ELEMENTS: usize = 1 << 20;
 pub const MAX_LAMBDA_CALLS: usize = 4 << 20;
 /// The maximum total size of the values that the functions of one expression produce for one row.
 pub const MAX_EXPRESSION_BYTES: usize = 256 << 20;
-/// The maximum number of backtracking steps for one match of a regular expression with look-around or a backreference.
-pub const MAX_BACKTRACKING_STEPS: usize = 100_000;
-/// The longest text for such a regular expression. A look-around can scan the whole text in one step.
-pub const MAX_BACKTRACKING_TEXT_BYTES: usize = 16 << 10;
-/// The most matches of such a regular expression in one text, because each match has its own budget of steps.
-pub const MAX_BACKTRACKING_MATCHES: usize = 1_000;
 /// The maximum size of a group, join or table key in a persistent query. Stores on disk allow a little more.
 pub const MAX_KEY_BYTES: usize = 65_000;
 /// The number of records sampled to infer the columns of a JSON topic.

@@ -9,7 +9,6 @@ mod collections;
 mod json;
 mod math;
 mod nulls;
-mod regex_engine;
 mod regexp;
 mod strings;
 mod time;
