@@ -25,7 +25,8 @@ pub(super) fn check(root: &Path) -> Result<Vec<String>, String> {
         collect(&source, &source, &mut files)?;
         let lines: usize = files.iter().map(|(_, text)| text.lines().count()).sum();
         if lines > MAX_UNCHECKED_LINES || ALWAYS_CHECKED.contains(&folder) {
-            findings.extend(find_cycles(&imports(&files)).into_iter().map(|what| format!("{folder}: {what}")));
+            findings
+                .extend(find_cycles(&imports(&files)).into_iter().map(|what| format!("{folder}: {what}")));
         }
     }
     let mut files = Vec::new();
