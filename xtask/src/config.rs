@@ -46,7 +46,13 @@ pub fn reference_jars() -> Option<PathBuf> {
 
 fn ask(jars: &Path, program: &str, arguments: &[&str]) -> Outcome {
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dfile.encoding=UTF-8"])
+        .args([
+            "-Xmx512m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-Dfile.encoding=UTF-8",
+        ])
         .arg("-cp")
         .arg(jars.join("*"))
         .arg(workspace_root().join("conformance/oracles/config").join(program))

@@ -327,7 +327,7 @@ public final class Compare {
     private static Result java(String line, Case one) throws Exception {
         List<String> words = words(line, "j", one.variables);
         if (PROCESSES.contains(words.get(0))) {
-            List<String> command = new ArrayList<>(List.of(ProcessHandle.current().info().command().orElse("java"), "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+            List<String> command = new ArrayList<>(List.of(ProcessHandle.current().info().command().orElse("java"), "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"));
             command.add("-Dlog4j2.configurationFile=" + System.getProperty("log4j2.configurationFile"));
             command.addAll(List.of("-cp", System.getProperty("java.class.path"), Tool.type(words.get(0))));
             command.addAll(words.subList(1, words.size()));

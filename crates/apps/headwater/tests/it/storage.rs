@@ -111,7 +111,7 @@ fn theirs(jars: &Path, root: &Path) -> Vec<String> {
     let source =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../conformance/oracles/storage/StorageCases.java");
     let mut child = Command::new("java")
-        .args(["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
+        .args(["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
         .arg(jars.join("*"))
         .arg(source)
         .stdin(Stdio::piped())

@@ -281,7 +281,7 @@ fn reference_assigns_the_same() {
     std::fs::write(&file, text).unwrap();
     let program = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Assign.java");
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
+        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
         .arg(jars.join("*"))
         .arg(program)
         .arg(&file)

@@ -128,7 +128,7 @@ fn reference_takes_the_same_expressions() {
     let program =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/scenarios/groups/Expressions.java");
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
+        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
         .arg(jars.join("*"))
         .arg(program)
         .arg(&file)

@@ -55,7 +55,7 @@ pub fn oracle(jars: &Path, directory: &Path, args: &[&str]) -> String {
 /// Runs a Java class, and returns its stdout and stderr.
 pub fn run(jars: &Path, args: &[&str]) -> (String, String) {
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
+        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
         .arg(jars.join("*"))
         .args(args)
         .output()

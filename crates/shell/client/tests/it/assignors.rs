@@ -230,7 +230,7 @@ fn reference_assigns_the_same() {
     let file = directory.join("input");
     std::fs::write(&file, text).unwrap();
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
+        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
         .arg(jars.join("*"))
         .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/clients/native/ClientAssign.java"))
         .arg(&file)

@@ -52,7 +52,7 @@ impl Oracle {
             return None;
         };
         let mut child = Command::new("java")
-            .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
+            .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
             .arg(jars.join("*"))
             .arg(Path::new(env!("CARGO_MANIFEST_DIR")).join(ORACLE))
             .stdin(Stdio::piped())

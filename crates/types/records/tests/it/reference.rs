@@ -57,7 +57,7 @@ fn run(jars: &Path, folder: &Path, seed: u64) {
     let program =
         concat!(env!("CARGO_MANIFEST_DIR"), "/../../../conformance/oracles/records/RecordChecks.java");
     let output = Command::new("java")
-        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"])
+        .args(["-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp"])
         .arg(jars.join("*"))
         .arg(program)
         .arg(folder)

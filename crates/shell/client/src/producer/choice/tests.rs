@@ -126,7 +126,14 @@ fn ask(questions: &str) -> Option<Vec<String>> {
     assert!(compiled.status.success(), "{}", String::from_utf8_lossy(&compiled.stderr));
     let class_path = format!("{}:{}", folder.display(), classes.display());
     let mut child = Command::new("java")
-        .args(["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", &class_path])
+        .args([
+            "-Xmx256m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:-UsePerfData",
+            "-cp",
+            &class_path,
+        ])
         .arg("org.apache.kafka.clients.producer.internals.Choices")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
