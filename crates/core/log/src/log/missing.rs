@@ -15,7 +15,7 @@ use crate::checkpoint::format_epochs;
 use crate::disk::{OpenMode, replace_whole};
 use crate::error::LogError;
 use crate::manifest::{Entries, Listing, Manifest};
-use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT};
+use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, file_name};
 use crate::producer::ProducerState;
 use crate::segment::Segment;
 use crate::segment::expected::{Entry, Size};
@@ -135,26 +135,52 @@ impl Log {
 
     /// Corrects what was derived while a closed segment lacked batches: leader epochs, transaction indexes and producer state.
     /// Usually the snapshot after the segment is older than the loss, and no later segment has to be read.
+    ///
+    /// The snapshots at segment boundaries are corrected instead of deleted, because only they have the sequences of lost batches.
     pub(super) fn replay_completed(&mut self, index: usize) -> Result<(), LogError> {
         let segment = self.segments[index].clone();
         self.restore_epochs(&segment)?;
         let mut state = self.replay_segment(self.load_producers(segment.base(), i64::MIN)?, index)?;
         let stored = self.snapshot_at(state.map_end_offset())?;
-        if stored.is_some_and(|stored| stored.includes(&state, segment.base())) {
+        if stored.as_ref().is_some_and(|stored| stored.includes(&state, segment.base())) {
             return Ok(());
         }
-        // Delete the later producer snapshots first. The segment is still listed as incomplete, so a restart after a crash repeats this
-        // replay.
-        self.remove_snapshots(|offset| offset > segment.base())?;
+        let bases: Vec<Offset> = self.segment_bases().collect();
+        self.remove_snapshots(|offset| offset > segment.base() && bases.binary_search(&offset).is_err())?;
         self.disk.sync_dir(&self.dir).map_err(LogError::io(&self.dir))?;
-        for later in index + 1..self.segments.len() {
-            if later > index + 1 {
-                self.write_snapshot_of(&mut state)?;
-            }
+        let first_snapshot = stored.map(|stored| {
+            state.merge_sequences(&stored);
+            state.clone()
+        });
+        for later in index + 1..bases.len() {
+            // After missing batches, the replay continues with a snapshot that may lack the completed segment.
+            let before = self.segments[later].missing().map(|_| state.clone());
             state = self.replay_segment(state, later)?;
+            state.merge_sequences(&before.unwrap_or_default());
+            if later + 1 < bases.len() {
+                self.correct_snapshot(&mut state)?;
+            }
+        }
+        // This snapshot is replaced last. The segment is still listed as incomplete, so until then a restart repeats this replay.
+        if let Some(snapshot) = first_snapshot {
+            self.replace_snapshot(&snapshot)?;
         }
         self.producers = state;
         self.note_unreplayed()
+    }
+
+    /// Adds the sequences of the snapshot at the end of a replayed state to that state, and stores the result.
+    fn correct_snapshot(&mut self, state: &mut ProducerState) -> Result<(), LogError> {
+        let Some(stored) = self.snapshot_at(state.map_end_offset())? else {
+            return self.write_snapshot_of(state);
+        };
+        state.merge_sequences(&stored);
+        if state.snapshot() == stored.snapshot() { Ok(()) } else { self.replace_snapshot(state) }
+    }
+
+    fn replace_snapshot(&self, state: &ProducerState) -> Result<(), LogError> {
+        let path = self.path(&file_name(state.map_end_offset(), FileKind::Snapshot));
+        replace_whole(self.disk.as_ref(), &path, &state.snapshot()).map_err(LogError::io(&path))
     }
 
     /// Applies one segment to the state at its base offset, and corrects its transaction index.

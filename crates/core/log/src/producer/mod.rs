@@ -207,6 +207,19 @@ impl ProducerState {
             && recent.all(|(id, entry)| self.get(id).and_then(last_offset) == last_offset(entry))
     }
 
+    /// Takes the epochs and sequences of the producers that are more recent in `other`. The open transactions do not change.
+    pub(crate) fn merge_sequences(&mut self, other: &ProducerState) {
+        let recency =
+            |entry: &ProducerEntry| (entry.epoch, entry.last_batch().map(|batch| batch.last_offset));
+        for (id, entry) in other.iter() {
+            let known = self.get(id);
+            if known.is_none_or(|known| recency(known) < recency(entry)) {
+                let transaction_first_offset = known.and_then(|known| known.transaction_first_offset);
+                self.producers.insert(id, ProducerEntry { transaction_first_offset, ..*entry });
+            }
+        }
+    }
+
     /// Adds earlier batches that were looked up in the log, oldest first, to a producer's entry.
     pub(crate) fn complete(&mut self, id: ProducerId, before: &[BatchMetadata]) -> Option<&ProducerEntry> {
         let entry = self.producers.get_mut(&id)?;
