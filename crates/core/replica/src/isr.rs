@@ -16,6 +16,13 @@ use headwater_base::{ErrorCode, LeaderEpoch, NodeId, Offset, planted};
 use crate::leader::Follower;
 use crate::{Leader, Registration};
 
+/// Converts between a follower's log start offset and the value below −1 that it sends instead while it does not want to join the ISR.
+/// A leader without this extension adds the follower anyway, and lets DeleteRecords wait for a real offset.
+#[must_use]
+pub fn deferring_isr(log_start_offset: Offset) -> Offset {
+    Offset((-2_i64).saturating_sub(log_start_offset.0))
+}
+
 /// An ISR change to send to the controller in AlterPartition.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
@@ -114,8 +121,11 @@ impl Leader {
         let needed = self.join_offset();
         let joins = |(node, follower): (&NodeId, &Follower)| {
             let has_all = follower.end_offset.is_some_and(|end| end >= needed);
-            (has_all && !self.registration.isr.contains(node) && self.is_eligible(*node, brokers))
-                .then_some(*node)
+            (has_all
+                && !follower.defers_isr
+                && !self.registration.isr.contains(node)
+                && self.is_eligible(*node, brokers))
+            .then_some(*node)
         };
         let joining = self.followers.iter().find_map(joins);
         let mut isr = self.registration.isr.clone();

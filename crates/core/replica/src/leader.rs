@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_base::{LeaderEpoch, NodeId, Offset, PlantedBug, planted};
 
-use crate::isr::Pending;
+use crate::isr::{Pending, deferring_isr};
 
 /// The last caught-up time of a replica that has never caught up. Subtracting it from a time does not overflow.
 const NEVER_MS: i64 = i64::MIN / 2;
@@ -27,7 +27,7 @@ pub struct Registration {
 pub struct Progress {
     /// The follower's broker epoch; −1 if the request has none.
     pub broker_epoch: i64,
-    /// The follower's log start offset.
+    /// The follower's log start offset, which may be encoded with [`deferring_isr`].
     pub log_start_offset: Offset,
     /// The fetch offset. The follower has all records below it.
     pub end_offset: Offset,
@@ -40,6 +40,8 @@ pub(crate) struct Follower {
     pub end_offset: Option<Offset>,
     /// The follower's log start offset, valid once it has fetched.
     pub log_start_offset: Offset,
+    /// The follower's last fetch asked not to be added to the ISR.
+    pub defers_isr: bool,
     /// The broker epoch in the follower's last fetch; −1 if it had none.
     pub broker_epoch: i64,
     /// The last time at which the follower was caught up with the leader's log end.
@@ -148,7 +150,10 @@ impl Leader {
             // The follower has reached the leader's log end as of its previous fetch.
             follower.caught_up_ms = follower.caught_up_ms.max(fetched_ms);
         }
-        (follower.end_offset, follower.log_start_offset) = (Some(end_offset), log_start_offset);
+        follower.end_offset = Some(end_offset);
+        follower.defers_isr = log_start_offset < Offset::NONE;
+        follower.log_start_offset =
+            if follower.defers_isr { deferring_isr(log_start_offset) } else { log_start_offset };
         follower.last_fetch = (now_ms, self.end_offset);
         planted!(self.planted, JoinsWithoutBrokerEpoch, {
             follower.broker_epoch = -1;

@@ -26,7 +26,7 @@ pub use fetch_session::{FetchSession, Position, SessionRequest};
 pub use fetch_wait::{FetchWait, Round, idle_wait_ms};
 pub use fetcher::{Fetcher, Step};
 pub use follower::{LogEnd, Reset, reset, truncation_offset};
-pub use isr::{AlterPartitionResult, Proposal, Verdict};
+pub use isr::{AlterPartitionResult, Proposal, Verdict, deferring_isr};
 pub use leader::{Leader, Progress, Registration, ReplicaCounts};
 pub use proof::{Evidence, Proof, Tail};
 pub use quota::{CopyRate, Quota};

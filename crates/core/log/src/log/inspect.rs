@@ -106,18 +106,30 @@ impl Log {
         Ok(Inspection { segment, bounds, uncached, reader: None, found: Vec::new() })
     }
 
-    /// Creates the file of an inspected segment again, empty, after another program has deleted it. The next step finds all of its
-    /// bytes damaged. The caller keeps retention, compaction and truncation away from the log.
+    /// Creates the file of a scrubbed segment again, empty, after another program has deleted it. That ends the inspection. Returns the
+    /// batches that are now missing. The caller keeps retention, compaction, truncation and syncs away from the log.
     ///
     /// # Errors
     /// I/O errors, or [`LogError::Replaced`] if the segment has left the log.
-    pub fn recreate_file(&self, inspection: &Inspection) -> Result<(), LogError> {
+    pub fn recreate_file(&mut self, inspection: &Inspection) -> Result<Vec<Damage>, LogError> {
         let segment = &inspection.segment;
-        if !self.segments.iter().any(|known| Arc::ptr_eq(known, segment)) {
+        let mut closed = self.segments.iter().take(self.segments.len().saturating_sub(1));
+        let Some(index) = closed.position(|known| Arc::ptr_eq(known, segment)) else {
             return Err(LogError::Replaced(segment.path(FileKind::Log)));
-        }
+        };
         self.create_empty_file(segment)?;
-        segment.close()
+        segment.close()?;
+        // Compaction can leave a segment empty, and then nothing was lost with it.
+        if inspection.bounds.size == 0 {
+            return Ok(Vec::new());
+        }
+        segment.replace_tail(0, &[])?;
+        segment.set_damage(Vec::new());
+        segment.set_missing(segment.base()..self.segments[index + 1].base())?;
+        (self.may_be_damaged, self.skips_missing) = (true, false);
+        self.manifest.segments_changed();
+        self.rebuild_aborted(index)?;
+        Ok(segment.damage())
     }
 
     /// Records the damage that an inspection has found so far, and returns the new ranges. The log must not have been truncated since

@@ -45,12 +45,21 @@ impl Log {
         if !self.has_missing_batches() {
             return Ok(());
         }
-        self.skips_missing = true;
         let is_end_missing = self.damage().last().is_some_and(|it| it.offsets.end == self.log_end_offset);
         for index in 0..self.segments.len() {
             self.abort_undecided(index, now_ms)?;
         }
-        if is_end_missing { self.append_empty_batch(now_ms) } else { Ok(()) }
+        if is_end_missing {
+            self.append_empty_batch(now_ms)?;
+        }
+        self.skips_missing = true;
+        Ok(())
+    }
+
+    /// Whether [`Log::accept_losses`] has prepared all missing ranges to be skipped.
+    #[must_use]
+    pub fn skips_missing(&self) -> bool {
+        self.skips_missing
     }
 
     /// Writes an abort marker for each transaction whose marker may be among a segment's missing batches. Otherwise coordinators,

@@ -3,6 +3,8 @@
 //! The request is an AlterPartition in which the sender has [`LEAVING_EPOCH`]. Apache Kafka's controller refuses it. It is kept
 //! apart from a leader's own proposals (`isr.rs`), because followers send it too. The leader counts all replicas until the metadata
 //! change, and the partition epoch orders the two kinds of request.
+//!
+//! A damaged leader without another replica cannot hand over, and skips its missing batches instead.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -57,6 +59,11 @@ async fn round(broker: &Broker, directory: &Arc<LogDirectory>) -> bool {
     for partition in partitions_in(&broker.storage, directory) {
         let Some(impairment) = partition.impairment() else { continue };
         is_impaired = true;
+        if impairment == Impairment::Damaged && partition.must_skip_missing() {
+            let now_ms = broker.runtime.wall_clock_ms();
+            directory.io.run(move || partition.skip_missing(now_ms)).await;
+            continue;
+        }
         if leave_request(broker, &partition).is_some()
             && let Some(log_end_offset) = partition.begin_handover(impairment)
         {

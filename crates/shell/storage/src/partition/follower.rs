@@ -86,8 +86,11 @@ impl Partition {
         let log_end_offset = state.log.log_end_offset();
         let settings = self.settings.load();
         let last_epoch = state.log.latest_epoch().unwrap_or(LeaderEpoch::NONE);
-        let position =
-            FollowerPosition { log_start_offset: state.log.log_start_offset(), log_end_offset, last_epoch };
+        let position = FollowerPosition {
+            log_start_offset: self.reported_log_start(&state),
+            log_end_offset,
+            last_epoch,
+        };
         planted!(
             settings.planted,
             FetchesBeforeSync,

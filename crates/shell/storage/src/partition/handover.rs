@@ -3,20 +3,29 @@
 //! | impairment | leader | follower |
 //! |---|---|---|
 //! | the disk is full | leaves | leaves, and rejoins by fetching when there is space |
-//! | the log is damaged | leaves, and rejoins at once as a follower | stays, and repairs the range |
+//! | the log is damaged | leaves, and rejoins as a follower (`rejoin.rs`) | stays, and repairs the range |
+//!
+//! A damaged follower keeps fetching the first offset of each of its ranges. A leader whose in-sync followers all fetch its own damaged
+//! ranges therefore knows that a handover is useless.
 
 use headwater_base::backoff::Backoff;
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{LeaderEpoch, Offset, planted};
+use headwater_base::{LeaderEpoch, NodeId, Offset, planted};
 
 use super::{Partition, Role, State};
 
-/// Backoff after the first handover of a damaged log that did not repair it. It doubles, because every replica may be damaged at the same offset.
+/// How many handovers without a repair cause no backoff. The next leader may be damaged too, while a later one is complete.
+const HANDOVERS_WITHOUT_BACKOFF: u32 = 2;
+/// The first backoff after those handovers. It doubles, because the repair may be impossible.
 const FIRST_BACKOFF_MS: u64 = 60_000;
 const MAX_BACKOFF_MS: u64 = 64 * FIRST_BACKOFF_MS;
 /// The minimum time before a new leader with a damaged log gives up leadership. The previous leader may need that time to repair
 /// another range from it.
-const MIN_TENURE_MS: u64 = 3_000;
+pub(super) const MIN_TENURE_MS: u64 = 3_000;
+/// How long a failed fetch shows that a follower lacks the offset. A follower that still lacks it fetches it again sooner.
+const FAILED_FETCH_EXPIRY_MS: u64 = 12_000;
+/// The time that each further damaged range adds to the interval between those fetches.
+const EXPIRY_PER_RANGE_MS: u64 = 200;
 
 /// Why a replica should leave the ISR.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,15 +47,26 @@ pub enum HandoverOutcome {
     Retry,
 }
 
+/// A follower's fetch of the first offset of one of the leader's damaged ranges.
+struct FailedFetch {
+    follower: NodeId,
+    offset: Offset,
+    expires_ms: u64,
+}
+
 #[derive(Default)]
 pub(super) struct Handover {
+    /// The latest failed fetch of each follower and range since this replica was elected.
+    failed_fetches: Vec<FailedFetch>,
+    /// The number of handovers after which the next leader did not repair the log.
+    failed_repairs: u32,
     /// The leader epoch that is being given up.
     draining: Option<LeaderEpoch>,
     /// The replica gave up leadership because its log is damaged, and has not yet tried to repair it.
     awaits_repair: bool,
     /// The replica has handed over its damaged log since it last completed a repair.
     has_handed_over: bool,
-    /// The number of handover attempts after which the replica was still impaired; it determines the backoff.
+    /// The number of backoffs since the last repair; it determines the length of the next one.
     attempts: u32,
     /// The most other replicas that were in the ISR at once since the first handover.
     most_peers: Option<usize>,
@@ -65,6 +85,7 @@ impl Handover {
     /// Starts the new leader's minimum tenure, unless its log is damaged and the ISR has another replica, so that it can hand over
     /// immediately. That exception applies only once: if the leadership returns, the other replicas may be damaged too.
     pub(super) fn elected(&mut self, now_ms: u64, is_damaged: bool, isr_size: usize) {
+        self.failed_fetches.clear();
         if !is_damaged || isr_size < 2 || self.has_handed_over {
             self.not_before_ms = self.not_before_ms.max(now_ms + MIN_TENURE_MS);
         }
@@ -74,8 +95,11 @@ impl Handover {
     pub(super) fn isr_changed(&mut self, peers: usize) {
         match self.most_peers {
             None if self.has_handed_over => self.most_peers = Some(peers),
-            Some(most) if peers > most && self.attempts > 0 => {
-                self.repaired(true);
+            Some(most) if peers > most => {
+                if self.attempts > 0 {
+                    self.repaired(true);
+                }
+                self.failed_repairs = 0;
                 self.most_peers = Some(peers);
             }
             _ => {}
@@ -91,6 +115,7 @@ impl Handover {
     /// Ends the backoff. Even a partial repair shows that another replica has the range.
     pub(super) fn repaired(&mut self, is_complete: bool) {
         self.attempts = 0;
+        self.failed_repairs = 0;
         self.not_before_ms = 0;
         self.has_handed_over &= !is_complete;
         self.most_peers = None;
@@ -123,7 +148,9 @@ impl Partition {
         let led = if let Role::Leader { epoch, .. } = state.role { Some(epoch) } else { None };
         let is_due = match impairment {
             Impairment::DiskFull => true,
-            Impairment::Damaged => led.is_some() && now_ms >= state.handover.not_before_ms,
+            Impairment::Damaged => {
+                now_ms >= state.handover.not_before_ms && state.may_have_repair_source(now_ms)
+            }
         };
         (is_due && now_ms >= state.handover.unsupported_until_ms).then(|| {
             state.handover.draining = led;
@@ -157,17 +184,45 @@ impl Partition {
     pub fn count_repair_attempt(&self) {
         let (mut state, now_ms) = (self.state(), self.now_ms());
         if std::mem::take(&mut state.handover.awaits_repair) {
-            state.handover.back_off(now_ms);
+            state.handover.failed_repairs += 1;
+            if state.handover.failed_repairs > HANDOVERS_WITHOUT_BACKOFF {
+                state.handover.back_off(now_ms);
+            }
+        }
+    }
+
+    /// Records that this leader could not read `offset` for a follower, which therefore lacks it too.
+    pub fn note_failed_fetch(&self, follower: NodeId, offset: Offset) {
+        let (mut state, now_ms) = (self.state(), self.now_ms());
+        let offsets = state.repair_offsets();
+        if offsets.contains(&offset) {
+            let expires_ms = now_ms + FAILED_FETCH_EXPIRY_MS + EXPIRY_PER_RANGE_MS * offsets.len() as u64;
+            let fetches = &mut state.handover.failed_fetches;
+            fetches.retain(|it| now_ms < it.expires_ms && (it.follower, it.offset) != (follower, offset));
+            fetches.push(FailedFetch { follower, offset, expires_ms });
         }
     }
 }
 
 impl State {
-    /// The error for a read of a damaged range: retriable while another replica may serve it, and final otherwise.
-    pub(super) fn damage_error(&self) -> ErrorCode {
+    /// Whether this replica leads, and an in-sync follower may have the start of one of its damaged ranges.
+    fn may_have_repair_source(&self, now_ms: u64) -> bool {
+        let Some(leading) = &self.leading else { return false };
+        let isr = leading.isr();
+        self.repair_offsets().into_iter().any(|offset| {
+            let fetches = self.handover.failed_fetches.iter();
+            let lacking = fetches
+                .filter(|it| it.offset == offset && now_ms < it.expires_ms && isr.contains(&it.follower));
+            lacking.count() + 1 < isr.len()
+        })
+    }
+
+    /// The error for a read of a damaged range: retriable while another replica may serve it or it is about to be skipped, and final
+    /// otherwise.
+    pub(super) fn damage_error(&self, now_ms: u64) -> ErrorCode {
         let Role::Leader { epoch, .. } = self.role else { return ErrorCode::KafkaStorageError };
-        let has_successor = self.leading.as_ref().is_some_and(|leading| leading.replica_counts().in_sync > 1);
-        if self.handover.is_draining(epoch) || (has_successor && self.handover.attempts == 0) {
+        let will_hand_over = self.handover.attempts == 0 && self.may_have_repair_source(now_ms);
+        if self.handover.is_draining(epoch) || will_hand_over || self.must_skip_missing() {
             ErrorCode::KafkaStorageError
         } else {
             ErrorCode::CorruptMessage

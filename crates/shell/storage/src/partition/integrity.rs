@@ -98,11 +98,16 @@ impl Partition {
     /// # Errors
     /// I/O errors.
     pub fn scrub(&self, scrub: &mut SegmentScrub, max_bytes: u64) -> Result<u64, LogError> {
-        let mut stepped = scrub.inspection.step(max_bytes);
+        let stepped = scrub.inspection.step(max_bytes);
         if matches!(&stepped, Err(LogError::Io { source, .. }) if source.kind() == ErrorKind::NotFound)
             && scrub.is_background
         {
-            stepped = self.recreate_file(scrub).and_then(|()| scrub.inspection.step(max_bytes));
+            match self.recreate_file(scrub) {
+                Ok(missing) => self.report_damage(&missing),
+                Err(LogError::Replaced(_)) => {}
+                Err(error) => return Err(error),
+            }
+            return Ok(0);
         }
         let found = {
             let mut state = self.state();
@@ -116,9 +121,9 @@ impl Partition {
         stepped
     }
 
-    fn recreate_file(&self, scrub: &SegmentScrub) -> Result<(), LogError> {
-        let _reshaping = self.reshaping();
-        let state = self.state();
+    fn recreate_file(&self, scrub: &SegmentScrub) -> Result<Vec<Damage>, LogError> {
+        let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
+        let mut state = self.state();
         state.check_open(self).map_err(|_| LogError::Replaced(self.name.to_string()))?;
         state.log.recreate_file(&scrub.inspection)
     }

@@ -46,6 +46,10 @@ impl LeaderState {
         self.rules.high_watermark()
     }
 
+    pub(super) fn isr(&self) -> &BTreeSet<NodeId> {
+        self.rules.isr()
+    }
+
     pub(super) fn replica_counts(&self) -> ReplicaCounts {
         self.rules.replica_counts()
     }

@@ -1,12 +1,57 @@
-//! An operator accepts the loss of a damaged range that no replica can repair.
+//! Accepts the loss of a damaged range that no replica can repair: at an operator's request, or because there is no other replica.
+
+use std::sync::Arc;
 
 use headwater_base::Offset;
 use headwater_base::error_code::ErrorCode;
 use headwater_log::{LogError, Repaired};
 
-use super::Partition;
+use super::{Partition, Role, State};
+use crate::committer::Urgency;
+
+impl State {
+    pub(super) fn must_skip_missing(&self) -> bool {
+        matches!(self.role, Role::Leader { .. })
+            && self.is_only_replica()
+            && !self.log.skips_missing()
+            && self.log.has_missing_batches()
+    }
+}
 
 impl Partition {
+    /// Whether this is the only replica, and lacks batches that reads do not skip yet.
+    #[must_use]
+    pub fn must_skip_missing(&self) -> bool {
+        self.state().must_skip_missing()
+    }
+
+    /// Lets the only replica continue without its missing batches, as it does when its log is opened. Runs on an I/O thread.
+    pub fn skip_missing(self: &Arc<Self>, now_ms: i64) {
+        let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
+        if self.check_not_moving().is_err() {
+            return;
+        }
+        let mut state = self.state();
+        if state.check_open(self).is_err() || !state.must_skip_missing() {
+            return;
+        }
+        let (damage, end) = (state.log.damage(), state.log.log_end_offset());
+        let accepted = state.log.accept_losses(now_ms);
+        if state.log.log_end_offset() > end {
+            state.sync = self.directory().committer.appended(self, state.sync, 0, Urgency::Bulk);
+        }
+        drop(state);
+        match accepted {
+            Ok(()) => {
+                for cause in damage.iter().filter(|it| it.is_missing()) {
+                    tracing::error!(partition = %self.name, %cause, "the only replica has lost records and continues without them");
+                }
+            }
+            Err(error) if self.locate_damage(&error) => {}
+            Err(error) => _ = self.read_failed(&error.into()),
+        }
+    }
+
     /// Replaces the offsets of a damaged range that are before `end` with batches that have no records. It never changes a valid
     /// batch. Runs on an I/O thread.
     ///

@@ -22,6 +22,7 @@ mod loss;
 mod moving;
 mod read;
 mod refetch;
+mod rejoin;
 mod retention;
 mod role;
 pub mod sample;
@@ -63,6 +64,7 @@ use handover::Handover;
 use integrity::Stalls;
 use leader::LeaderState;
 use refetch::Reconciliation;
+use rejoin::Rejoin;
 use transactions::Verifications;
 use waiters::Waiters;
 
@@ -112,6 +114,7 @@ struct State {
     verifications: Verifications,
     reconciliation: Reconciliation,
     handover: Handover,
+    rejoin: Rejoin,
     stalls: Stalls,
     counts: Counts,
 }
@@ -180,6 +183,7 @@ impl Partition {
             verifications: Verifications::default(),
             reconciliation: Reconciliation::default(),
             handover: Handover::default(),
+            rejoin: Rejoin::default(),
             stalls: Stalls::default(),
             counts: Counts::default(),
         };

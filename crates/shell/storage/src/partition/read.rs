@@ -388,7 +388,7 @@ impl Partition {
             // The damage was already logged when it was found.
             ReadError::Log(LogError::Damaged(_)) => {
                 self.count_failed_fetch();
-                self.state().damage_error()
+                self.state().damage_error(self.now_ms())
             }
             ReadError::Log(error) => {
                 self.count_failed_fetch();
@@ -448,6 +448,7 @@ impl State {
         let verification = self.stalls.verification(request.from);
         let plan = self.log.plan_read(request.from, upper)?;
         // A partition's only replica cannot repair missing batches, so reads skip them.
-        Ok((read, plan.map(|plan| plan.verifying(verification).skipping_missing(self.is_only_replica()))))
+        let skips_missing = self.is_only_replica() && self.log.skips_missing();
+        Ok((read, plan.map(|plan| plan.verifying(verification).skipping_missing(skips_missing))))
     }
 }

@@ -12,7 +12,7 @@ use headwater_replica::{Evidence, LogEnd, Proof, Tail};
 
 use super::{FollowError, Following, LeaderOffsets, Partition, State};
 
-/// Pause after a refetch that achieved nothing, and between two requests for the leader's log start offset.
+/// Pause after the last damaged range was fetched without a repair, and between two requests for the leader's log start offset.
 const RETRY_MS: u64 = 5_000;
 /// Pause between two parts of a repair. It lets a normal fetch through, which keeps the follower in the ISR.
 const CONTINUE_MS: u64 = 50;
@@ -59,6 +59,18 @@ impl Reconciliation {
     pub(super) fn forget_proof(&mut self) {
         self.proof = None;
     }
+
+    /// Makes all damaged ranges due, because the new leader may have them.
+    pub(super) fn leader_changed(&mut self) {
+        (self.not_before_ms, self.failures) = (0, 0);
+    }
+}
+
+impl State {
+    /// The offset at which the repair of each damaged range starts.
+    pub(super) fn repair_offsets(&self) -> Vec<Offset> {
+        self.log.damage().iter().map(|it| it.offsets.start.max(self.log.log_start_offset())).collect()
+    }
 }
 
 impl Partition {
@@ -76,9 +88,9 @@ impl Partition {
             Proof::Probe => Some(below(Purpose::Probe, state.log.log_end_offset() + -1)),
             // Only a log that is a prefix of the leader's can take batches from it.
             Proof::Proven => {
-                let damage = state.log.damage();
-                let first = damage[state.reconciliation.failures.checked_rem(damage.len())?].offsets.start;
-                is_due().then(|| below(Purpose::Repair, first.max(log_start_offset)))
+                let offsets = state.repair_offsets();
+                let offset = offsets[state.reconciliation.failures.checked_rem(offsets.len())?];
+                is_due().then(|| below(Purpose::Repair, offset))
             }
             Proof::Refetch => None,
         }
@@ -153,9 +165,12 @@ impl Partition {
 
     /// Delays the next repair or log start fetch.
     pub fn postpone_refetch(&self) {
-        let reconciliation = &mut self.state().reconciliation;
-        reconciliation.not_before_ms = self.now_ms() + RETRY_MS;
+        let mut state = self.state();
+        let ranges = state.log.damage().len().max(1);
+        let reconciliation = &mut state.reconciliation;
         reconciliation.failures += 1;
+        let has_tried_all = reconciliation.failures.is_multiple_of(ranges);
+        reconciliation.not_before_ms = self.now_ms() + if has_tried_all { RETRY_MS } else { CONTINUE_MS };
     }
 
     /// Repairs the damage at `from` with what the leader returned for that offset. Runs on an I/O thread.
@@ -182,6 +197,7 @@ impl Partition {
                 self.state().handover.repaired(true);
             }
         }
+        self.state().rejoin.progressed(self.now_ms());
         // This undoes `postpone_refetch`, which precedes every repair.
         let reconciliation = &mut self.state().reconciliation;
         reconciliation.not_before_ms = self.now_ms() + CONTINUE_MS;

@@ -63,6 +63,8 @@ impl Partition {
         let mut state = self.state();
         self.leader_epoch.store(if leads { epoch.0 } else { LeaderEpoch::NONE.0 }, Ordering::Release);
         state.handover.isr_changed(registration.isr.iter().filter(|id| **id != node).count());
+        let min_isr = usize::try_from(settings.topic.min_insync_replicas).unwrap_or(1);
+        state.rejoin.registered(node, registration, min_isr, now_ms.cast_unsigned());
         match state.role {
             // The partition's registration has changed, but not its leader or leader epoch.
             Role::Leader { epoch: known, .. } if leads && known == epoch => {
@@ -101,7 +103,12 @@ impl Partition {
                     DeposedAcknowledges,
                     state.waiters.advanced(Offset(i64::MAX)).wake()
                 );
-                state.assume(Role::Follower { epoch, leader: registration.leader })
+                let role = Role::Follower { epoch, leader: registration.leader };
+                if state.role != role {
+                    state.rejoin.progressed(now_ms.cast_unsigned());
+                    state.reconciliation.leader_changed();
+                }
+                state.assume(role)
             }
         }
     }

@@ -133,8 +133,10 @@ impl Fetch {
         let Some((node, broker_epoch)) = self.replica else { return };
         let now_ms = self.broker.runtime.now().as_millis() as i64;
         for (wanted, read) in self.wanted.iter().zip(&reads.partitions) {
-            if let Some(partition) = &read.of
-                && read.error == ErrorCode::None
+            let Some(partition) = &read.of else { continue };
+            if matches!(read.error, ErrorCode::CorruptMessage | ErrorCode::KafkaStorageError) {
+                partition.note_failed_fetch(node, Offset(wanted.fetch_offset));
+            } else if read.error == ErrorCode::None
                 && read.diverging.is_none()
                 && let Ok(wakes) = partition.fetched_by(
                     node,
