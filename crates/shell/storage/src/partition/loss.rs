@@ -28,9 +28,6 @@ impl Partition {
     /// Lets the only replica continue without its missing batches, as it does when its log is opened. Runs on an I/O thread.
     pub fn skip_missing(self: &Arc<Self>, now_ms: i64) {
         let (_reshaping, _syncing) = (self.reshaping(), self.syncing());
-        if self.check_not_moving().is_err() {
-            return;
-        }
         let mut state = self.state();
         if state.check_open(self).is_err() || !state.must_skip_missing() {
             return;
