@@ -8,7 +8,7 @@ use std::ops::Range;
 use headwater_base::extensions::integrity_report::{DAMAGED, LOG_ENDS, TOPIC, TRUNCATED};
 use headwater_client::messages::describe_log_dirs_request::{DescribableLogDirTopic, DescribeLogDirsRequest};
 use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
-use headwater_client::{Admin, PartitionIndex, Result, Target, TopicPartition};
+use headwater_client::{Admin, Error, ErrorCode, PartitionIndex, Result, Target, TopicPartition};
 
 use crate::View;
 
@@ -52,6 +52,9 @@ impl IntegrityReport {
     pub async fn of_sole_broker(admin: &Admin, broker: i32) -> Result<Self> {
         let topics = Some(vec![DescribableLogDirTopic { topic: TOPIC.to_owned(), partitions: vec![0] }]);
         let response = admin.call(&Target::Any, &DescribeLogDirsRequest { topics }).await?;
+        if response.error_code != 0 {
+            return Err(Error::api(ErrorCode::from_code(response.error_code), None));
+        }
         let mut report = Self::default();
         response.results.iter().for_each(|section| report.add(broker, section));
         Ok(report)

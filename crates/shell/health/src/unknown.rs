@@ -10,7 +10,7 @@ use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResul
 use headwater_client::messages::describe_quorum_response::PartitionData;
 use headwater_client::messages::metadata_request::{MetadataRequest, MetadataRequestTopic};
 use headwater_client::messages::metadata_response::MetadataResponse;
-use headwater_client::{Admin, ErrorCode, Result, Target};
+use headwater_client::{Admin, Error, ErrorCode, Result, Target};
 
 use crate::View;
 use crate::words::{nodes, some_of, things};
@@ -20,6 +20,7 @@ pub const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The age at which a node's last fetch of the metadata log is stale: four times the longest fetch wait, and less than
 /// [`PROBE_TIMEOUT`].
 const STALE_FETCH_MS: i64 = 2_000;
+const LACKS_CLUSTER_DESCRIBE: &str = "the user lacks DESCRIBE on the cluster";
 
 /// A part of the cluster whose state is not known. Its text is a clause without a capital or a full stop.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,6 +30,8 @@ pub enum Unknown {
     SilentNodes(Vec<i32>),
     /// Brokers have replicas of these topics, which the user may not describe.
     HiddenTopics(Vec<String>),
+    /// The brokers' integrity reports could not be read, for this reason.
+    UncheckedReplicas(String),
 }
 
 impl fmt::Display for Unknown {
@@ -37,6 +40,7 @@ impl fmt::Display for Unknown {
             Self::SilentNodes(ids) => {
                 write!(f, "{} {} not respond", nodes(ids), if ids.len() == 1 { "does" } else { "do" })
             }
+            Self::UncheckedReplicas(cause) => write!(f, "the replicas were not checked for damage: {cause}"),
             Self::HiddenTopics(names) => {
                 let names: Vec<_> = names.iter().map(String::as_str).collect();
                 write!(
@@ -51,6 +55,14 @@ impl fmt::Display for Unknown {
 }
 
 impl Unknown {
+    /// The finding for a failed request of an [`IntegrityReport`](crate::IntegrityReport).
+    pub fn unchecked_replicas(error: &Error) -> Self {
+        Self::UncheckedReplicas(match error.is(ErrorCode::ClusterAuthorizationFailed) {
+            true => LACKS_CLUSTER_DESCRIBE.to_owned(),
+            false => error.to_string().trim_end_matches('.').to_owned(),
+        })
+    }
+
     /// Builds one finding for unresponsive nodes and one for hidden topics, where there are any.
     pub fn list(silent_nodes: Vec<i32>, hidden_topics: Vec<String>) -> Vec<Self> {
         let silent = (!silent_nodes.is_empty()).then_some(Self::SilentNodes(silent_nodes));
@@ -87,7 +99,12 @@ pub fn broker_ids(metadata: &MetadataResponse) -> Vec<i32> {
 pub async fn probed_view(admin: &Admin) -> Result<(View, Vec<i32>)> {
     let metadata = admin.call(&Target::Any, &metadata_request([])).await?;
     let mut silent = silent_brokers(admin, &broker_ids(&metadata)).await;
-    let view = View::of(admin).await?;
+    let view = View::of(admin).await.map_err(|error| match error.code() {
+        Some(code @ ErrorCode::ClusterAuthorizationFailed) => {
+            Error::api(code, Some(format!("Cluster authorization failed: {LACKS_CLUSTER_DESCRIBE}.")))
+        }
+        _ => error,
+    })?;
     silent.retain(|id| view.is_up(*id));
     Ok((view, silent))
 }

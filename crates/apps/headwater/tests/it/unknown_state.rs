@@ -99,3 +99,24 @@ fn the_doctor_finds_state_topics_that_a_wildcard_acl_exposes() {
     user.ok(findings.lines().map(str::trim).find(|line| line.starts_with("kafka-acls")).unwrap());
     user.until("doctor --interval-s 0", "No findings.");
 }
+
+#[test]
+fn a_user_without_describe_on_the_cluster_is_not_told_that_it_is_healthy() {
+    let user = User::with_own_address();
+    start_two_without_super_users(&user, "--background --services off");
+    // The nodes are anonymous too, and need CLUSTER_ACTION.
+    user.ok(&format!(
+        "kafka-acls {SERVER} --add --cluster --allow-principal User:* --operation ClusterAction"
+    ));
+    let cause = "the user lacks DESCRIBE on the cluster";
+    let status = format!("status {SERVER}");
+    user.until(&status, cause);
+    user.wait_for_metadata(9092..=9093);
+    says(&user.ok(&status), &["● UNKNOWN", cause]);
+    for command in ["cluster can-stop 2", "doctor --interval-s 0"] {
+        user.refused(command, cause);
+    }
+    // The report of a sole broker is requested in another way.
+    user.ok("stop 9093");
+    says(&user.until(&status, "1 active"), &[cause]);
+}

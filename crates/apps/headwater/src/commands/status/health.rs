@@ -111,7 +111,6 @@ impl Health {
                 (self.nodes, self.leaderless) = (other.nodes, other.leaderless);
                 self.unknown = other.unknown;
                 self.integrity.of_cluster = other.integrity.of_cluster;
-                self.findings.extend(other.findings.into_iter().filter(|it| it.0 == Severity::Warning));
             }
             Err(failure) => self.problem(format!("clients are not served: {failure}")),
         }

@@ -9,11 +9,11 @@ use headwater_client::messages::describe_log_dirs_request::DescribeLogDirsReques
 use headwater_client::messages::describe_log_dirs_response::DescribeLogDirsResult;
 use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
-use headwater_client::{Admin, ErrorCode, ErrorKind, Request, Target};
+use headwater_client::{Admin, ErrorKind, Request, Target};
 use headwater_health::unknown::{Unknown, broker_ids, fetches_metadata, hidden_topics, silent_brokers};
 use headwater_health::{Directory, IntegrityReport, address};
 
-use super::health::{Health, Severity};
+use super::health::Health;
 use super::rows::cluster::Cluster;
 use super::rows::quorum::Quorum;
 use crate::cluster::View;
@@ -117,7 +117,9 @@ impl Broker<'_> {
             health.nodes.min_in_sync = self.min_in_sync(&metadata).await;
             health.nodes.default_min_in_sync = self.default_min_in_sync().await;
         }
-        health.unknown = Unknown::list(Vec::new(), hidden_topics(&self.admin, &view, &directories).await?);
+        health
+            .unknown
+            .extend(Unknown::list(Vec::new(), hidden_topics(&self.admin, &view, &directories).await?));
         health.leaderless.partitions = self.leaderless(&view).await;
         // DescribeQuorum is sent last, because it blocks the connection while the quorum has no leader.
         health.quorum = self.quorum(&mut view, &mut silent).await;
@@ -134,11 +136,7 @@ impl Broker<'_> {
         };
         match report {
             Ok(report) => health.integrity.of_cluster = report,
-            // A user without cluster authorization cannot describe log directories either, so no warning is added.
-            Err(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => {}
-            Err(error) => health
-                .findings
-                .push((Severity::Warning, format!("the replicas were not checked for damage: {error}"))),
+            Err(error) => health.unknown.push(Unknown::unchecked_replicas(&error)),
         }
     }
 

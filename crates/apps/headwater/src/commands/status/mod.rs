@@ -6,7 +6,7 @@
 //! [`rows`] defines the content of the screen, the JSON object and the findings.
 //!
 //! The exit code is 0 for a healthy node, 1 for one that needs attention, 2 if there is no response. A silent node needs attention.
-//! Topics that are hidden from the user make the state unknown, but do not change the exit code. The problems that
+//! Hidden topics and unchecked replicas make the state unknown, but do not change the exit code. The problems that
 //! the services report are warnings, unless `--services` is given.
 
 mod health;
