@@ -28,6 +28,7 @@ mod limits;
 mod living;
 mod log_directories;
 mod log_lines;
+mod lost_records;
 mod membership;
 mod metadata;
 mod metrics;

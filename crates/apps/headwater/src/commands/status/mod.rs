@@ -60,6 +60,9 @@ pub struct StatusArguments {
     /// Also exit with 1 if a service, connector or query has failed, or if the services' state is unknown.
     #[arg(long)]
     pub services: bool,
+    /// Show damaged and missing ranges as warnings, which do not change the exit code. For health checks that restart a node.
+    #[arg(long)]
+    pub allow_damage: bool,
     #[command(flatten)]
     pub urls: ServicesOption,
     /// The output format.
@@ -86,6 +89,7 @@ impl StatusArguments {
             bootstrap_server: server.server.clone(),
             command_config: server.command_config.clone(),
             services: false,
+            allow_damage: false,
             urls: ServicesOption::default(),
             format,
             interval_s: INTERVAL_S,
@@ -130,6 +134,7 @@ pub fn run(arguments: &StatusArguments) -> Result<ExitCode, Failure> {
         Ok(sources) => sources.read(arguments.timeout()),
         Err(failure) => Platform { unknown: vec![failure.to_string()], ..Platform::default() },
     };
+    health.integrity.allows_damage = arguments.allow_damage;
     health.requires_services = arguments.services;
     if arguments.services {
         health.platform.require_instances();

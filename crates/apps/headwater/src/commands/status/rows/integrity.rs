@@ -1,7 +1,7 @@
 //! Damaged ranges, truncated committed records, and directories without space. They appear only as findings.
 //!
 //! Damage in the node's own metrics has the severity `Problem`. Damage that another replica reports is a warning, unless no in-sync
-//! replica has the records.
+//! replica has the records. With `--allow-damage`, all damage is a warning.
 
 use headwater_health::{IntegrityReport, PartitionRange};
 
@@ -24,6 +24,13 @@ pub struct Integrity {
     pub full: Vec<String>,
     /// The reports of all brokers.
     pub of_cluster: IntegrityReport,
+    pub allows_damage: bool,
+}
+
+impl Integrity {
+    fn damage_severity(&self) -> Severity {
+        if self.allows_damage { Severity::Warning } else { Severity::Problem }
+    }
 }
 
 #[derive(Debug)]
@@ -104,7 +111,11 @@ fn findings(health: &Health) -> Vec<(Severity, String)> {
             "{topic}-{partition}: the leader lacked committed records; {bytes} are set aside in {topic}-{partition}/headwater-truncated-*"
         )
     });
-    let own = first_few(damaged, "damaged ranges").chain(first_few(truncated, "truncated partitions"));
+    let own = first_few(damaged, "damaged ranges", health.integrity.damage_severity()).chain(first_few(
+        truncated,
+        "truncated partitions",
+        Severity::Problem,
+    ));
     own.chain(cluster_findings(health)).collect()
 }
 
@@ -140,15 +151,16 @@ fn cluster_findings(health: &Health) -> Vec<(Severity, String)> {
         )
     });
     let warnings = warnings.into_iter().map(|text| (Severity::Warning, text));
-    first_few(problems, "unreadable ranges").chain(warnings).collect()
+    first_few(problems, "unreadable ranges", health.integrity.damage_severity()).chain(warnings).collect()
 }
 
 fn first_few(
     all: impl ExactSizeIterator<Item = String>,
     what: &str,
+    severity: Severity,
 ) -> impl Iterator<Item = (Severity, String)> {
     let rest = (all.len() > SHOWN).then(|| format!("more {what}: {}; see --format json", all.len() - SHOWN));
-    all.take(SHOWN).chain(rest).map(|text| (Severity::Problem, text))
+    all.take(SHOWN).chain(rest).map(move |text| (severity, text))
 }
 
 #[cfg(test)]

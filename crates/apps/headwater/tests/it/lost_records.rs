@@ -1,0 +1,47 @@
+//! The operator's commands after the only replica of a partition has lost a segment.
+
+use std::path::Path;
+use std::process::Command;
+
+use crate::membership::{User, says};
+
+const SERVER: &str = "--bootstrap-server HOST:9092";
+const START: &str = "start --data one --listen HOST:9092 --background --services off \
+                     --override allow.everyone.if.no.acl.found=true \
+                     --override authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+const RANGE: &str = "offsets 1 to 1 of orders-0";
+
+/// Starts a node with three records in `orders`, each in its own segment.
+fn with_three_segments() -> User {
+    let user = User::with_own_address();
+    user.ok(START);
+    user.ok(&format!(
+        "kafka-topics {SERVER} --create --topic orders --partitions 1 --config internal.segment.bytes=120"
+    ));
+    for value in ["a", "b", "c"] {
+        user.produce("orders", value);
+    }
+    user
+}
+
+fn delete_second_segment(user: &User) {
+    user.ok("stop");
+    std::fs::remove_file(user.folder.path().join("one/orders-0/00000000000000000001.log")).unwrap();
+    user.ok(START);
+    user.status(RANGE);
+}
+
+#[test]
+fn a_lost_range_fails_status_but_not_the_health_check_of_the_image() {
+    let user = with_three_segments();
+    delete_second_segment(&user);
+    user.refused("status --interval-s 0", &format!("PROBLEM no in-sync replica has {RANGE}"));
+    let output = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../../packaging/container/health"))
+        .env_clear()
+        .env("PATH", Path::new(env!("CARGO_BIN_EXE_headwater")).parent().unwrap())
+        .env("HEADWATER_RUN_DIR", user.folder.path().join("run"))
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    says(&String::from_utf8_lossy(&output.stdout), &[&format!("warning no in-sync replica has {RANGE}")]);
+}
