@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
+use serde_json::{Value, json};
+
 use crate::membership::{User, says};
 
 const SERVER: &str = "--bootstrap-server HOST:9092";
@@ -44,4 +46,21 @@ fn a_lost_range_fails_status_but_not_the_health_check_of_the_image() {
         .unwrap();
     assert!(output.status.success(), "{output:?}");
     says(&String::from_utf8_lossy(&output.stdout), &[&format!("warning no in-sync replica has {RANGE}")]);
+}
+
+#[test]
+fn a_backup_names_a_lost_range_and_is_incomplete_if_it_lacks_the_records() {
+    let user = with_three_segments();
+    user.ok("backup early");
+    delete_second_segment(&user);
+    says(&user.ok("backup early"), &[RANGE, "The backup has 3 records"]);
+    user.ok("backup early --verify");
+
+    let loss = "orders-0: offsets 1 to 1 were lost before they were copied.";
+    let output = user.spawn("backup late --format json").wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    assert_eq!(serde_json::from_slice::<Value>(&output.stdout).unwrap()["losses"], json!([loss]));
+    says(&String::from_utf8_lossy(&output.stderr), &[loss]);
+    says(&user.ok("backup late"), &[RANGE, "The backup has 2 records"]);
+    user.refused("backup late --verify", "orders-0 lacks offsets 1 to 1.");
 }

@@ -166,6 +166,10 @@ impl Run<'_> {
 
     fn write(&mut self, fetched: &Fetched, job: &mut Job) -> Result<()> {
         for FetchedBatch { batch, is_visible } in fetched.batches()? {
+            let skipped_end = if batch.record_count == 0 { batch.next_offset() } else { batch.base_offset };
+            if job.offsets.start < skipped_end.0 {
+                self.note_skipped(&job.name, job.offsets.start..skipped_end.0.min(job.offsets.end));
+            }
             let is_uncommitted = job
                 .uncommitted
                 .as_ref()

@@ -105,7 +105,7 @@ pub(crate) struct Partition {
     /// In a repartition topic, the end of the last offsets that were purged before they were copied.
     #[serde(default)]
     pub purged_before: i64,
-    /// The offset ranges (end exclusive) that retention deleted between two backup runs.
+    /// The offset ranges (end exclusive) that were deleted or lost before they were copied.
     pub gaps: Vec<(i64, i64)>,
     /// Committed offsets, by group id.
     pub commits: BTreeMap<String, Commit>,

@@ -13,6 +13,7 @@ pub(crate) mod commit_metadata;
 mod commit_pause;
 mod copy;
 mod cut;
+mod damage;
 mod directory;
 mod exact;
 pub(crate) mod groups;

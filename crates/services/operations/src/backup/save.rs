@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use headwater_client::config::Properties;
 use headwater_client::{Admin, Runtime, TopicPartition, Uuid};
+use headwater_health::PartitionRange;
 use headwater_health::words::things;
 use serde::Serialize;
 
@@ -35,7 +36,7 @@ pub struct BackupReport {
     /// The number of records in the whole backup.
     pub records: u64,
     pub bytes: u64,
-    /// Topics that were deleted, created again or copied again, and open transactions.
+    /// Topics that were deleted, created again or copied again, open transactions, and unreadable ranges.
     pub notes: Vec<String>,
     /// What the backup lacks, or may lack.
     pub losses: Vec<String>,
@@ -73,6 +74,7 @@ pub async fn backup(
         current: BTreeMap::new(),
         partitions: BTreeMap::new(),
         replaced: BTreeMap::new(),
+        unreadable: Vec::new(),
         failures: Losses::new(),
         notes: BTreeSet::new(),
         added_records: 0,
@@ -122,6 +124,8 @@ pub(super) struct Run<'a> {
     pub partitions: BTreeMap<TopicPartition, Uuid>,
     /// The selectors of the versions that this run has replaced, by topic name.
     pub replaced: BTreeMap<String, String>,
+    /// The damaged ranges of partitions with one in-sync replica, at the start of this round.
+    pub unreadable: Vec<PartitionRange>,
     /// The failures of this backup round.
     pub failures: Losses,
     pub notes: BTreeSet<String>,
@@ -162,6 +166,7 @@ impl Run<'_> {
         observer: &mut dyn Observer,
     ) -> Result<Vec<String>> {
         self.reconcile().await?;
+        self.find_unreadable().await;
         let time_ms = self.runtime.wall_clock_ms();
         let cut = cut::take(
             self.runtime,
