@@ -37,6 +37,10 @@ impl TopicDamage {
         Ok(Self { view, report })
     }
 
+    fn leaderless(&self) -> Vec<TopicPartition> {
+        self.view.partitions.iter().filter(|it| it.leader < 0).map(|it| it.name.clone()).collect()
+    }
+
     fn replicas(&self, name: &TopicPartition) -> impl Iterator<Item = i32> {
         let is_named = move |it: &&Placed| it.name == *name;
         self.view.partitions.iter().filter(is_named).flat_map(|it| it.replicas.iter().copied())
@@ -77,7 +81,13 @@ pub async fn plan(admin: &Admin, topic: &str, destroyed: &[i32]) -> Result<Vec<P
     TopicDamage::of(admin, topic).await?.lost(destroyed)
 }
 
+/// The partitions of a topic that have no leader, so that their loss can be neither determined nor accepted.
+pub async fn leaderless(admin: &Admin, topic: &str) -> Result<Vec<TopicPartition>> {
+    Ok(TopicDamage::of(admin, topic).await?.leaderless())
+}
+
 /// Replaces the ranges of a topic that no replica has with empty batches, and returns them when no replica is damaged any more.
+/// It skips the partitions that are [`leaderless`] at the start.
 pub async fn accept(
     runtime: &Runtime,
     admin: &Admin,
@@ -87,8 +97,11 @@ pub async fn accept(
 ) -> Result<Vec<PartitionRange>> {
     let mut accepted = Vec::new();
     let mut deadline = runtime.now() + REPAIR_TIMEOUT;
+    let mut skipped = None;
     loop {
-        let damage = TopicDamage::of(admin, topic).await?;
+        let mut damage = TopicDamage::of(admin, topic).await?;
+        let skipped = skipped.get_or_insert_with(|| damage.leaderless());
+        damage.report.damaged.retain(|name, _| !skipped.contains(name));
         let Some(partition) = damage.report.damaged.keys().next() else { return Ok(accepted) };
         let lost = match damage.lost(destroyed) {
             // A leader that has replaced a range may leave the ISR for a moment.
@@ -112,11 +125,16 @@ pub async fn accept(
 
 async fn replace(admin: &Admin, range: &PartitionRange) -> Result<()> {
     let request = vec![(range.partition.clone(), accept_loss_offset(Offset(range.offsets.end)))];
+    let denied = |permission: &str| {
+        Error::Refused(format!("Cannot accept the loss of {range}: the user lacks {permission}."))
+    };
     match admin.delete_records(request).await.into_iter().find_map(|(_, outcome)| outcome.err()) {
         None => Ok(()),
         Some(error) if error.is(ErrorCode::PolicyViolation) => Err(Error::Refused(format!(
             "The leader cannot replace {range}. It has logged `cannot accept the loss` with the reason."
         ))),
+        Some(error) if error.is(ErrorCode::ClusterAuthorizationFailed) => Err(denied("ALTER on the cluster")),
+        Some(error) if error.is(ErrorCode::TopicAuthorizationFailed) => Err(denied("DELETE on the topic")),
         Some(error) => Err(Error::about(range, &error)),
     }
 }

@@ -1,6 +1,7 @@
 //! `headwater cluster accept-loss`: shows the records of a topic that no replica has, and gives them up if asked.
 
 use headwater_health::PartitionRange;
+use headwater_health::words::things;
 use headwater_operations::{Observer as _, loss};
 use serde_json::json;
 
@@ -17,8 +18,11 @@ pub async fn run(
 ) -> Result<(), Failure> {
     let mut reporter = Reporter::new(format);
     let mut ranges = loss::plan(&session.admin, topic, destroyed).await?;
+    let leaderless = loss::leaderless(&session.admin, topic).await?;
     if ranges.is_empty() {
-        reporter.say(&format!("No range of {topic} is known to be damaged on all of its replicas."));
+        if leaderless.is_empty() {
+            reporter.say(&format!("No range of {topic} is known to be damaged on all of its replicas."));
+        }
     } else if execute {
         ranges = loss::accept(&session.runtime, &session.admin, topic, destroyed, &mut reporter).await?;
     } else {
@@ -28,9 +32,17 @@ pub async fn run(
     }
     if format == OutputFormat::Json {
         let range = |PartitionRange { partition, offsets }: &PartitionRange| json!({ "partition": partition.partition.0, "first_offset": offsets.start, "last_offset": offsets.end - 1 });
-        reporter.json(
-            &json!({ "topic": topic, "lost": Vec::from_iter(ranges.iter().map(range)), "executed": execute }),
-        );
+        reporter.json(&json!({
+            "topic": topic,
+            "lost": Vec::from_iter(ranges.iter().map(range)),
+            "leaderless": Vec::from_iter(leaderless.iter().map(|it| it.partition.0)),
+            "executed": execute,
+        }));
     }
-    Ok(())
+    let Some(example) = leaderless.first() else { return Ok(()) };
+    Err(Failure(format!(
+        "{} without a leader, such as {example}, could not be checked.\n\
+         `headwater status` shows the cause. Repeat this command after a leader is elected.",
+        things(leaderless.len() as u64, "partition")
+    )))
 }

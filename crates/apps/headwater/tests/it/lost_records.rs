@@ -64,3 +64,30 @@ fn a_backup_names_a_lost_range_and_is_incomplete_if_it_lacks_the_records() {
     says(&user.ok("backup late"), &[RANGE, "The backup has 2 records"]);
     user.refused("backup late --verify", "orders-0 lacks offsets 1 to 1.");
 }
+
+#[test]
+fn accept_loss_names_a_missing_permission() {
+    let user = with_three_segments();
+    delete_second_segment(&user);
+    let allow = |acl: &str| user.ok(&format!("kafka-acls {SERVER} --add --allow-principal User:* {acl}"));
+    let accept = "cluster accept-loss orders --execute";
+    allow("--topic orders --operation Describe");
+    user.until(&format!("kafka-acls {SERVER} --list"), "orders");
+    user.refused(accept, "the user lacks DELETE on the topic");
+    allow("--topic orders --operation Delete");
+    allow("--cluster --operation Describe --operation ClusterAction");
+    user.until(&format!("kafka-acls {SERVER} --list"), "CLUSTER_ACTION");
+    user.refused(accept, "the user lacks ALTER on the cluster");
+}
+
+#[test]
+fn accept_loss_names_a_leaderless_partition_and_handles_the_others() {
+    let user = with_three_segments();
+    delete_second_segment(&user);
+    user.ok("start --data two --listen HOST:9093 --join HOST:9092 --background --services off");
+    user.ok(&format!("kafka-topics {SERVER} --alter --topic orders --partitions 2 --replica-assignment 1,2"));
+    user.kill("two");
+    user.until(&format!("kafka-topics {SERVER} --describe --topic orders"), "Leader: none");
+    user.refused("cluster accept-loss orders --execute", &format!("Accepted the loss of {RANGE}."));
+    user.refused("cluster accept-loss orders", "1 partition without a leader, such as orders-1,");
+}
