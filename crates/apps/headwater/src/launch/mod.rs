@@ -68,6 +68,8 @@ pub struct Ready<'a> {
     pub says: Option<&'static str>,
     /// Advice to add to the error if a listener's port is in use.
     pub port_conflict_hint: Option<&'static str>,
+    /// Runs after all ports are bound, and before the node reports that it is ready or starts its services. An error fails the start.
+    pub before_ready: Option<&'a dyn Fn() -> Result<(), Failure>>,
     /// A task to run once the node is ready. The node stops if it fails.
     pub then: Option<&'a PostStartTask>,
 }
@@ -159,6 +161,7 @@ async fn serve_until_stopped(
     let address = this.address().unwrap_or_default();
     first_topics::make(runtime, &address, ready.client_config.as_deref(), ready.topics).await?;
     let services = ready.services.as_ref().map(|plan| child::bind(plan, &mut this)).transpose()?;
+    ready.before_ready.map_or(Ok(()), |step| step())?;
     // `start --background` waits for this update of the run file.
     if let Some(Err(error)) = run_file.map(|file| file.rewrite(&this)) {
         tracing::warn!(%error, "`headwater list` does not know where this node listens");

@@ -145,7 +145,6 @@ fn run_in(
     let services = services::plan(&member, arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
-        protected_names::store(directory, &arguments.overrides)?;
     }
     let is_new_cluster = !data_directory::is_of_node(directory);
     prepare_storage(&config, secured.is_some())?;
@@ -170,7 +169,11 @@ fn run_in(
         Purpose::Run(companion) => ("run", Some(companion), None),
         Purpose::Demo(applications) => ("demo", None, Some(applications)),
     };
+    // `config` already protects the names. They must be stored before a service writes under them, but not by a start that fails.
+    let store_names: &dyn Fn() -> Result<(), Failure> =
+        &|| protected_names::store(directory, &arguments.overrides);
     let ready = Ready {
+        before_ready: secured.is_some().then_some(store_names),
         then,
         command,
         port_file: arguments.port_file.clone(),

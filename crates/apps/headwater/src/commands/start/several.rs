@@ -136,6 +136,10 @@ fn prepare(root: &Path, count: u16, arguments: &StartArguments) -> Result<Prepar
     let services = services::plan(&members[0], arguments, &config, secured.as_ref())?;
     if let Some(secured) = &secured {
         secured.write(&config, services::host_names(services.as_ref()))?;
+        // The first node lacks the names of a start in which only the others became ready.
+        directories[1..]
+            .iter()
+            .try_for_each(|directory| super::protected_names::copy(directory, &directories[0]))?;
         directories[1..].iter().try_for_each(|directory| secure::share(&directories[0], directory))?;
     }
     let ports = if is_new { format(&directories, &mut members, arguments)? } else { Vec::new() };

@@ -316,3 +316,22 @@ fn a_producer_registers_a_schema_with_an_import_that_a_sink_and_the_console_deco
     };
     headwater_testkit::eventually(written, "Struct{price=Struct{cents=250}}\n");
 }
+
+#[test]
+fn a_failed_start_stores_no_protected_names() {
+    let home = Home::new();
+    let start = |port: u16, topic: &str| {
+        home.run(&format!(
+            "start --secure --background --services off --listen {port} --data {} \
+             --override headwater.connect.config.storage.topic={topic}",
+            home.path("data").display()
+        ))
+    };
+    let occupied = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let (code, output) = start(occupied.local_addr().unwrap().port(), "orders");
+    assert!(code == 1 && output.contains("takes another port"), "{output}");
+    assert_eq!(start(0, "configs").0, 0);
+    let stored = std::fs::read_to_string(home.path("data/.headwater_protected")).unwrap();
+    assert_eq!(home.run("stop").0, 0);
+    assert!(stored.contains("configs") && !stored.contains("orders"), "{stored}");
+}
