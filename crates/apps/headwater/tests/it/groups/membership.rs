@@ -110,3 +110,22 @@ fn the_first_find_coordinator_request_fails_as_in_kafka() {
     let node = Node::start_with(&folder, &[]);
     assert_eq!(member::look(&mut node.client(), "g"), ErrorCode::None);
 }
+
+#[test]
+fn the_groups_command_does_not_wait_for_an_assigned_topic_that_was_deleted() {
+    // Partition 0 of `t` and of `u`. A classic member's assignment keeps the name of a deleted topic.
+    const ASSIGNMENT: &[u8] =
+        b"\0\0\0\0\0\x02\0\x01t\0\0\0\x01\0\0\0\0\0\x01u\0\0\0\x01\0\0\0\0\xff\xff\xff\xff";
+    let folder = TestDir::new();
+    let node = Node::start_with(&folder, &["group.initial.rebalance.delay.ms=0"]);
+    node.client().create_topic("t", 1, &[]);
+    node.client().create_topic("u", 1, &[]);
+    let mut member = Member { session_timeout_ms: 300_000, ..Member::new(&node, "g") };
+    member.alone(ASSIGNMENT);
+    node.client().delete_topic("u");
+    let begun = Instant::now();
+    let (code, json) = crate::living::Home::new().run(&format!("groups g --format json -b {}", node.address));
+    assert!(begun.elapsed() < Duration::from_secs(60), "ListOffsets was retried until its timeout");
+    let expected = r#""uncommitted":[{"topic":"t","partition":0,"end":0,"maxLag":0}]"#;
+    assert!(code == 0 && json.contains(expected), "{json}");
+}
