@@ -14,6 +14,7 @@ pub(super) const ROWS: &[Row] = &[
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
     Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &["thiserror"] },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
+    Row { folder: "crates/core/tier", ours: &["base", "protocol", "records", "log"], others: &["thiserror"] },
     // The metadata log is truncated by the same rule as any partition.
     Row {
         folder: "crates/core/raft",
@@ -120,6 +121,11 @@ pub(super) const ROWS: &[Row] = &[
         others: &["arc-swap", "thiserror", "tracing"],
     },
     Row {
+        folder: "crates/shell/remote",
+        ours: &["base", "records", "log", "metadata", "tier", "runtime", "storage"],
+        others: &["thiserror", "tracing"],
+    },
+    Row {
         folder: "crates/shell/link",
         ours: &["base", "protocol", "login", "runtime"],
         others: &["tracing"],
@@ -175,6 +181,8 @@ pub(super) const ROWS: &[Row] = &[
             "transaction",
             "runtime",
             "storage",
+            "tier",
+            "remote",
             "link",
             "tls",
             "oauth",

@@ -126,6 +126,10 @@ pub trait DiskFile: Send + Sync {
     }
     /// Allows a downcast to the concrete file type, for `sendfile`.
     fn as_any(&self) -> &dyn Any;
+    /// The contents of a file that is an immutable buffer, which can be sent without a copy.
+    fn as_bytes(&self) -> Option<&[u8]> {
+        None
+    }
 }
 
 /// Whether a look-up may wait for the disk.

@@ -1,6 +1,7 @@
 //! The topic settings that a log uses.
 
 use headwater_base::PlantedBug;
+use headwater_base::config::remote::Limits;
 
 /// Settings of one log; the defaults are Kafka's.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,6 +20,8 @@ pub struct LogConfig {
     pub retention_ms: i64,
     /// `retention.bytes`; −1 for no limit.
     pub retention_bytes: i64,
+    /// How long segments stay on disk after they were copied to tiered storage; `None` if the log is not tiered.
+    pub local_retention: Option<Limits>,
     /// `min.compaction.lag.ms`: a record younger than this is not compacted, in milliseconds.
     pub min_compaction_lag_ms: i64,
     /// `max.compaction.lag.ms`: a record older than this has to be compacted, in milliseconds.
@@ -53,6 +56,7 @@ impl Default for LogConfig {
             index_interval_bytes: 4096,
             retention_ms: 7 * 24 * 3_600_000,
             retention_bytes: -1,
+            local_retention: None,
             min_compaction_lag_ms: 0,
             max_compaction_lag_ms: i64::MAX,
             delete_retention_ms: 24 * 3_600_000,

@@ -12,6 +12,7 @@
 //!   that were acknowledged as durable.
 //! - A verified read never returns a damaged batch and never skips one. The batches around known [`Damage`] stay readable.
 //! - A segment that the manifest lists and the directory lacks is [`Damage`]. It does not move the log start offset.
+//! - In a tiered log, the records from the log start offset to the first segment are in remote storage. Their leader epochs are kept.
 //! - An empty log costs a directory and a small struct. Files are opened at first use and closed by [`Log::close_idle`].
 //!
 //! This crate has no replication, clock or threads; the caller passes the high watermark and the time. All I/O goes through [`Disk`].
@@ -43,9 +44,11 @@ pub use damage::Damage;
 pub use error::{LogError, ReadError};
 pub use headwater_disk as disk;
 pub use headwater_disk::{Disk, DiskFile, MemDisk, OpenMode, ReadMode};
+pub use index::exported::SegmentIndexes;
 pub use log::{
-    Append, AppendContext, AppendError, Appended, DeletableSegment, Found, Inspection, Log, LogSlice,
-    OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair, Repaired, SyncPlan, TimeSearch,
+    Append, AppendContext, AppendError, Appended, DeletableSegment, ExportedSegment, Found, Inspection, Log,
+    LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair, Repaired, SyncPlan,
+    TimeSearch, Uncopied,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use headwater_base::Uuid;
 use headwater_base::error_code::ErrorCode;
+use headwater_remote::RemoteLogManager;
 use headwater_runtime::IoPool;
 use headwater_runtime::sync::Permits;
 use headwater_storage::Storage;
@@ -36,6 +37,8 @@ pub struct Broker {
     pub partitions: Arc<PartitionTable>,
     /// Threads that bring cold ranges into the page cache.
     pub cold_reads: IoPool,
+    /// Tiered storage, if it is enabled on this broker.
+    pub remote: Option<Arc<RemoteLogManager>>,
     /// Blocks of producer ids.
     pub producer_ids: ProducerIds,
     /// Groups and committed offsets.
@@ -75,9 +78,17 @@ impl Broker {
         transactions: Arc<TransactionCoordinators>,
         shares: Arc<ShareCoordinators>,
         cold_reads: IoPool,
+        remote: Option<Arc<RemoteLogManager>>,
     ) -> Arc<Self> {
         Arc::new(Self {
-            shares: SharePartitionManager::new(&shared, &storage.partitions, shares, cold_reads.clone()),
+            shares: SharePartitionManager::new(
+                &shared,
+                &storage.partitions,
+                shares,
+                cold_reads.clone(),
+                remote.clone(),
+            ),
+            remote,
             data: Arc::clone(&storage.data),
             partitions: Arc::clone(&storage.partitions),
             storage,

@@ -33,6 +33,8 @@
 //!   step. A task for each loads it, writes its state and dead letters, and expires locks. The share coordinator is called without a socket if it is local.
 //! - **Schema validation** (`schema_validation.rs`): a trait that the binary fills (`services/validator.rs`), run on threads of its own and fed by
 //!   `schemas_follower`. `api/ordered_appends.rs` keeps a connection's batches in order while they wait for it or for a transaction coordinator.
+//! - **Tiered storage** (the crate `remote`): Fetch, ListOffsets and share partitions read through it. `remote_metadata.rs` gives it its
+//!   internal topic, and `replication/remote_restart.rs` starts followers after the remote log.
 //! - **Other brokers** (`inter_broker`): verification and markers where a transaction's coordinator and partitions are on different brokers.
 //!   `request/last_heard.rs` keeps a late request of transaction protocol v1 from ending the next transaction.
 //! - **Dead brokers** (`dead_brokers.rs`): a controller detects a killed process (`docs/operate/failover.md`) before its session expires.
@@ -99,6 +101,7 @@ pub mod metrics_endpoint;
 pub mod node;
 mod producer_ids;
 pub mod quorum;
+mod remote_metadata;
 mod replication;
 pub mod request;
 pub mod schema_validation;

@@ -256,7 +256,7 @@ pub(crate) async fn retain(
 }
 
 /// Deletes the files of removed segments after `file.delete.delay.ms`, which lets readers finish.
-fn remove_later(runtime: &Runtime, retired: Retired) {
+pub fn remove_later(runtime: &Runtime, retired: Retired) {
     let Retired { directory, removal, delay } = retired;
     let clock = runtime.clone();
     runtime.spawn_detached("delete segments", async move {

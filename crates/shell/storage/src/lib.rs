@@ -34,7 +34,7 @@ mod room;
 mod scrub;
 mod stop;
 pub mod strays;
-mod throttle;
+pub mod throttle;
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, Mutex};

@@ -168,4 +168,12 @@ pub enum PlantedBug {
     NoManifest,
     /// A log directory that was restored from an older copy counts as complete.
     RollbackIgnored,
+    /// A remote segment counts as copied when its upload starts.
+    StartedCopyCounts,
+    /// An upload is not read back before it is committed.
+    CopyUnverified,
+    /// A remote read ignores abort markers in later segments.
+    LaterAbortsIgnored,
+    /// A follower that starts after the remote log does not load its producer state.
+    RemoteProducersForgotten,
 }

@@ -422,7 +422,7 @@ impl Log {
         Ok(())
     }
 
-    fn add_segment(&mut self, base: Offset, now_ms: i64) -> Result<Arc<Segment>, LogError> {
+    pub(super) fn add_segment(&mut self, base: Offset, now_ms: i64) -> Result<Arc<Segment>, LogError> {
         let interval = self.config.index_interval_bytes;
         let segment = Segment::create(self.disk.clone(), self.dir.clone(), base, interval, Stage::Final)?;
         let segment = Arc::new(segment);

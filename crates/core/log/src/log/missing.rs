@@ -70,7 +70,9 @@ impl Log {
                 _ if is_deleted => true,
                 Some(Size::Closed(bytes)) => segment.size()? != bytes,
                 Some(Size::Incomplete) => true,
-                Some(Size::Active) | None => false,
+                Some(Size::Active) => false,
+                // An interrupted deletion can leave an incomplete segment unlisted. In a tiered log its offsets must stay readable.
+                None => self.is_tiered() && inventory.listed.keys().next().is_some_and(|first| base < first),
             };
             if is_deleted {
                 self.create_empty_file(&segment)?;

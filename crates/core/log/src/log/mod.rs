@@ -5,6 +5,7 @@ mod close;
 pub(crate) mod compacted;
 mod duplicates;
 mod epoch_recovery;
+mod export;
 mod inspect;
 mod lost;
 mod missing;
@@ -15,6 +16,7 @@ mod removal;
 mod repair;
 mod retention;
 mod sync;
+mod tiered;
 mod timestamps;
 mod truncate;
 
@@ -33,6 +35,7 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 
 pub use append::{Append, AppendContext, AppendError, Appended};
+pub use export::{ExportedSegment, Uncopied};
 pub use inspect::Inspection;
 pub use open::{OpenContext, RecoveryReport};
 pub use read::{Found, LogSlice, ReadPlan};
@@ -40,6 +43,7 @@ pub use removal::Removal;
 pub use repair::{Repair, Repaired};
 pub use retention::{DeletableSegment, Reason};
 pub use sync::SyncPlan;
+pub use tiered::LogPrefix;
 pub use timestamps::TimeSearch;
 
 /// A callback through which the log's owner grants brief mutable access to the log.
@@ -105,8 +109,11 @@ impl Log {
         &self.config
     }
 
-    /// Replaces the settings. They apply from the next append.
+    /// Replaces the settings. They apply from the next append. If they disable tiering, the log starts at its first local record.
     pub fn set_config(&mut self, config: LogConfig) {
+        if config.local_retention.is_none() && self.has_remote_prefix() {
+            self.set_log_start_offset(self.local_start_offset());
+        }
         self.config = config;
     }
 

@@ -224,7 +224,7 @@ impl Log {
         log.load_topic_id(&swept, context.topic_id)?;
         log.set_aside = aside::find(log.disk.as_ref(), &log.dir, swept.names(), context.now_ms)?;
         let inventory = log.load_segments(&swept.bases, context, &mut report)?;
-        let first = log.segment_bases().next().unwrap_or_default();
+        let first = log.segment_bases().next().filter(|_| !log.is_tiered()).unwrap_or_default();
         log.log_start_offset = context.log_start_offset.max(first);
         log.load_compacted()?;
         let trusted = log.load_epochs(&swept, context, &mut report)?;
@@ -370,8 +370,10 @@ impl Log {
             }
             if epochs_trusted {
                 // The leader epoch file dates from the last checkpoint, so its later entries may belong to records that were truncated
-                // since.
-                self.epochs.truncate_from_end(recovery_point.max(self.compacted_to));
+                // since. The epochs of remote records were stored before their local segments were deleted.
+                let remote_end =
+                    if self.has_remote_prefix() { self.local_start_offset() } else { Offset::ZERO };
+                self.epochs.truncate_from_end(recovery_point.max(self.compacted_to).max(remote_end));
             } else {
                 self.collect_epochs(first)?;
             }

@@ -61,12 +61,12 @@ impl Log {
     /// Plans a read from `from` up to `upper` (the high watermark or last stable offset). `None` if that range is empty.
     ///
     /// # Errors
-    /// `OffsetOutOfRange` outside of log start and end offset.
+    /// `OffsetOutOfRange` outside of the local start and end offset.
     pub fn plan_read(&self, from: Offset, upper: Offset) -> Result<Option<ReadPlan>, ReadError> {
-        if from < self.log_start_offset || from > self.log_end_offset {
+        if from < self.local_start_offset() || from > self.log_end_offset {
             return Err(ReadError::OffsetOutOfRange {
                 requested: from,
-                log_start_offset: self.log_start_offset,
+                log_start_offset: self.local_start_offset(),
                 log_end_offset: self.log_end_offset,
             });
         }
@@ -143,6 +143,7 @@ impl Log {
         sealed.log_end_offset = segments.pop().map_or(self.log_end_offset, |active| active.base());
         sealed.log_start_offset = self.log_start_offset.min(sealed.log_end_offset);
         sealed.segments = Arc::new(segments);
+        sealed.epochs = self.epochs.clone();
         sealed.poison("these are only the sealed segments of a log");
         sealed
     }

@@ -116,6 +116,13 @@ impl Log {
     /// # Errors
     /// I/O errors; no segment is removed in that case.
     pub fn delete_segments(&mut self, count: usize, now_ms: i64) -> Result<Removal, LogError> {
+        let removal = self.delete_local_segments(count, now_ms)?;
+        self.increase_log_start_offset(removal.first_left)?;
+        Ok(removal)
+    }
+
+    /// Removes segments as [`Log::delete_segments`] does, but keeps the log start offset.
+    pub(super) fn delete_local_segments(&mut self, count: usize, now_ms: i64) -> Result<Removal, LogError> {
         self.check_poison()?;
         let durable = self.durable_offset();
         if count >= self.segments.len() && self.log_end_offset <= durable {
@@ -140,7 +147,6 @@ impl Log {
         removal.files = gone.iter().map(|segment| KINDS.map(|kind| segment.path(kind)).to_vec()).collect();
         gone.iter().for_each(|segment| segment.retire());
         self.sync.deleted(start);
-        self.increase_log_start_offset(start)?;
         Ok(removal)
     }
 
@@ -154,11 +160,15 @@ impl Log {
         if offset <= self.log_start_offset || offset > self.log_end_offset {
             return Ok(false);
         }
+        self.set_log_start_offset(offset);
+        Ok(true)
+    }
+
+    pub(super) fn set_log_start_offset(&mut self, offset: Offset) {
         self.log_start_offset = offset;
         if self.epochs.truncate_from_start(offset) {
             self.sync.epochs_changed();
         }
         self.producers.on_log_start_offset(offset);
-        Ok(true)
     }
 }

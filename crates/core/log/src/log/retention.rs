@@ -71,7 +71,8 @@ impl Log {
             }
         };
         let mut deletable = Vec::new();
-        if off {
+        // If the oldest records are remote, the leader expires those first.
+        if off || self.has_remote_prefix() {
             return Ok(deletable);
         }
         let mut over = match reason {

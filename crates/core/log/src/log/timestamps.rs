@@ -11,7 +11,7 @@ use crate::segment::{Segment, TimestampOffset};
 /// An offset lookup by timestamp, which runs without the log's lock.
 pub struct TimeSearch {
     segments: Arc<Vec<Arc<Segment>>>,
-    /// The log start offset when the search was planned.
+    /// The local log start offset when the search was planned.
     from: Offset,
 }
 
@@ -19,7 +19,7 @@ impl Log {
     /// Plans a timestamp search over the current segments.
     #[must_use]
     pub fn plan_time_search(&self) -> TimeSearch {
-        TimeSearch { segments: Arc::clone(&self.segments), from: self.log_start_offset }
+        TimeSearch { segments: Arc::clone(&self.segments), from: self.local_start_offset() }
     }
 
     /// The leader epoch of the record at `offset`, as ListOffsets returns it for the earliest offset.
@@ -30,7 +30,7 @@ impl Log {
 }
 
 impl TimeSearch {
-    /// The log start offset when the search was planned.
+    /// The local log start offset when the search was planned.
     #[must_use]
     pub fn from(&self) -> Offset {
         self.from

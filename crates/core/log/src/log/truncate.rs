@@ -73,7 +73,7 @@ impl Log {
             return Ok(());
         }
         if self.segments.first().is_none_or(|first| first.base() > offset) {
-            return self.restart_at(offset, aside, now_ms);
+            return self.truncate_all(offset, aside, now_ms);
         }
         let last = self.segment_for(offset);
         // Find the truncation point and save the removed batches before changing the log: the lookup may find damage, and the copy may
@@ -81,7 +81,7 @@ impl Log {
         let keep = match (self.segments[last].cut_point(offset)?, aside) {
             // A whole segment is renamed instead of copied.
             (Some((0, _)), Some(_)) if last == 0 => {
-                return self.restart_at(self.segments[0].base(), aside, now_ms);
+                return self.truncate_all(self.segments[0].base(), aside, now_ms);
             }
             (Some((0, _)), Some(_)) => last,
             (Some((position, first)), Some(kind)) => {
@@ -162,6 +162,18 @@ impl Log {
     /// I/O errors; then the log refuses further changes.
     pub fn truncate_fully_and_start_at(&mut self, offset: Offset, now_ms: i64) -> Result<(), LogError> {
         self.restart_at(offset, None, now_ms)
+    }
+
+    /// Removes all segments for a truncation to `offset`. A tiered log restarts at its log start offset instead, because a later
+    /// start would delete the remote records once this replica leads.
+    fn truncate_all(
+        &mut self,
+        offset: Offset,
+        aside: Option<AsideKind>,
+        now_ms: i64,
+    ) -> Result<(), LogError> {
+        let start = if self.is_tiered() { offset.min(self.log_start_offset) } else { offset };
+        self.restart_at(start, aside, now_ms)
     }
 
     fn restart_at(&mut self, offset: Offset, aside: Option<AsideKind>, now_ms: i64) -> Result<(), LogError> {

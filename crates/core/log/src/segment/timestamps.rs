@@ -30,6 +30,18 @@ impl Segment {
         self.log_file(&mut state)?.modified_ms().map_err(self.failed(FileKind::Log))
     }
 
+    /// The segment's age for local retention and the copy lag. The modification time replaces a record timestamp in the future,
+    /// which would otherwise keep the segment on disk.
+    pub(crate) fn local_age_ms(&self, now_ms: i64) -> Result<i64, LogError> {
+        self.with_temporary_handles(|| {
+            let time_ms = match self.largest_timestamp()? {
+                Some(largest) if largest <= now_ms => Some(largest),
+                _ => self.file()?.modified_ms().map_err(self.failed(FileKind::Log))?,
+            };
+            Ok(time_ms.map_or(0, |time_ms| now_ms.saturating_sub(time_ms)))
+        })
+    }
+
     /// Copies the modification time of `other`, whose records this segment now holds.
     pub(crate) fn copy_modified_time(&self, other: &Segment) -> Result<(), LogError> {
         let modified_ms = other.file()?.modified_ms().map_err(other.failed(FileKind::Log))?;

@@ -4,7 +4,7 @@
 //! pending upload (−6).
 //!
 //! Difference from Kafka: a request for the latest offset (−1) waits up to [`SYNC_WAIT`] for a pending sync, so that the result covers
-//! records acknowledged with acks=1.
+//! records acknowledged with acks=1. The largest timestamp (−3) includes remote segments.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -12,17 +12,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::error_code::ErrorCode;
-use headwater_base::{AclOperation, LeaderEpoch, Offset};
+use headwater_base::{AclOperation, LeaderEpoch, Offset, TopicIdPartition};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::list_offsets_request::{ListOffsetsPartition, ListOffsetsRequest};
 use headwater_protocol::messages::list_offsets_response::{
     ListOffsetsPartitionResponse, ListOffsetsResponse, ListOffsetsTopicResponse,
 };
+use headwater_remote::TimeQuery;
 use headwater_runtime::Runtime;
 use headwater_storage::partition::table::PartitionTable;
 use headwater_storage::partition::{FetchBound, Partition, TimestampMatch};
 
 use super::{ApiHandler, Close, Reply, Request, Row};
+use crate::broker::Broker;
+use crate::concurrent::join_all;
 
 pub const ROW: Row = Row { key: ApiKey::ListOffsets, decides: ApiHandler::Broker(handle) };
 
@@ -54,6 +57,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             _ => FetchBound::HighWatermark,
         };
         wait_for_syncs(&broker.runtime, &broker.partitions, &message, &denied).await;
+        let tiered = look_up_tiered(&broker, &message, &denied).await;
         let io = searches_times(&message).then(|| broker.cold_reads.clone());
         let answer = move || {
             answers(version, &message, |topic, wanted| {
@@ -61,7 +65,7 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
                     return Err(ErrorCode::TopicAuthorizationFailed);
                 }
                 let partition = broker.partition(topic, wanted.partition_index)?;
-                find(version, &partition, wanted, bound)
+                find(version, &partition, wanted, bound, tiered.get(&partition.id).copied())
             })
         };
         match io {
@@ -69,6 +73,50 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             None => answer(),
         }
     }))
+}
+
+/// What a request needs to know about the remote log of a tiered partition.
+#[derive(Clone, Copy)]
+enum Tiered {
+    /// The result of a timestamp search in both tiers.
+    Searched(Result<TimestampMatch, ErrorCode>),
+    /// The first offset that has not been copied.
+    End(Offset),
+}
+
+async fn look_up_tiered(
+    broker: &Broker,
+    request: &ListOffsetsRequest,
+    denied: &BTreeSet<String>,
+) -> BTreeMap<TopicIdPartition, Tiered> {
+    let (mut results, mut searches) = (BTreeMap::new(), Vec::new());
+    let Some(remote) = &broker.remote else { return results };
+    for topic in request.topics.iter().filter(|topic| !denied.contains(&topic.name)) {
+        for wanted in &topic.partitions {
+            let partition = broker.partition(&topic.name, wanted.partition_index).ok();
+            let Some(partition) = partition.filter(|it| it.settings().tier.is_enabled) else { continue };
+            let query = match wanted.timestamp {
+                0.. => TimeQuery::From(wanted.timestamp),
+                MAX_TIMESTAMP => TimeQuery::Largest,
+                _ => {
+                    results.extend(
+                        remote
+                            .status(&partition)
+                            .and_then(|it| Some((partition.id, Tiered::End(it.tiered_end?)))),
+                    );
+                    continue;
+                }
+            };
+            // A duplicate partition gets an error, so it is searched only once.
+            if results.insert(partition.id, Tiered::Searched(Ok(None))).is_none() {
+                searches.push(async move {
+                    (partition.id, Tiered::Searched(remote.search(&partition, query).await))
+                });
+            }
+        }
+    }
+    results.extend(join_all(searches).await);
+    results
 }
 
 /// Whether the request searches by timestamp. That can read from disk and decompress a batch, which must not block other connections.
@@ -172,6 +220,7 @@ fn find(
     partition: &Partition,
     wanted: &ListOffsetsPartition,
     bound: FetchBound,
+    tiered: Option<Tiered>,
 ) -> Result<ListedOffset, ErrorCode> {
     let offsets = partition.offsets(LeaderEpoch(wanted.current_leader_epoch))?;
     let visible = match bound {
@@ -194,15 +243,23 @@ fn find(
         }
         _ => not_yet.map_or(Ok(ListedOffset::NOTHING), Err),
     };
-    match (wanted.timestamp, version) {
-        (LATEST, _) => not_yet.map_or_else(|| at(visible, partition.leader_epoch()), Err),
-        (EARLIEST, _) | (EARLIEST_LOCAL, 8..) => {
-            at(offsets.log_start, partition.epoch_for_offset(offsets.log_start))
+    let with_epoch = |offset| at(offset, partition.epoch_for_offset(offset));
+    match (wanted.timestamp, version, tiered) {
+        (LATEST, ..) => not_yet.map_or_else(|| at(visible, partition.leader_epoch()), Err),
+        (EARLIEST, ..) => with_epoch(offsets.log_start),
+        (EARLIEST_LOCAL, 8.., _) => with_epoch(offsets.local_start),
+        (LATEST_TIERED, 9.., Some(Tiered::End(end))) if end > offsets.log_start => with_epoch(end + -1),
+        (EARLIEST_PENDING_UPLOAD, 11.., Some(Tiered::End(end))) => with_epoch(end.max(offsets.log_start)),
+        (LATEST_TIERED, 9.., _) | (EARLIEST_PENDING_UPLOAD, 11.., _) => Ok(ListedOffset::NOTHING),
+        (MAX_TIMESTAMP, 7.., Some(Tiered::Searched(found))) | (0.., _, Some(Tiered::Searched(found))) => {
+            visible_one(found?)
         }
-        (MAX_TIMESTAMP, 7..) => visible_one(partition.max_timestamp()?),
-        // Without tiered storage these offsets do not exist.
-        (LATEST_TIERED, 9..) | (EARLIEST_PENDING_UPLOAD, 11..) => Ok(ListedOffset::NOTHING),
-        (0.., _) => visible_one(partition.offset_for_timestamp(wanted.timestamp)?),
+        // Refuse a search that did not include the remote log, because its result would make a consumer skip.
+        (MAX_TIMESTAMP, 7.., _) | (0.., ..) if offsets.local_start > offsets.log_start => {
+            Err(ErrorCode::KafkaStorageError)
+        }
+        (MAX_TIMESTAMP, 7.., _) => visible_one(partition.max_timestamp()?),
+        (0.., ..) => visible_one(partition.offset_for_timestamp(wanted.timestamp)?),
         _ => Err(ErrorCode::UnsupportedVersion),
     }
 }
@@ -233,7 +290,7 @@ mod tests {
         sample::lead(&partition, 1);
         let ask = |version, timestamp| {
             let wanted = ListOffsetsPartition { timestamp, ..ListOffsetsPartition::default() };
-            let found = find(version, &partition, &wanted, FetchBound::HighWatermark);
+            let found = find(version, &partition, &wanted, FetchBound::HighWatermark, None);
             found.map(|found| (found.offset.0, found.leader_epoch.0))
         };
         for timestamp in [LATEST, 1] {
@@ -243,7 +300,7 @@ mod tests {
         assert_eq!(ask(5, EARLIEST), Ok((0, 0)));
         // A follower gets the log end offset, because it would truncate everything after the result.
         let wanted = ListOffsetsPartition { timestamp: LATEST, ..ListOffsetsPartition::default() };
-        let end = find(11, &partition, &wanted, FetchBound::LogEnd).map(|found| found.offset);
+        let end = find(11, &partition, &wanted, FetchBound::LogEnd, None).map(|found| found.offset);
         assert_eq!(end, Ok(Offset(3)));
         partition.checkpoint().expect("synced");
         assert_eq!(ask(5, LATEST), Ok((3, 1)));

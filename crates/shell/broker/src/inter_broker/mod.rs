@@ -4,11 +4,13 @@
 //! markers.rs      WriteTxnMarkers: the coordinator is here, a partition is led by another broker
 //! partitions.rs   AddPartitionsToTxn: the partition is led here, the coordinator is on another broker
 //! batching.rs     sends per-partition operations to each broker, batching them while a request is in flight
-//! produce.rs      appends dead letters and audit events at the leader of their partition
+//! consume.rs      reads schemas and remote log metadata from the leader of their partition
+//! produce.rs      appends dead letters, audit events and remote log metadata at the leader of their partition
 //! sender.rs       sends single requests, pipelined: share state, dead letters, end offsets
 //! ```
 
 mod batching;
+mod consume;
 mod markers;
 mod partitions;
 mod produce;
@@ -21,6 +23,7 @@ use headwater_base::{NodeId, TopicPartition};
 use headwater_metadata::Image;
 
 pub(crate) use batching::{BatchSenders, PartitionOperation};
+pub(crate) use consume::InternalConsumer;
 pub(crate) use markers::Markers;
 pub(crate) use partitions::{AddedPartitions, AddingProducer};
 pub(crate) use produce::{InternalProducer, Leader, PRODUCE_TIMEOUT};

@@ -51,6 +51,9 @@ pub(super) fn spawn(broker: &Arc<Broker>, config: &NodeConfig) -> Vec<TaskHandle
         runtime.spawn_local("assignments of moves", assign_moved(shared())),
         runtime.spawn_local("replication", replicate(shared())),
     ]);
+    if let Some(remote) = &broker.remote {
+        tasks.push(runtime.spawn_local("tiered storage", Arc::clone(remote).run(broker.quorum.images())));
+    }
     tasks.extend(broker.storage.spawn_tasks(config));
     tasks
 }

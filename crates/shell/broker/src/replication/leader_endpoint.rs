@@ -15,6 +15,9 @@ use headwater_protocol::messages::fetch_response::FetchResponse;
 use headwater_protocol::messages::list_offsets_request::{
     ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
 };
+use headwater_protocol::messages::offset_for_leader_epoch_request::{
+    OffsetForLeaderEpochRequest, OffsetForLeaderPartition, OffsetForLeaderTopic,
+};
 use headwater_protocol::{Message as _, Reader, Request};
 use headwater_replica::SessionRequest;
 use headwater_runtime::Runtime;
@@ -23,6 +26,7 @@ use headwater_runtime::Runtime;
 const SETUP: (u64, u64) = (10_000, 30_000);
 /// Fetch responses have no size limit, because the leader returns the first batch whole, however large.
 const MAX_RESPONSE_BYTES: usize = i32::MAX as usize;
+const OFFSET_FOR_LEADER_EPOCH_VERSION: i16 = 4;
 
 /// Which end of a log is asked for (`ListOffsetsRequest`).
 #[derive(Clone, Copy, Debug)]
@@ -31,6 +35,8 @@ pub(super) enum LogBound {
     Latest = -1,
     /// The log start offset.
     Earliest = -2,
+    /// The first offset on the leader's disk.
+    EarliestLocal = -4,
 }
 
 /// A Fetch response. Its records stay in the received frame and are appended from there.
@@ -150,6 +156,35 @@ impl LeaderEndpoint {
         let told = partitions.next().ok_or_else(|| "the response names no partition".to_owned())?;
         match ErrorCode::from_code(told.error_code) {
             ErrorCode::None => Ok(Offset(told.offset)),
+            code => Err(code.name().to_owned()),
+        }
+    }
+
+    /// Requests the largest epoch up to `wanted`, and its end offset, from the leader of `epoch`.
+    pub(super) async fn end_of_epoch(
+        &mut self,
+        partition: &TopicPartition,
+        epoch: LeaderEpoch,
+        wanted: LeaderEpoch,
+        values: &ReplicaFetchValues,
+    ) -> Result<(LeaderEpoch, Offset), String> {
+        let partitions = vec![OffsetForLeaderPartition {
+            partition: partition.partition.0,
+            current_leader_epoch: epoch.0,
+            leader_epoch: wanted.0,
+        }];
+        let topics = vec![OffsetForLeaderTopic { topic: partition.topic.clone(), partitions }];
+        let request = OffsetForLeaderEpochRequest { replica_id: self.node_id.0, topics };
+        let response = self.ask(OFFSET_FOR_LEADER_EPOCH_VERSION, request, values).await?;
+        let response = response.decode::<OffsetForLeaderEpochRequest>().map_err(|error| error.to_string())?;
+        let found = response
+            .topics
+            .iter()
+            .flat_map(|topic| &topic.partitions)
+            .next()
+            .ok_or("the response names no partition")?;
+        match ErrorCode::from_code(found.error_code) {
+            ErrorCode::None => Ok((LeaderEpoch(found.leader_epoch), Offset(found.end_offset))),
             code => Err(code.name().to_owned()),
         }
     }

@@ -15,6 +15,7 @@ pub(crate) mod handover;
 pub(crate) mod isr;
 mod leader_endpoint;
 mod partition_change;
+mod remote_restart;
 mod replica_fetcher;
 
 use std::collections::BTreeMap;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_link::Answer;
+use headwater_log::LogPrefix;
 use headwater_replica::{LogEnd, Reset, truncation_offset};
 use headwater_storage::partition::{FollowError, LeaderOffsets, Partition, Purpose};
 
@@ -25,6 +26,8 @@ pub(super) enum Change {
     Truncate(LogEnd),
     /// The fetch offset is outside the leader's log.
     Reset(Reset),
+    /// The follower's next records are only in remote storage.
+    RestartAfter(Box<LogPrefix>),
 }
 
 /// A change to a follower's log, valid only in the leader epoch `epoch`.
@@ -73,6 +76,11 @@ impl PartitionChange {
                 tracing::warn!(partition = %partition.name, %offset, %log_end, leader_epoch = %epoch,
                     "log truncated fully: the leader's log starts after its end");
                 partition.restart_as_follower(epoch, offset, now_ms)
+            }
+            Change::RestartAfter(prefix) => {
+                tracing::info!(partition = %partition.name, offset = %prefix.offsets.end, %log_end, leader_epoch = %epoch,
+                    "the log restarts after the records in remote storage");
+                partition.restart_after(epoch, *prefix, now_ms)
             }
             Change::Reset(Reset::Keep) => Ok(()),
         }

@@ -16,6 +16,7 @@ use headwater_link::Answer;
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::Records;
 use headwater_protocol::messages::fetch_response::PartitionData;
+use headwater_remote::RemoteError;
 use headwater_replica::{
     FetchWait, Fetcher, LogEnd, Position, Reset, Round, SessionRequest, Step, idle_wait_ms, reset,
 };
@@ -27,6 +28,7 @@ use headwater_storage::partition::{FollowError, Following, LeaderOffsets, Partit
 use super::Assignment;
 use super::leader_endpoint::{Fetched, LeaderEndpoint, LogBound};
 use super::partition_change::{Change, PartitionChange};
+use super::remote_restart::{PartitionLeader, RemoteRestarts};
 use crate::broker::Broker;
 
 /// How long an in-flight fetch may continue after partitions are added. Then it is assumed to be a long poll and is abandoned.
@@ -45,6 +47,7 @@ pub(super) struct ReplicaFetcher {
     values: ReplicaFetchValues,
     /// The partitions of this round that are fetched below their log end.
     purposes: BTreeMap<TopicIdPartition, Purpose>,
+    restarts: RemoteRestarts,
     lines: LineLimit,
     /// A separate log rate limit for partition errors, so that other log lines do not suppress them.
     error_lines: LineLimit,
@@ -71,6 +74,7 @@ impl ReplicaFetcher {
             wait: FetchWait::default(),
             values,
             purposes: BTreeMap::new(),
+            restarts: RemoteRestarts::new(),
             lines: LineLimit::new(),
             error_lines: LineLimit::new(),
         }
@@ -87,6 +91,7 @@ impl ReplicaFetcher {
             self.endpoint.move_to(&self.assigned.leader);
             let epochs = self.assigned.partitions.iter().map(|(id, (epoch, _))| (*id, *epoch)).collect();
             self.machine.assign(&epochs);
+            self.restarts.retain(|id, epoch| epochs.get(id) == Some(&epoch));
             self.machine.end_pauses(self.now_ms());
             let positions = self.positions().await;
             let Some(ask) = self.machine.ask(positions.clone()) else {
@@ -251,6 +256,9 @@ impl ReplicaFetcher {
         if matches!(purpose, Some(Purpose::Repair | Purpose::LogStart)) {
             partition.postpone_refetch();
         }
+        if error == ErrorCode::OffsetMovedToTieredStorage {
+            return self.handle_moved(partition, position, Offset(data.log_start_offset)).await;
+        }
         let is_unreadable = self.report_unreadable(&partition, position.offset, error);
         if purpose == Some(Purpose::Repair) && (is_unreadable || error == ErrorCode::None) {
             partition.count_repair_attempt();
@@ -303,6 +311,48 @@ impl ReplicaFetcher {
             }
         };
         Some(PartitionChange { partition, epoch, change })
+    }
+
+    /// Handles OFFSET_MOVED_TO_TIERED_STORAGE. The partition is fetched again with a back-off until its remote state is downloaded.
+    async fn handle_moved(
+        &mut self,
+        partition: Arc<Partition>,
+        position: &Position,
+        log_start: Offset,
+    ) -> Option<PartitionChange> {
+        let (broker, epoch) = (&self.broker, position.leader_epoch);
+        // A fetch below the log end keeps the log. Local retention replaces a damaged segment with its remote copy.
+        if self.purposes.contains_key(&partition.id) {
+            return Some(PartitionChange { partition, epoch, change: Change::LogStart(log_start) });
+        }
+        self.machine.step(&partition.id, ErrorCode::OffsetMovedToTieredStorage, None, self.now_ms());
+        let Some(remote) = &broker.remote else {
+            self.log_error(
+                &partition.name,
+                position.offset,
+                &"the records are in tiered storage, which is not enabled here",
+            );
+            return None;
+        };
+        let (address, security) = (self.assigned.leader.clone(), broker.links.brokers.security());
+        let endpoint = LeaderEndpoint::new(&broker.runtime, broker.node_id, 0, address, security);
+        let leader = PartitionLeader {
+            endpoint,
+            partition: Arc::clone(&partition),
+            epoch,
+            values: self.values,
+            version: self.version(),
+        };
+        match self.restarts.poll(&broker.runtime, remote, leader).await? {
+            Ok(prefix) if prefix.offsets.end > position.offset => {
+                Some(PartitionChange { partition, epoch, change: Change::RestartAfter(Box::new(prefix)) })
+            }
+            Ok(_) | Err(RemoteError::Outdated) => None,
+            Err(error) => {
+                self.log_error(&partition.name, position.offset, &error);
+                None
+            }
+        }
     }
 
     /// Handles OFFSET_OUT_OF_RANGE: decides how to continue from the leader's log start and end offsets.

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use headwater_base::{ErrorCode, LeaderEpoch};
 use headwater_log::{LogSlice, ReadMode};
 use headwater_protocol::messages::share_fetch_response::AcquiredRecords;
+use headwater_remote::RemoteLogManager;
 use headwater_share::{AcquireRequest, FetchPosition};
 use headwater_storage::partition::{FetchBound, NotCached, Offsets, ParkedFetch, PartitionRead, ReadRequest};
 
@@ -91,7 +92,13 @@ impl LeaderSharePartition {
             current_leader_epoch: self.leader_epoch,
             last_fetched_epoch: LeaderEpoch::NONE,
         };
-        self.log.read_in(demand.mode, &request, Some(demand.parked))
+        RemoteLogManager::read(
+            self.context.remote.as_deref(),
+            &self.log,
+            demand.mode,
+            &request,
+            Some(demand.parked),
+        )
     }
 
     /// Bytes that could be read, for `fetch.min.bytes`. `u64::MAX` where waiting is of no use: after an error, and at the end of a

@@ -8,11 +8,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition};
+use headwater_log::ReadMode;
 use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::messages::create_topics_request::{
     CreatableTopic, CreatableTopicConfig, CreateTopicsRequest,
 };
 use headwater_records::{BatchBuilder, BatchOptions, Header};
+use headwater_remote::RemoteLogManager;
 use headwater_share::DeadLetter;
 use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
 
@@ -60,9 +62,12 @@ pub(super) async fn write(
     for due in due {
         for offset in (due.first_offset.0..=due.last_offset.0).map(Offset) {
             if topic.copies_records && !covered.contains(&offset) {
-                let log = Arc::clone(&source.log);
-                (copies, covered.end) =
-                    source.context.cold_reads.run(move || read_records(&log, offset)).await?;
+                let (log, remote) = (Arc::clone(&source.log), source.context.remote.clone());
+                (copies, covered.end) = source
+                    .context
+                    .cold_reads
+                    .run(move || read_records(remote.as_deref(), &log, offset))
+                    .await?;
                 covered.start = offset;
             }
             let copy: Option<Content> = copies.remove(&offset);
@@ -141,7 +146,11 @@ async fn create(context: &ShareContext, name: &str) -> Result<(), String> {
 }
 
 /// Some records from an offset on, and the offset up to which the log has no others. May wait for the disk.
-fn read_records(log: &Arc<Partition>, from: Offset) -> Result<(BTreeMap<Offset, Content>, Offset), String> {
+fn read_records(
+    remote: Option<&RemoteLogManager>,
+    log: &Arc<Partition>,
+    from: Offset,
+) -> Result<(BTreeMap<Offset, Content>, Offset), String> {
     let request = ReadRequest {
         from,
         max_bytes: BATCH_BYTES as u64,
@@ -151,9 +160,14 @@ fn read_records(log: &Arc<Partition>, from: Offset) -> Result<(BTreeMap<Offset, 
         current_leader_epoch: LeaderEpoch::NONE,
         last_fetched_epoch: LeaderEpoch::NONE,
     };
-    let (read, mut records, mut end) = (log.read(&request, None), BTreeMap::new(), Offset(from.0 + 1));
+    let read =
+        RemoteLogManager::read(remote, log, ReadMode::MayWait, &request, None).expect("the read may wait");
+    let (mut records, mut end) = (BTreeMap::new(), Offset(from.0 + 1));
     let slice = match (read.error, read.slice) {
         (ErrorCode::None, Some(slice)) => slice,
+        _ if read.is_downloading => {
+            return Err("the record is being downloaded from remote storage".to_owned());
+        }
         // A new leader does not know yet that the record is committed.
         (ErrorCode::None, None) if from >= read.high_watermark => {
             return Err("the high watermark is behind".to_owned());

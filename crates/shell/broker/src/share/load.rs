@@ -186,7 +186,10 @@ async fn resolve_start(partition: &LeaderSharePartition, reset: OffsetReset) -> 
         OffsetReset::ByDuration(ms) => {
             let (log, since_ms) =
                 (Arc::clone(&partition.log), partition.now().wall_ms.saturating_sub(ms).max(0));
-            let found = partition.context.cold_reads.run(move || log.offset_for_timestamp(since_ms)).await?;
+            let found = match partition.context.remote.as_ref().filter(|_| log.settings().tier.is_enabled) {
+                Some(remote) => remote.search(&log, TimeQuery::From(since_ms)).await?,
+                None => partition.context.cold_reads.run(move || log.offset_for_timestamp(since_ms)).await?,
+            };
             Ok(found.map_or(offsets.high_watermark, |(found, _)| found.offset.min(offsets.high_watermark)))
         }
     }

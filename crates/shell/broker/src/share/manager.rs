@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use headwater_base::{ErrorCode, TopicIdPartition, planted};
+use headwater_remote::RemoteLogManager;
 use headwater_runtime::IoPool;
 use headwater_runtime::sync::lock;
 use headwater_share::{SessionKey, ShareSessions};
@@ -37,6 +38,7 @@ impl SharePartitionManager {
         partitions: &Arc<PartitionTable>,
         coordinators: Arc<ShareCoordinators>,
         cold_reads: IoPool,
+        remote: Option<Arc<RemoteLogManager>>,
     ) -> Arc<Self> {
         let sender = |name| {
             InterBrokerSender::new(
@@ -50,6 +52,7 @@ impl SharePartitionManager {
             server: Arc::clone(server),
             partitions: Arc::clone(partitions),
             cold_reads,
+            remote,
             decoded: DecodedBatches::default(),
             coordinators,
             metrics: ShareMetrics::default(),

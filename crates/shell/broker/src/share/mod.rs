@@ -37,6 +37,7 @@ pub(crate) use settings::ShareSettings;
 use std::sync::Arc;
 
 use headwater_base::{ErrorCode, TopicIdPartition};
+use headwater_remote::RemoteLogManager;
 use headwater_runtime::IoPool;
 use headwater_storage::partition::table::PartitionTable;
 
@@ -54,6 +55,7 @@ pub(crate) struct ShareContext {
     server: Arc<SharedServer>,
     partitions: Arc<PartitionTable>,
     cold_reads: IoPool,
+    remote: Option<Arc<RemoteLogManager>>,
     decoded: DecodedBatches,
     pub(crate) coordinators: Arc<ShareCoordinators>,
     pub(crate) metrics: ShareMetrics,

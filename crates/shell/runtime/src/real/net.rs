@@ -240,6 +240,11 @@ impl RealStream {
     }
 
     fn try_send_copied(&self, file: &dyn DiskFile, offset: u64, len: u64) -> io::Result<usize> {
+        if let Some(bytes) =
+            file.as_bytes().and_then(|bytes| bytes.get(offset as usize..(offset + len) as usize))
+        {
+            return self.try_write_vectored(&[IoSlice::new(bytes)], false);
+        }
         let mut buffer = vec![0; len.min(COPY_CHUNK) as usize];
         match file.read_at(&mut buffer, offset)? {
             0 => Ok(0),

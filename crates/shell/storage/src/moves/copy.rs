@@ -34,6 +34,11 @@ pub(super) fn step(moving: &Move) -> Result<Option<u64>, Failure> {
     with_log(moving, |log| match copied {
         Copied::Nothing | Copied::Closed => Ok(None),
         Copied::BeginsAt(start) => log.truncate_fully_and_start_at(start, 0).map(|()| Some(0)),
+        Copied::BeginsAfter(prefix) => {
+            // Reload the settings, because tiering may have been enabled or disabled during the move.
+            log.set_config(moving.partition.log_config());
+            if log.is_tiered() { log.restart_after(*prefix, 0).map(|()| Some(0)) } else { Ok(Some(0)) }
+        }
         Copied::EndsAt(end) => log.truncate_to(end, 0).map(|()| Some(0)),
         Copied::PartsAt(common) => {
             let own = log.end_offset_for_epoch(common.epoch).map(|(epoch, offset)| LogEnd { offset, epoch });

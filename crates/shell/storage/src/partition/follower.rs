@@ -242,7 +242,7 @@ impl Partition {
     }
 
     /// Runs a truncation, and checkpoints the new offsets before any further append.
-    fn cut(
+    pub(super) fn cut(
         self: &Arc<Self>,
         epoch: LeaderEpoch,
         offset: Offset,
@@ -311,7 +311,8 @@ impl State {
     fn take_back(&mut self, log: Log) -> Wakes {
         debug_assert!(self.is_being_cut(), "the log was moved out for a truncation");
         (self.log, self.cuts) = (log, self.cuts + 1);
-        let (start, end) = (self.log.log_start_offset(), self.log.log_end_offset());
+        let (start, end) = (self.log.local_start_offset(), self.log.log_end_offset());
+        self.tiered_end = None;
         self.truncated_to = Some(self.truncated_to.map_or(end, |earlier| earlier.min(end)));
         // The high watermark decreases only after an unclean leader election.
         self.high_watermark = self.high_watermark.clamp(start, end);

@@ -29,6 +29,7 @@ pub mod sample;
 mod settings;
 mod sync;
 pub mod table;
+mod tiered;
 mod transactions;
 mod waiters;
 
@@ -56,6 +57,7 @@ pub use refetch::{Purpose, Refetch};
 pub use retention::Retired;
 pub use role::Role;
 pub use settings::{CompactionTerms, PartitionSettings};
+pub use tiered::LogView;
 pub use transactions::{TransactionalBatch, Verification};
 pub use waiters::{Committed, ParkedFetch, Waiter, Wakes};
 
@@ -98,6 +100,8 @@ struct State {
     cuts: u64,
     /// The lowest offset to which the log was truncated since a move last copied from it.
     truncated_to: Option<Offset>,
+    /// All local records below this offset are also in remote storage; `None` until the remote log metadata has been read.
+    tiered_end: Option<Offset>,
     high_watermark: Offset,
     /// The leader's offsets, while this replica is a follower.
     leader: Option<LeaderOffsets>,
@@ -165,13 +169,15 @@ impl Partition {
         committed: Option<Offset>,
     ) -> Arc<Self> {
         let (start, durable) = (log.log_start_offset(), log.durable_offset());
-        let high_watermark = committed.map_or(durable, |committed| committed.min(durable).max(start));
+        let high_watermark =
+            committed.map_or(durable, |committed| committed.min(durable).max(log.local_start_offset()));
         let leader =
             committed.map(|high_watermark| LeaderOffsets { high_watermark, log_start_offset: start });
         let state = State {
             log,
             cuts: 0,
             truncated_to: None,
+            tiered_end: None,
             high_watermark,
             leader,
             leading: None,

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use headwater_base::{LeaderEpoch, Offset};
-use headwater_log::{Log, LogError, ReadError, ReadMode, ReadPlan, Verification};
+use headwater_log::{Log, LogError, LogPrefix, ReadError, ReadMode, ReadPlan, Verification};
 use headwater_replica::LogEnd;
 use headwater_runtime::Runtime;
 use headwater_runtime::sync::lock;
@@ -24,6 +24,8 @@ pub enum Copied {
     Nothing,
     /// The source log now starts at this offset, after the copy's end.
     BeginsAt(Offset),
+    /// The records after the copy's end are only in remote storage.
+    BeginsAfter(Box<LogPrefix>),
     /// The source log ends at this offset, before the copy's end.
     EndsAt(Offset),
     /// The copy has diverged because of a follower truncation. Holds the end of the last epoch that both logs may have.
@@ -66,6 +68,9 @@ impl Partition {
                 last_epoch.and_then(|epoch| state.diverging_epoch(LogEnd { offset: from, epoch }))
             {
                 return Ok(Copied::PartsAt(common));
+            }
+            if from < state.log.local_start_offset() && state.log.has_remote_prefix() {
+                return Ok(Copied::BeginsAfter(Box::new(state.log.remote_prefix()?)));
             }
             let end = state.log.log_end_offset();
             match state.log.plan_read(from, end) {

@@ -72,6 +72,8 @@ pub struct PartitionRead {
     pub preferred_replica: Option<NodeId>,
     /// Whether records above the read's bound only need a sync to become visible.
     pub unsynced: bool,
+    /// Whether the records are being downloaded from remote storage.
+    pub is_downloading: bool,
     /// The partition that the records are from, if there are any. Used to count the bytes sent.
     pub of: Option<Arc<Partition>>,
 }
@@ -92,6 +94,7 @@ impl PartitionRead {
             diverging: None,
             preferred_replica: None,
             unsynced: false,
+            is_downloading: false,
             of: None,
         }
     }
@@ -115,6 +118,8 @@ pub type TimestampMatch = Option<(TimestampOffset, LeaderEpoch)>;
 pub struct Offsets {
     /// The log start offset.
     pub log_start: Offset,
+    /// The first offset on disk. It is above the log start offset only in a tiered log.
+    pub local_start: Offset,
     /// The offset after the last record.
     pub log_end: Offset,
     /// The offset after the last committed record.
@@ -215,6 +220,8 @@ impl Partition {
             Err(_) if self.state().log.log_start_offset() > request.from => {
                 Some(PartitionRead::error(ErrorCode::OffsetOutOfRange))
             }
+            // The segment was deleted after the read was planned, and its records are in remote storage.
+            Err(_) if self.state().log.local_start_offset() > request.from => None,
             Err(LogError::Corrupt { .. }) if mode == ReadMode::CachedOnly => return Err(NotCached),
             Err(error) if !std::mem::replace(inspected, true) && self.locate_damage(&error) => None,
             Err(error) => Some(PartitionRead::error(self.read_failed(&error.into()))),
@@ -257,6 +264,7 @@ impl Partition {
         let epoch_start = state.check_epoch(self, client_epoch)?;
         Ok(Offsets {
             log_start: state.log.log_start_offset(),
+            local_start: state.log.local_start_offset(),
             log_end: state.log.log_end_offset(),
             high_watermark: state.high_watermark,
             last_stable: state.log.last_stable_offset(state.high_watermark),
@@ -315,7 +323,7 @@ impl Partition {
                 // Retry if a segment was replaced, the log was moved, or its oldest records were deleted.
                 Err(LogError::Replaced(_)) => {}
                 Err(_) if !Arc::ptr_eq(&directory, &self.directory()) => {}
-                Err(_) if self.state().log.log_start_offset() > search.from() => {}
+                Err(_) if self.state().log.local_start_offset() > search.from() => {}
                 Err(error) if !std::mem::replace(&mut inspected, true) && self.locate_damage(&error) => {}
                 Err(error) => return Err(self.read_failed(&error.into())),
             }
@@ -444,6 +452,12 @@ impl State {
                 }
                 Some(_) => {}
             }
+        }
+        if request.from >= log_start_offset && request.from < self.remote_read_end(request.bound) {
+            return Ok((
+                PartitionRead { error: ErrorCode::OffsetMovedToTieredStorage, unsynced: false, ..read },
+                None,
+            ));
         }
         let verification = self.stalls.verification(request.from);
         let plan = self.log.plan_read(request.from, upper)?;

@@ -26,7 +26,7 @@ impl Partition {
     ///
     /// # Errors
     /// I/O errors. Segments that were not renamed are loaded again at the next startup.
-    pub fn retain(&self, now_ms: i64) -> Result<Vec<Retired>, LogError> {
+    pub fn retain(self: &Arc<Self>, now_ms: i64) -> Result<Vec<Retired>, LogError> {
         let _reshaping = self.reshaping();
         let directory = self.directory();
         let mut retired = Vec::new();
@@ -48,6 +48,13 @@ impl Partition {
                 (deletable, removal, state.log.size_bytes()?)
             };
             self.say(reason, &deletable, left);
+            // A tiered log takes its start from the checkpoint alone, and tiering may be enabled before the log is opened again.
+            // A failure must not keep retention from freeing space.
+            if self.settings.load().tier.is_available
+                && let Err(error) = self.checkpoint_log_start()
+            {
+                directory.checkpoint_failed(&error, "a checkpoint of the log starts");
+            }
             removal
                 .rename(&*directory.disk)
                 .map_err(|source| LogError::Io { path: self.name.to_string(), source })?;

@@ -1,5 +1,6 @@
 //! A partition's settings, derived from its topic's configuration.
 
+use headwater_base::config::remote::TopicTierValues;
 use headwater_base::config::{AcksAll, CompressionType, TimestampType, TopicConfigValues};
 use headwater_base::{NodeId, PartitionIndex, PlantedBug, TopicPartition, planted};
 use headwater_log::LogConfig;
@@ -15,6 +16,8 @@ const RESERVE_BYTES: u32 = 32 << 20;
 pub struct PartitionSettings {
     /// The topic's effective configuration.
     pub topic: TopicConfigValues,
+    /// The topic's tiered storage settings.
+    pub tier: TopicTierValues,
     /// `max.decompressed.message.bytes` of the topic.
     pub max_record_bytes: usize,
     /// `producer.id.expiration.ms` of the node.
@@ -108,6 +111,7 @@ impl PartitionSettings {
             index_interval_bytes: u32::try_from(topic.index_interval_bytes).unwrap_or(u32::MAX),
             retention_ms: unless_kept(topic.retention_ms),
             retention_bytes: unless_kept(topic.retention_bytes),
+            local_retention: self.tier.is_enabled.then_some(self.tier.local_retention),
             min_compaction_lag_ms: topic.min_compaction_lag_ms,
             max_compaction_lag_ms: topic.max_compaction_lag_ms,
             delete_retention_ms: topic.delete_retention_ms,

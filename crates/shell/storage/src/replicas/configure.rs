@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_metadata::{Changes, ConfigResource, Image, ResourceType};
 
 use super::Replicas;
@@ -34,14 +35,19 @@ impl Replicas {
 
     pub(super) fn settings(&self, topic: &str, image: &Image) -> PartitionSettings {
         let configs = image.configs.of(&ConfigResource::topic(topic));
-        let overrides: BTreeMap<String, String> = configs
+        let mut overrides: BTreeMap<String, String> = configs
             .iter()
             .flat_map(|configs| configs.iter())
             .map(|(name, value)| (name.to_string(), value.to_string()))
             .collect();
+        if topic == METADATA_TOPIC {
+            // Local segments are deleted because of these records, so they must survive a power loss.
+            overrides.insert("headwater.acks.all".to_owned(), "disk".to_owned());
+        }
         let node = self.storage.config();
         PartitionSettings {
             topic: node.topic_values(&overrides),
+            tier: node.topic_tier(&overrides),
             max_record_bytes: node.max_decompressed_message_bytes(&overrides),
             producer_id_expiration_ms: node.producer_id_expiration_ms(),
             replica_lag_time_max_ms: node.replica_lag_time_max_ms(),

@@ -14,6 +14,7 @@ mod java;
 pub mod login;
 pub mod node;
 pub mod oauth;
+pub mod remote;
 mod rows;
 pub mod stores;
 pub mod topic;

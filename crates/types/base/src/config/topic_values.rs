@@ -190,9 +190,9 @@ impl super::node::NodeConfig {
     }
 }
 
-struct Effective<'a> {
-    overrides: &'a BTreeMap<String, String>,
-    node: &'a dyn Fn(&str) -> Value,
+pub(super) struct Effective<'a> {
+    pub(super) overrides: &'a BTreeMap<String, String>,
+    pub(super) node: &'a dyn Fn(&str) -> Value,
 }
 
 impl Effective<'_> {
@@ -204,7 +204,7 @@ impl Effective<'_> {
         }
     }
 
-    fn long(&self, name: &str) -> i64 {
+    pub(super) fn long(&self, name: &str) -> i64 {
         match self.value(name) {
             Value::Integer(value) => value,
             other => unreachable!("{name} is a number with a default, not {other:?}"),
@@ -215,7 +215,7 @@ impl Effective<'_> {
         i32::try_from(self.long(name)).expect("the value of an int key was parsed as 32 bits")
     }
 
-    fn boolean(&self, name: &str) -> bool {
+    pub(super) fn boolean(&self, name: &str) -> bool {
         self.value(name) == Value::Boolean(true)
     }
 

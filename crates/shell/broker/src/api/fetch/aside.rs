@@ -28,7 +28,8 @@ impl Fetch {
         if fetch.is_over(&reads, max_wait) {
             return fetch.answer(reads).await;
         }
-        fetch.wait(reads.unsynced, max_wait).await
+        let min_wait = fetch.min_wait(&reads);
+        fetch.wait(min_wait, max_wait).await
     }
 
     /// Reads on this thread if the fetch is small and cached, otherwise on an I/O thread.

@@ -89,7 +89,8 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
             Err((fetch, reads)) => Reply::Later(Box::pin(async move { fetch.answer(reads).await })),
         });
     }
-    Ok(Reply::Later(Box::pin(fetch.wait(reads.unsynced, max_wait))))
+    let min_wait = fetch.min_wait(&reads);
+    Ok(Reply::Later(Box::pin(fetch.wait(min_wait, max_wait))))
 }
 
 /// The response to an invalid isolation level. Before version 13 the error is also set on every partition.
@@ -222,18 +223,32 @@ impl Fetch {
     /// equal to `max_bytes` would wait despite a large backlog. Waiting also adds nothing to a read that ends at a segment boundary.
     fn is_enough(&self, reads: &Reads) -> bool {
         let there = reads.bytes.max(reads.available);
-        there >= self.min_bytes || reads.goes_on || self.wanted.is_empty() || reads.urgent
+        // Do not complete a fetch with `min_bytes` of 0 while its only records are being downloaded, or its client would spin.
+        there >= self.min_bytes.max(u64::from(reads.is_downloading))
+            || reads.goes_on
+            || self.wanted.is_empty()
+            || reads.urgent
     }
 
-    /// Whether to respond with these reads: they are enough, or `max_wait` is zero and no sync is pending.
+    /// Whether to respond with these reads: they are enough, or `max_wait` is zero and no sync or download is pending.
     fn is_over(&self, reads: &Reads, max_wait: Duration) -> bool {
-        self.is_enough(reads) || (max_wait.is_zero() && !reads.unsynced)
+        self.is_enough(reads) || (max_wait.is_zero() && self.min_wait(reads).is_zero())
+    }
+
+    /// The time that the fetch allows for a pending sync or download, even if its `max_wait_ms` is shorter.
+    fn min_wait(&self, reads: &Reads) -> Duration {
+        if reads.unsynced {
+            SYNC_WAIT
+        } else if reads.is_downloading && reads.bytes == 0 {
+            self.broker.config.current().remote_log().fetch_wait
+        } else {
+            Duration::ZERO
+        }
     }
 
     /// Waits until enough data is available or the wait times out.
-    async fn wait(self, unsynced: bool, max_wait: Duration) -> Response {
-        let wait = if unsynced { max_wait.max(SYNC_WAIT) } else { max_wait };
-        let deadline = self.broker.runtime.now() + wait;
+    async fn wait(self, min_wait: Duration, max_wait: Duration) -> Response {
+        let deadline = self.broker.runtime.now() + max_wait.max(min_wait);
         let of_replica = self.replica.is_some();
         let parked = Arc::new(ParkedFetch { of_replica, ..ParkedFetch::default() });
         let mut fetch = self;

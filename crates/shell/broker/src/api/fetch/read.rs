@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::{LeaderEpoch, NodeId, Offset};
 use headwater_log::ReadMode;
+use headwater_remote::RemoteLogManager;
 use headwater_replica::Progress;
 use headwater_storage::partition::{NotCached, ParkedFetch, Partition, PartitionRead, ReadRequest};
 
@@ -25,6 +26,8 @@ pub(super) struct Reads {
     pub(super) urgent: bool,
     /// A partition has records that only await a sync.
     pub(super) unsynced: bool,
+    /// A partition's records are being downloaded from remote storage.
+    pub(super) is_downloading: bool,
 }
 
 impl Fetch {
@@ -41,6 +44,7 @@ impl Fetch {
             goes_on: false,
             urgent: false,
             unsynced: false,
+            is_downloading: false,
         };
         let mut left = self.max_bytes;
         for wanted in &self.wanted {
@@ -51,7 +55,16 @@ impl Fetch {
                     if preferred_replica.is_some() || self.is_held_back(&partition) {
                         (request.max_bytes, request.min_one_batch) = (0, false);
                     }
-                    let read = partition.read_in(mode, &request, park)?;
+                    let read = match self.replica {
+                        Some(_) => partition.read_in(mode, &request, park)?,
+                        None => RemoteLogManager::read(
+                            self.broker.remote.as_deref(),
+                            &partition,
+                            mode,
+                            &request,
+                            park,
+                        )?,
+                    };
                     let preferred_replica = preferred_replica.filter(|_| read.error == ErrorCode::None);
                     PartitionRead { of: Some(partition), preferred_replica, ..read }
                 }
@@ -62,6 +75,7 @@ impl Fetch {
             reads.bytes += bytes;
             reads.available += read.available.min(limit_of(wanted));
             reads.goes_on |= read.goes_on;
+            reads.is_downloading |= read.is_downloading;
             reads.urgent |=
                 read.error != ErrorCode::None || read.diverging.is_some() || read.preferred_replica.is_some();
             // Unsynced records matter only to a fetcher that has read everything before them.

@@ -12,6 +12,7 @@ mod registration;
 use std::sync::Arc;
 
 use headwater_base::config::node::{METRICS_LISTENER, NodeConfig};
+use headwater_remote::{ObjectStore, RemoteLogManager};
 use headwater_runtime::{Runtime, TaskHandle};
 use headwater_storage::{Storage, housekeeping};
 
@@ -24,6 +25,7 @@ use crate::dead_brokers;
 use crate::live_config::LiveConfig;
 use crate::metrics_endpoint::{Endpoint, NodePhase, Observed};
 use crate::quorum::Subscriber;
+use crate::remote_metadata::RemoteMetadataTopic;
 use crate::schema_validation::RecordValidator;
 use crate::schemas_follower;
 use crate::shared_server::SharedServer;
@@ -45,6 +47,8 @@ pub struct StartOptions {
     pub ipv6_loopback: bool,
     /// Validates the records of topics with `headwater.schema.validation`.
     pub record_validator: Option<Arc<dyn RecordValidator>>,
+    /// The store of tiered storage, which a broker with `remote.log.storage.system.enable` needs.
+    pub object_store: Option<Arc<dyn ObjectStore>>,
 }
 
 /// Starts a node on formatted directories and returns once it serves. Must be called on the control core.
@@ -108,7 +112,8 @@ pub async fn start_with(
     registration::catch_up(runtime, &config, &mut quorum).await?;
     data.begin()?;
     let cold_reads = runtime.io_pool("cold-read", COLD_READ_THREADS, COLD_READ_QUEUE).map_err(no_threads)?;
-    let broker = Broker::new(shared, Arc::clone(&storage), groups, transactions, shares, cold_reads);
+    let remote = remote_log_manager(&shared, &storage, options.object_store)?;
+    let broker = Broker::new(shared, Arc::clone(&storage), groups, transactions, shares, cold_reads, remote);
     broker.give_producer_ids_to_transactions();
     if config.roles.controller {
         registration::register_controller(&broker, &config, &bound).await?;
@@ -128,6 +133,21 @@ pub async fn start_with(
     let (tasks, quotas) = (std::mem::take(&mut tasks.0), acceptors.quotas);
     let controller_acceptors = std::mem::take(&mut of_controller.0);
     Ok(Node { broker, data, quorum, bound, tasks, controller_acceptors, quotas, metrics })
+}
+
+fn remote_log_manager(
+    server: &Arc<SharedServer>,
+    storage: &Arc<Storage>,
+    store: Option<Arc<dyn ObjectStore>>,
+) -> Result<Option<Arc<RemoteLogManager>>, NodeError> {
+    let config = server.config.file();
+    if !config.roles.broker || !config.remote_log().is_enabled {
+        return Ok(None);
+    }
+    let topic = Box::new(RemoteMetadataTopic::new(server, &storage.partitions));
+    let store = store.ok_or_else(|| std::io::Error::other("this program supplies no object store"));
+    let manager = store.and_then(|store| RemoteLogManager::new(Arc::clone(storage), store, topic));
+    manager.map(Some).map_err(|source| NodeError::Io("tiered storage".to_owned(), source))
 }
 
 fn no_threads(source: std::io::Error) -> NodeError {

@@ -1,20 +1,18 @@
 //! The task that applies the schemas topic to the validator: when a batch's validation requests a catch-up, and otherwise once a
 //! second.
 
-mod source;
-
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use headwater_base::{NodeId, Offset, PartitionIndex, Uuid};
+use headwater_base::{ErrorCode, Offset, PartitionIndex, TopicIdPartition, Uuid};
 use headwater_records::{BatchError, Scratch, batches};
 use headwater_runtime::sync::mpsc;
 use headwater_runtime::{TaskHandle, exempt};
 
 use crate::broker::Broker;
+use crate::inter_broker::{InterBrokerSender, InternalConsumer, Leader};
 use crate::schema_validation::{CatchUp, Installed, RecordValidator};
-use source::Source;
 
 /// How long a deleted schema may still be accepted.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
@@ -24,7 +22,6 @@ const MAX_BATCH_BYTES: usize = 64 << 20;
 struct Follower {
     broker: Arc<Broker>,
     installed: Arc<Installed>,
-    source: Source,
     /// The topic that the validator's records are from.
     topic_id: Option<Uuid>,
     next_offset: Offset,
@@ -39,12 +36,17 @@ pub(crate) fn spawn(broker: &Arc<Broker>, validator: Arc<dyn RecordValidator>) -
 async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc::Receiver<CatchUp>) {
     let mut replies = Vec::from_iter(requests.recv().await);
     let runtime = broker.runtime.clone();
-    let mut follower =
-        Follower { source: Source::new(&broker), broker, installed, topic_id: None, next_offset: Offset(0) };
+    let sender = InterBrokerSender::new(
+        runtime.clone(),
+        broker.config.file(),
+        broker.links.brokers.clone(),
+        "schema-validation",
+    );
+    let mut follower = Follower { broker, installed, topic_id: None, next_offset: Offset(0) };
     let mut last_outcome = Ok(());
     loop {
         replies.extend(std::iter::from_fn(|| requests.try_recv().ok()));
-        let outcome = follower.catch_up().await;
+        let outcome = follower.catch_up(&sender).await;
         let topic = follower.installed.validator.schemas_topic();
         let outcome = outcome.map_err(|cause| format!("the topic {topic} cannot be read ({cause})"));
         match &outcome {
@@ -64,31 +66,28 @@ async fn run(broker: Arc<Broker>, installed: Arc<Installed>, mut requests: mpsc:
 }
 
 impl Follower {
-    async fn catch_up(&mut self) -> Result<(), String> {
+    async fn catch_up(&mut self, sender: &InterBrokerSender) -> Result<(), String> {
         let installed = Arc::clone(&self.installed);
         let (name, threads) = (installed.validator.schemas_topic(), installed.threads(&self.broker.runtime)?);
-        let Some((topic_id, leader)) = self.locate(name) else { return self.start_over(None).await };
-        self.source.move_to(&self.broker, name, leader)?;
-        let end = self.source.end_offset().await?;
-        // The topic was created again, or an unclean election has truncated it.
-        if self.topic_id != Some(topic_id) || end < self.next_offset {
+        let image = self.broker.image();
+        let Some(topic_id) = image.topics.id_of(name) else { return self.start_over(None).await };
+        let id = TopicIdPartition { topic_id, partition: PartitionIndex(0) };
+        let leader = Leader::find(&image, self.broker.config.file(), &self.broker.partitions, id)
+            .map_err(ErrorCode::name)?;
+        let source = InternalConsumer { sender, leader, topic: name, id };
+        let mut unread = source.offsets_from(self.next_offset).await.map_err(ErrorCode::name)?;
+        // Start over if the topic was created again, or an unclean election has truncated it.
+        if self.topic_id != Some(topic_id) || unread.end < self.next_offset {
             self.start_over(Some(topic_id)).await?;
+            unread = source.offsets_from(self.next_offset).await.map_err(ErrorCode::name)?;
         }
-        if self.next_offset < end {
-            self.next_offset = self.next_offset.max(self.source.start_offset().await?);
-        }
-        while self.next_offset < end {
+        self.next_offset = unread.start;
+        while self.next_offset < unread.end {
             let (from, validator) = (self.next_offset, Arc::clone(&installed.validator));
-            let bytes = self.source.read(from).await?;
+            let bytes = source.read(from).await.map_err(ErrorCode::name)?;
             self.next_offset = threads.run(move || apply(&*validator, from, &bytes)).await?;
         }
         Ok(())
-    }
-
-    fn locate(&self, name: &str) -> Option<(Uuid, NodeId)> {
-        let image = self.broker.image();
-        let topic_id = image.topics.id_of(name)?;
-        Some((topic_id, image.topics.partition(topic_id, PartitionIndex(0))?.leader))
     }
 
     async fn start_over(&mut self, topic_id: Option<Uuid>) -> Result<(), String> {

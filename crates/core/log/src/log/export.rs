@@ -1,0 +1,157 @@
+//! Prepares closed segments for their upload to tiered storage.
+//!
+//! Replicas roll at different offsets, so an export may begin inside a segment. Its indexes are built from the verified batches, which
+//! also keeps a damaged index file out of remote storage.
+
+use std::io;
+use std::ops::Range;
+
+use headwater_base::Offset;
+use headwater_records::{batches, crc32c};
+
+use super::{Log, LogSlice};
+use crate::checkpoint::{EpochEntry, format_epochs};
+use crate::disk::ReadMode;
+use crate::error::{LogError, ReadError};
+use crate::index::exported::{IndexBuilder, SegmentIndexes};
+use crate::index::transaction;
+use crate::segment::integrity::Verification;
+
+/// The size of the ranges in which batches are read and checksummed.
+const STEP_BYTES: u64 = 4 << 20;
+/// Caps `index.interval.bytes` for remote segments, which are downloaded from one index entry to another.
+const MAX_INDEX_INTERVAL_BYTES: u32 = 64 << 10;
+
+/// The local segments with records that are not in remote storage.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Uncopied {
+    /// The number of those segments that are closed.
+    pub segments: u64,
+    /// The size of the closed ones.
+    pub bytes: u64,
+    /// The end offset of the oldest one, if it is closed.
+    pub first_end_offset: Option<Offset>,
+    /// The age of the oldest closed one.
+    pub first_age_ms: i64,
+    /// The size of all segments after the oldest one, including the active segment.
+    pub later_bytes: u64,
+    /// The size of the segments of which no record has been copied, including the active segment.
+    pub local_only_bytes: u64,
+}
+
+/// Verified batches up to the end of a closed segment, with their indexes.
+pub struct ExportedSegment {
+    /// The offsets that the batches cover.
+    pub offsets: Range<Offset>,
+    /// The file region of the batches.
+    pub slice: LogSlice,
+    /// The length and CRC-32C of consecutive ranges of the region, to verify the copy.
+    pub checksums: Vec<(u64, u32)>,
+    /// The largest record timestamp, or the file's modification time if there is none.
+    pub max_timestamp: i64,
+    /// The leader epochs of the batches.
+    pub epochs: Vec<EpochEntry>,
+    /// The files that are uploaded with the batches.
+    pub indexes: SegmentIndexes,
+}
+
+impl Log {
+    /// Describes the segments with records from `tiered_end` on.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn uncopied(&self, tiered_end: Offset, now_ms: i64) -> Result<Uncopied, LogError> {
+        let Some((first, later)) = self.segments[self.segment_for(tiered_end)..].split_first() else {
+            return Ok(Uncopied::default());
+        };
+        let later_bytes = later.iter().map(|segment| segment.size()).sum::<Result<u64, _>>()?;
+        let first_bytes = first.size()?;
+        Ok(Uncopied {
+            segments: later.len() as u64,
+            bytes: first_bytes + later_bytes - later.last().unwrap_or(first).size()?,
+            first_end_offset: later.first().map(|next| next.base()),
+            first_age_ms: if later.is_empty() { 0 } else { first.local_age_ms(now_ms)? },
+            later_bytes,
+            local_only_bytes: later_bytes + if first.base() >= tiered_end { first_bytes } else { 0 },
+        })
+    }
+
+    /// Exports the batches from the one with offset `from` to the end of their segment; `None` unless that segment ends at or below
+    /// `upper`. This reads the whole segment, so call it on a [sealed view](Log::sealed).
+    ///
+    /// # Errors
+    /// I/O errors and damage.
+    pub fn export(&self, from: Offset, upper: Offset) -> Result<Option<ExportedSegment>, LogError> {
+        let Some(slice) = self.slice_from(from, u64::MAX, Verification::None)? else { return Ok(None) };
+        let index = self.segment_for(slice.segment_base_offset);
+        let segment = &self.segments[index];
+        let end = self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base());
+        if let Some(damage) = segment.integrity(from).damage {
+            return Err(LogError::Damaged(Box::new(damage)));
+        }
+        if end > upper {
+            return Ok(None);
+        }
+        let start = from.min(slice.base_offset);
+        let mut builder =
+            IndexBuilder::new(start, self.config.index_interval_bytes.min(MAX_INDEX_INTERVAL_BYTES));
+        let checksums = self.verify_batches(from, &slice, &mut builder)?;
+        let (mut indexes, max_timestamp) = builder.finish();
+        let aborted = segment.aborted()?.map_or_else(|| self.rebuild_aborted(index), Ok)?;
+        for entry in aborted.iter().filter(|entry| entry.last_offset >= start) {
+            transaction::encode(entry, &mut indexes.transactions);
+        }
+        indexes.producer_snapshot = self.load_producers(end, i64::MIN)?.snapshot();
+        let mut epochs = self.epochs.clone();
+        epochs.truncate_from_end(end);
+        indexes.leader_epochs = format_epochs(epochs.entries());
+        epochs.truncate_from_start(start);
+        let max_timestamp =
+            if max_timestamp < 0 { segment.largest_timestamp()?.unwrap_or(-1) } else { max_timestamp };
+        let epochs = epochs.entries().to_vec();
+        Ok(Some(ExportedSegment { offsets: start..end, slice, checksums, max_timestamp, epochs, indexes }))
+    }
+
+    fn slice_from(
+        &self,
+        from: Offset,
+        max_bytes: u64,
+        verification: Verification,
+    ) -> Result<Option<LogSlice>, LogError> {
+        match self.plan_read(from, self.log_end_offset) {
+            Ok(Some(plan)) => {
+                Ok(plan.verifying(verification).resolve(max_bytes, true, ReadMode::MayWait)?.slice)
+            }
+            Ok(None) | Err(ReadError::OffsetOutOfRange { .. }) => Ok(None),
+            Err(ReadError::Log(error)) => Err(error),
+        }
+    }
+
+    /// Verifies and indexes the batches of `whole`, and returns the checksums of its ranges.
+    fn verify_batches(
+        &self,
+        mut from: Offset,
+        whole: &LogSlice,
+        builder: &mut IndexBuilder,
+    ) -> Result<Vec<(u64, u32)>, LogError> {
+        let changed = || LogError::Replaced(self.dir.to_string());
+        let (mut checksums, mut bytes, mut position) = (Vec::new(), Vec::new(), whole.position);
+        while position < whole.position + whole.len {
+            let step = self.slice_from(from, STEP_BYTES, Verification::Full)?;
+            let step = step.filter(|it| it.position == position).ok_or_else(changed)?;
+            bytes.resize(step.len as usize, 0);
+            if whole.file.read_at(&mut bytes, position).map_err(LogError::io(&self.dir))? < bytes.len() {
+                return Err(LogError::io(&self.dir)(io::ErrorKind::UnexpectedEof.into()));
+            }
+            for batch in batches(&bytes) {
+                // Check the CRC in this buffer too, because the uploaded object is compared with it.
+                let batch = batch.ok().filter(|it| it.verify_crc().is_ok()).ok_or_else(changed)?;
+                builder.add(batch.header());
+                from = batch.header().next_offset();
+            }
+            checksums.push((step.len, crc32c(&bytes)));
+            position += step.len;
+        }
+        Ok(checksums)
+    }
+}

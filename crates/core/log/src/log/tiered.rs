@@ -1,0 +1,169 @@
+//! The local part of a tiered log, whose oldest records may be only in remote storage.
+//!
+//! ```text
+//! log start        local start        tiered end       log end
+//!     │  remote only    │  in both tiers  │  local only   │
+//! ```
+//!
+//! The local start offset is not stored: it is the base offset of the first segment.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_base::Offset;
+
+use super::{Log, Removal};
+use crate::checkpoint::{EpochEntry, format_epochs};
+use crate::disk::replace_whole;
+use crate::epochs::LeaderEpochs;
+use crate::error::LogError;
+use crate::names::{FileKind, LEADER_EPOCH_CHECKPOINT, file_name};
+use crate::producer::ProducerState;
+use crate::segment::Segment;
+use crate::segment::expected::{Entry, Size};
+
+/// The state that a replica needs to continue a log whose first records it does not store.
+pub struct LogPrefix {
+    /// From the log start offset to the first offset that the replica will store.
+    pub offsets: Range<Offset>,
+    /// The leader epochs of the prefix.
+    pub epochs: LeaderEpochs,
+    /// The producer state at the end of the prefix.
+    pub producers: ProducerState,
+}
+
+impl Log {
+    /// Whether the topic has `remote.storage.enable`.
+    #[must_use]
+    pub fn is_tiered(&self) -> bool {
+        self.config.local_retention.is_some()
+    }
+
+    /// The first offset that can be read from disk.
+    #[must_use]
+    pub fn local_start_offset(&self) -> Offset {
+        let first = self.segments.first().filter(|_| self.is_tiered());
+        first.map_or(self.log_start_offset, |first| first.base().max(self.log_start_offset))
+    }
+
+    /// Whether the log's oldest records are only in remote storage.
+    #[must_use]
+    pub fn has_remote_prefix(&self) -> bool {
+        self.local_start_offset() > self.log_start_offset
+    }
+
+    /// The state at the local start offset, from which a future replica in another log directory starts.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn remote_prefix(&self) -> Result<LogPrefix, LogError> {
+        let offsets = self.log_start_offset..self.local_start_offset();
+        let producers = self.load_producers(offsets.end, i64::MIN)?;
+        Ok(LogPrefix { offsets, epochs: self.epochs.clone(), producers })
+    }
+
+    /// Deletes all segments and continues the log after `prefix`, durably.
+    ///
+    /// # Errors
+    /// I/O errors; then the log refuses further changes.
+    pub fn restart_after(&mut self, prefix: LogPrefix, now_ms: i64) -> Result<(), LogError> {
+        debug_assert!(self.is_tiered(), "only a tiered log starts before its first segment");
+        self.truncate_fully_and_start_at(prefix.offsets.start, now_ms)?;
+        let LogPrefix { offsets, mut epochs, producers } = prefix;
+        epochs.truncate_from_end(offsets.end);
+        epochs.truncate_from_start(offsets.start);
+        // Create the segment last. After a crash before that, the log is empty, and opening it discards the other files.
+        self.write_topic_id()?;
+        self.replace_file(LEADER_EPOCH_CHECKPOINT, &format_epochs(epochs.entries()))?;
+        let installed = self
+            .replace_file(&file_name(offsets.end, FileKind::Snapshot), &producers.snapshot())
+            .and_then(|()| self.add_segment(offsets.end, now_ms))
+            .and_then(|_| {
+                (self.log_end_offset, self.epochs, self.producers) = (offsets.end, epochs, producers);
+                self.close()
+            });
+        installed.inspect_err(|error| self.poison(&error.to_string()))
+    }
+
+    fn replace_file(&self, name: &str, bytes: &[u8]) -> Result<(), LogError> {
+        let path = self.path(name);
+        replace_whole(self.disk.as_ref(), &path, bytes).map_err(LogError::io(&path))
+    }
+
+    /// Adds leader epochs of remote records, newest first. Rebuilding a lost epoch checkpoint from the local batches omits them.
+    pub fn restore_remote_epochs(&mut self, earlier: &[EpochEntry]) {
+        for entry in earlier {
+            self.epochs.insert(entry.epoch, entry.start_offset);
+            self.sync.epochs_changed();
+        }
+    }
+
+    /// Rolls the active segment if local retention has passed for it, so that the last records of an idle log are copied too.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn roll_for_local_retention(&mut self, now_ms: i64) -> Result<(), LogError> {
+        let (Some(limits), Some(active)) = (self.config.local_retention, self.active()) else {
+            return Ok(());
+        };
+        let is_due = active.size()? > 0 && limits.ms >= 0 && active.local_age_ms(now_ms)? > limits.ms;
+        if is_due { self.roll(now_ms) } else { Ok(()) }
+    }
+
+    /// The local start offset that local retention allows, if all records below `tiered_end` are in remote storage. A damaged
+    /// segment expires at once, so that its remote copy is read instead.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn retained_from(&self, tiered_end: Offset, now_ms: i64) -> Result<Offset, LogError> {
+        let Some(limits) = self.config.local_retention else { return Ok(self.log_start_offset) };
+        let copied = self.segment_for(tiered_end);
+        let damaged = self.segments[..copied].iter().rposition(|it| !it.damage().is_empty());
+        let (mut start, mut bytes_left) = (self.local_start_offset(), self.size_bytes()?);
+        for (index, segment) in self.segments[..copied].iter().enumerate() {
+            bytes_left -= segment.size()?;
+            let is_expired = Some(index) <= damaged
+                || u64::try_from(limits.bytes).is_ok_and(|limit| bytes_left >= limit)
+                || (limits.ms >= 0 && segment.local_age_ms(now_ms)? > limits.ms);
+            if !is_expired {
+                break;
+            }
+            start = start.max(self.segments[index + 1].base());
+        }
+        Ok(start)
+    }
+
+    /// Removes the local segments that end at or below `offset`, whose records must be in remote storage. It stops at the recovery
+    /// point, because only a checkpoint makes their leader epochs durable.
+    ///
+    /// # Errors
+    /// As [`Log::delete_segments`].
+    pub fn delete_copied_segments(&mut self, offset: Offset, now_ms: i64) -> Result<Removal, LogError> {
+        match self.segment_for(offset.min(self.recovery_point())) {
+            count @ 1.. if self.is_tiered() => self.delete_local_segments(count, now_ms),
+            _ => Ok(Removal::default()),
+        }
+    }
+
+    /// Splits a missing range that contains `tiered_end` in two segments, so that the one with a remote copy can be deleted.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn split_missing(&mut self, tiered_end: Offset) -> Result<(), LogError> {
+        let index = self.segment_for(tiered_end);
+        let missing = self.segments.get(index).and_then(|segment| segment.missing());
+        let is_inside = |range: &Range<Offset>| {
+            range.start.max(self.log_start_offset) < tiered_end && tiered_end < range.end
+        };
+        let Some(missing) = missing.filter(is_inside) else { return Ok(()) };
+        self.check_poison()?;
+        let rest =
+            Segment::new(self.disk.clone(), self.dir.clone(), tiered_end, self.config.index_interval_bytes);
+        self.manifest.update(|entries| entries.extend([(tiered_end, Entry::new(Size::Incomplete))]))?;
+        self.create_empty_file(&rest)?;
+        rest.set_missing(tiered_end..missing.end)?;
+        self.segments[index].set_missing(missing.start..tiered_end)?;
+        Arc::make_mut(&mut self.segments).insert(index + 1, Arc::new(rest));
+        Ok(())
+    }
+}

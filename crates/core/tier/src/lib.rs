@@ -1,0 +1,27 @@
+//! The rules and formats of tiered storage (KIP-405).
+//!
+//! ```text
+//! __remote_log_metadata → Catalog: every segment and its state
+//!   + a replica's leader epochs → RemoteLog: which segment serves which offsets
+//!   + settings and the time → policy: the log start offset, and what to copy and delete
+//! ```
+//!
+//! Invariants
+//! - Only a segment in the state COPY_SEGMENT_FINISHED serves offsets, and only those on which its leader epochs match the replica's.
+//! - A segment is deleted only if no offset from the log start offset on needs it, or if tiering was disabled.
+//! - Offsets without a segment are skipped only if the metadata records their deletion.
+//!
+//! The records are those of Apache Kafka, and the objects (`layout`) those of Aiven's plugin. The crate `remote` does the I/O.
+#![cfg_attr(test, allow(clippy::unwrap_used))]
+
+mod catalog;
+pub mod layout;
+pub mod policy;
+pub mod records;
+mod remote_log;
+mod segment;
+pub mod window;
+
+pub use catalog::{Catalog, PartitionSegments, ReplayError};
+pub use remote_log::{RemoteLog, Span, earlier_epochs};
+pub use segment::{RemoteSegment, SegmentState};

@@ -1,0 +1,111 @@
+//! Maps the offsets of one replica's log to remote segments.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_base::{LeaderEpoch, Offset};
+use headwater_log::checkpoint::EpochEntry;
+
+use crate::catalog::PartitionSegments;
+use crate::segment::RemoteSegment;
+
+/// The offsets that are read from one remote segment. The segment has more if it overlaps another one or diverges from the log.
+#[derive(Clone, Debug)]
+pub struct Span {
+    pub offsets: Range<Offset>,
+    pub segment: Arc<RemoteSegment>,
+}
+
+impl Span {
+    /// The span's share of the segment's size, estimated by offsets, so that overlaps count once.
+    #[must_use]
+    pub fn bytes(&self) -> u64 {
+        let count = |offsets: &Range<Offset>| (offsets.end - offsets.start) as u128;
+        (u128::from(self.segment.bytes) * count(&self.offsets) / count(&self.segment.offsets)) as u64
+    }
+}
+
+/// The readable remote part of a replica's log, as disjoint spans in offset order.
+#[derive(Clone, Debug, Default)]
+pub struct RemoteLog {
+    spans: Vec<Span>,
+}
+
+impl RemoteLog {
+    /// Selects the segments for a log with these offsets and leader epochs.
+    #[must_use]
+    pub fn new(segments: &PartitionSegments, log: &Range<Offset>, epochs: &[EpochEntry]) -> Self {
+        let (mut spans, mut next) = (Vec::new(), log.start);
+        for segment in segments.finished() {
+            let start = segment.offsets.start.max(next);
+            if let Some(end) = segment.common_end(epochs, log.end).filter(|end| *end > start) {
+                spans.push(Span { offsets: start..end, segment: Arc::clone(segment) });
+                next = end;
+            }
+        }
+        Self { spans }
+    }
+
+    /// The spans that end after `offset`.
+    #[must_use]
+    pub fn spans_from(&self, offset: Offset) -> &[Span] {
+        &self.spans[self.spans.partition_point(|span| span.offsets.end <= offset)..]
+    }
+
+    #[must_use]
+    pub fn span_at(&self, offset: Offset) -> Option<&Span> {
+        self.spans_from(offset).first().filter(|span| span.offsets.start <= offset)
+    }
+
+    /// The first offset from `offset` on that is not in remote storage.
+    #[must_use]
+    pub fn covered_end(&self, mut offset: Offset) -> Offset {
+        for span in self.spans_from(offset) {
+            if span.offsets.start > offset {
+                break;
+            }
+            offset = span.offsets.end;
+        }
+        offset
+    }
+
+    /// The first range within `offsets` that is not in remote storage.
+    #[must_use]
+    pub fn first_gap(&self, offsets: Range<Offset>) -> Option<Range<Offset>> {
+        let start = self.covered_end(offsets.start);
+        let end =
+            self.spans_from(start).first().map_or(offsets.end, |next| next.offsets.start.min(offsets.end));
+        (start < end).then_some(start..end)
+    }
+
+    /// The size of the spans that end after `offset`.
+    #[must_use]
+    pub fn bytes_from(&self, offset: Offset) -> u64 {
+        self.spans_from(offset).iter().map(Span::bytes).sum()
+    }
+}
+
+/// The leader epochs that a log lacks before its first known one, newest first. Where unclean elections left several histories in
+/// remote storage, the one with the highest epoch is the log's.
+#[must_use]
+pub fn earlier_epochs(
+    segments: &PartitionSegments,
+    log: &Range<Offset>,
+    known: &[EpochEntry],
+) -> Vec<EpochEntry> {
+    let after_all = EpochEntry { epoch: LeaderEpoch(i32::MAX), start_offset: log.end };
+    let (mut first, mut earlier) = (known.first().copied().unwrap_or(after_all), Vec::new());
+    while first.start_offset > log.start {
+        let ranges = segments.finished().flat_map(|segment| segment.epoch_ranges());
+        let before = ranges.filter(|(epoch, it)| {
+            *epoch <= first.epoch && it.start < first.start_offset && it.end > log.start
+        });
+        let Some((epoch, offsets)) = before.max_by_key(|(epoch, it)| (*epoch, std::cmp::Reverse(it.start)))
+        else {
+            break;
+        };
+        first = EpochEntry { epoch, start_offset: offsets.start.max(log.start) };
+        earlier.push(first);
+    }
+    earlier
+}

@@ -1,0 +1,72 @@
+//! The description of a log segment in remote storage.
+
+use std::ops::Range;
+
+use headwater_base::{LeaderEpoch, NodeId, Offset, TopicIdPartition, Uuid};
+use headwater_log::checkpoint::EpochEntry;
+
+/// The life cycle of a remote segment, in order and with Kafka's codes. A failed copy skips `CopyFinished`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SegmentState {
+    CopyStarted = 0,
+    CopyFinished = 1,
+    DeleteStarted = 2,
+    DeleteFinished = 3,
+}
+
+impl SegmentState {
+    pub(crate) fn from_code(code: i8) -> Option<Self> {
+        let all = [Self::CopyStarted, Self::CopyFinished, Self::DeleteStarted, Self::DeleteFinished];
+        all.into_iter().find(|state| *state as i8 == code)
+    }
+}
+
+/// The immutable metadata of one upload (`RemoteLogSegmentMetadata`).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoteSegment {
+    /// A random id that is part of the object names, so that two leaders never write the same object.
+    pub id: Uuid,
+    pub topic: String,
+    pub partition: TopicIdPartition,
+    pub offsets: Range<Offset>,
+    /// The size of the record batches.
+    pub bytes: u64,
+    pub max_timestamp: i64,
+    /// The leader epochs of the segment's records, oldest first.
+    pub epochs: Vec<EpochEntry>,
+    /// Whether the segment may contain abort markers.
+    pub has_aborts: bool,
+    /// The broker that uploaded the segment.
+    pub broker: NodeId,
+    /// The wall-clock time at which the upload started.
+    pub started_ms: i64,
+}
+
+impl RemoteSegment {
+    /// The leader epoch of the segment's last record.
+    #[must_use]
+    pub fn last_epoch(&self) -> LeaderEpoch {
+        self.epoch_ranges().next_back().map_or(LeaderEpoch::NONE, |(epoch, _)| epoch)
+    }
+
+    /// The offsets of each leader epoch that has records in the segment.
+    pub(crate) fn epoch_ranges(&self) -> impl DoubleEndedIterator<Item = (LeaderEpoch, Range<Offset>)> {
+        let ranges = (0..self.epochs.len())
+            .map(|at| (self.epochs[at].epoch, epoch_range(&self.epochs, at, self.offsets.end)));
+        ranges.filter(|(_, offsets)| !offsets.is_empty())
+    }
+
+    /// The offset up to which the segment has the records of a log with these leader epochs. Two logs that have the same epoch at an
+    /// offset are equal up to it. After an unclean election, only a prefix of the segment may match, or nothing.
+    pub(crate) fn common_end(&self, epochs: &[EpochEntry], log_end: Offset) -> Option<Offset> {
+        self.epoch_ranges().rev().find_map(|(epoch, remote)| {
+            let at = epochs.binary_search_by_key(&epoch, |entry| entry.epoch).ok()?;
+            let local = epoch_range(epochs, at, log_end);
+            Some(remote.end.min(local.end)).filter(|end| remote.start.max(local.start) < *end)
+        })
+    }
+}
+
+fn epoch_range(epochs: &[EpochEntry], at: usize, end: Offset) -> Range<Offset> {
+    epochs[at].start_offset..epochs.get(at + 1).map_or(end, |next| next.start_offset.min(end))
+}

@@ -1,0 +1,121 @@
+//! Reads committed records from a partition's leader: in this broker's log, or as a consumer on another broker's inter-broker
+//! listener.
+
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_base::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition};
+use headwater_protocol::Records;
+use headwater_protocol::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
+use headwater_protocol::messages::list_offsets_request::{
+    ListOffsetsPartition, ListOffsetsRequest, ListOffsetsTopic,
+};
+use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
+
+use super::{InterBrokerSender, Leader, RemoteBroker};
+
+const READ_BYTES: i32 = 1 << 20;
+/// The time limit of each request, including the connection setup.
+const TIMEOUT: Duration = Duration::from_secs(5);
+const LATEST: i64 = -1;
+const EARLIEST: i64 = -2;
+const CONSUMER_ID: i32 = -1;
+
+pub(crate) struct InternalConsumer<'a> {
+    pub(crate) sender: &'a InterBrokerSender,
+    pub(crate) leader: Leader,
+    pub(crate) topic: &'a str,
+    pub(crate) id: TopicIdPartition,
+}
+
+fn check(code: ErrorCode) -> Result<(), ErrorCode> {
+    if code == ErrorCode::None { Ok(()) } else { Err(code) }
+}
+
+impl InternalConsumer<'_> {
+    /// The offsets of the committed records from `from` on. The range ends below `from` if the log was truncated. A new leader
+    /// returns OFFSET_NOT_AVAILABLE until its high watermark is current.
+    pub(crate) async fn offsets_from(&self, from: Offset) -> Result<Range<Offset>, ErrorCode> {
+        match &self.leader {
+            Leader::Local(partition) => {
+                let offsets = partition.offsets(LeaderEpoch::NONE)?;
+                let is_current = offsets.high_watermark >= offsets.epoch_start;
+                is_current
+                    .then_some(offsets.log_start.max(from)..offsets.high_watermark)
+                    .ok_or(ErrorCode::OffsetNotAvailable)
+            }
+            Leader::Remote(broker) => match self.list_offset(broker, LATEST).await? {
+                end if end <= from => Ok(from..end),
+                end => Ok(self.list_offset(broker, EARLIEST).await?.max(from)..end),
+            },
+        }
+    }
+
+    /// Committed batches, from the one with offset `from` on. The last one may be incomplete.
+    pub(crate) async fn read(&self, from: Offset) -> Result<Vec<u8>, ErrorCode> {
+        let broker = match &self.leader {
+            Leader::Remote(broker) => broker.clone(),
+            Leader::Local(partition) => {
+                let shared = Arc::clone(partition);
+                return partition.directory().background.run(move || read_log(&shared, from)).await;
+            }
+        };
+        let partition = FetchPartition {
+            partition: self.id.partition.0,
+            fetch_offset: from.0,
+            partition_max_bytes: READ_BYTES,
+            ..FetchPartition::default()
+        };
+        let topics = vec![FetchTopic {
+            topic: self.topic.to_owned(),
+            topic_id: self.id.topic_id,
+            partitions: vec![partition],
+        }];
+        let request = FetchRequest {
+            replica_id: CONSUMER_ID,
+            max_bytes: READ_BYTES,
+            topics,
+            ..FetchRequest::default()
+        };
+        let response = self.sender.send(broker, request, TIMEOUT).await?;
+        check(ErrorCode::from_code(response.error_code))?;
+        let data = response.responses.into_iter().flat_map(|topic| topic.partitions).next();
+        let data = data.ok_or(ErrorCode::UnknownServerError)?;
+        check(ErrorCode::from_code(data.error_code))?;
+        Ok(if let Records::Bytes(bytes) = data.records { bytes } else { Vec::new() })
+    }
+
+    async fn list_offset(&self, broker: &RemoteBroker, timestamp: i64) -> Result<Offset, ErrorCode> {
+        let partition_index = self.id.partition.0;
+        let partitions =
+            vec![ListOffsetsPartition { partition_index, timestamp, ..ListOffsetsPartition::default() }];
+        let topics = vec![ListOffsetsTopic { name: self.topic.to_owned(), partitions }];
+        let request = ListOffsetsRequest { replica_id: CONSUMER_ID, topics, ..ListOffsetsRequest::default() };
+        let response = self.sender.send(broker.clone(), request, TIMEOUT).await?;
+        let listed = response.topics.iter().flat_map(|topic| &topic.partitions).next();
+        let listed = listed.ok_or(ErrorCode::UnknownServerError)?;
+        check(ErrorCode::from_code(listed.error_code)).map(|()| Offset(listed.offset))
+    }
+}
+
+fn read_log(partition: &Arc<Partition>, from: Offset) -> Result<Vec<u8>, ErrorCode> {
+    let request = ReadRequest {
+        from,
+        max_bytes: READ_BYTES as u64,
+        min_one_batch: true,
+        bound: FetchBound::HighWatermark,
+        from_follower: false,
+        current_leader_epoch: LeaderEpoch::NONE,
+        last_fetched_epoch: LeaderEpoch::NONE,
+    };
+    let read = partition.read(&request, None);
+    check(read.error)?;
+    let Some(slice) = read.slice else { return Ok(Vec::new()) };
+    let mut bytes = vec![0; slice.len as usize];
+    if let Err(error) = slice.file.read_at(&mut bytes, slice.position) {
+        partition.range_failed(error);
+        return Err(ErrorCode::KafkaStorageError);
+    }
+    Ok(bytes)
+}

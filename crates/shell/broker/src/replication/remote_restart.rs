@@ -1,0 +1,104 @@
+//! Handles OFFSET_MOVED_TO_TIERED_STORAGE: the follower restarts its log at the end of a remote segment.
+//!
+//! That segment's state is downloaded in a separate task with its own connection, so a slow store does not delay the fetcher's other
+//! partitions, and with them their producers.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_base::config::node::ReplicaFetchValues;
+use headwater_base::{LeaderEpoch, Offset, TopicIdPartition};
+use headwater_log::LogPrefix;
+use headwater_metadata::MetadataVersion;
+use headwater_remote::{LeaderLog, RemoteError, RemoteLogManager};
+use headwater_runtime::sync::Permits;
+use headwater_runtime::{LocalBoxFuture, Runtime, TaskHandle};
+use headwater_storage::partition::Partition;
+
+use super::leader_endpoint::{LeaderEndpoint, LogBound};
+
+/// The number of downloads that one fetcher runs at once.
+const CONCURRENT_DOWNLOADS: u64 = 8;
+
+/// The leader of a partition in one epoch.
+pub(super) struct PartitionLeader {
+    pub(super) endpoint: LeaderEndpoint,
+    pub(super) partition: Arc<Partition>,
+    pub(super) epoch: LeaderEpoch,
+    pub(super) values: ReplicaFetchValues,
+    pub(super) version: MetadataVersion,
+}
+
+impl LeaderLog for PartitionLeader {
+    fn remote_only(&mut self) -> LocalBoxFuture<'_, Result<Range<Offset>, String>> {
+        let Self { endpoint, partition, epoch, values, version } = self;
+        Box::pin(async move {
+            let local_start =
+                endpoint.offset(&partition.name, *epoch, LogBound::EarliestLocal, values, *version).await?;
+            Ok(endpoint.offset(&partition.name, *epoch, LogBound::Earliest, values, *version).await?
+                ..local_start)
+        })
+    }
+
+    fn end_of_epoch(
+        &mut self,
+        epoch: LeaderEpoch,
+    ) -> LocalBoxFuture<'_, Result<(LeaderEpoch, Offset), String>> {
+        Box::pin(self.endpoint.end_of_epoch(&self.partition.name, self.epoch, epoch, &self.values))
+    }
+}
+
+/// A running or finished download; aborted on drop.
+struct Download {
+    id: TopicIdPartition,
+    epoch: LeaderEpoch,
+    task: TaskHandle<Result<LogPrefix, RemoteError>>,
+}
+
+impl Drop for Download {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+/// The downloads of one fetcher.
+pub(super) struct RemoteRestarts {
+    downloads: Vec<Download>,
+    permits: Permits,
+}
+
+impl RemoteRestarts {
+    pub(super) fn new() -> Self {
+        Self { downloads: Vec::new(), permits: Permits::new(CONCURRENT_DOWNLOADS) }
+    }
+
+    /// Cancels the downloads of partitions that are no longer followed in the same epoch.
+    pub(super) fn retain(&mut self, is_followed: impl Fn(&TopicIdPartition, LeaderEpoch) -> bool) {
+        self.downloads.retain(|download| is_followed(&download.id, download.epoch));
+    }
+
+    /// Takes the result of a partition's download if it has finished, and starts one if there is none. It does not wait.
+    pub(super) async fn poll(
+        &mut self,
+        runtime: &Runtime,
+        remote: &Arc<RemoteLogManager>,
+        mut leader: PartitionLeader,
+    ) -> Option<Result<LogPrefix, RemoteError>> {
+        let (partition, id, epoch) = (Arc::clone(&leader.partition), leader.partition.id, leader.epoch);
+        match self.downloads.iter().position(|download| download.id == id) {
+            Some(at) if self.downloads[at].task.is_finished() => {
+                (&mut self.downloads.swap_remove(at).task).await.ok()
+            }
+            Some(_) => None,
+            None => {
+                let (remote, permit) = (Arc::clone(remote), self.permits.acquire(1));
+                let task = runtime.spawn_local("remote restart", async move {
+                    let _permit = permit.await;
+                    remote.follower_prefix(&partition, &mut leader).await
+                });
+                self.downloads.push(Download { id, epoch, task });
+                None
+            }
+        }
+    }
+}

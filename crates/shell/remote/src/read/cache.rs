@@ -1,0 +1,176 @@
+//! A cache of downloads whose lookups never wait.
+//!
+//! A download reserves its memory before it starts, and its result is protected from eviction for a short time. If more partitions
+//! are read than fit, they therefore take turns, instead of evicting each other's unread downloads.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_base::Uuid;
+use headwater_runtime::Tick;
+use headwater_storage::partition::ParkedFetch;
+
+use crate::error::RemoteError;
+use crate::replica::Waiters;
+
+/// How long an entry is protected from eviction after its download, until its first read.
+const UNREAD_PROTECTION: Duration = Duration::from_secs(5);
+/// How long a partly read entry is protected after each read.
+const READ_PROTECTION: Duration = Duration::from_millis(400);
+/// How long after its protection a partly read entry yields to a read-ahead.
+const STALE_AFTER: Duration = Duration::from_secs(5);
+/// How long after its protection an entry is dropped even if there is space.
+const IDLE_AFTER: Duration = Duration::from_secs(60);
+/// The maximum number of entries, which bounds the linear searches.
+const MAX_ENTRIES: u64 = 1024;
+
+/// A segment id and a window number.
+pub(super) type Key = (Uuid, usize);
+
+enum State<T> {
+    Downloading,
+    Ready(Arc<T>),
+    Failed(Arc<RemoteError>),
+}
+
+struct Entry<T> {
+    key: Key,
+    state: State<T>,
+    bytes: u64,
+    protected_until: Tick,
+    /// A reader has reached the end of the entry, so it is evicted first.
+    is_consumed: bool,
+    waiters: Waiters,
+}
+
+impl<T> Entry<T> {
+    fn is_unprotected_for(&self, time: Duration, now: Tick) -> bool {
+        !matches!(self.state, State::Downloading) && self.protected_until + time <= now
+    }
+}
+
+/// Why an entry is requested.
+#[derive(Clone, Copy)]
+pub(super) enum Need<'a> {
+    /// A reader needs the entry now. The fetch, if any, is woken when the entry or space for it is available.
+    Now(Option<&'a Arc<ParkedFetch>>),
+    /// A read-ahead, which may use only half of the cache.
+    Ahead,
+}
+
+pub(super) enum Lookup<T> {
+    Ready(Arc<T>),
+    /// The entry was reserved. The caller must download it and call [`Cache::finish`].
+    Reserved,
+    /// The entry is being downloaded, or there is no space for it.
+    Pending,
+    /// The download failed; the next lookup retries it.
+    Failed(Arc<RemoteError>),
+}
+
+pub(super) struct Cache<T> {
+    capacity: u64,
+    entries: Vec<Entry<T>>,
+    waiting_for_space: Waiters,
+}
+
+impl<T> Cache<T> {
+    pub(super) fn new(capacity: u64) -> Self {
+        Self { capacity, entries: Vec::new(), waiting_for_space: Waiters::default() }
+    }
+
+    /// Looks up an entry, or reserves `bytes` for it.
+    pub(super) fn get(&mut self, key: Key, bytes: u64, need: Need<'_>, now: Tick) -> Lookup<T> {
+        let Some(at) = self.entries.iter().position(|entry| entry.key == key) else {
+            return self.reserve(key, bytes, need, now);
+        };
+        let entry = &mut self.entries[at];
+        match (&entry.state, need) {
+            (State::Ready(value), Need::Now(_)) => {
+                (entry.protected_until, entry.is_consumed) = (now + READ_PROTECTION, false);
+                Lookup::Ready(Arc::clone(value))
+            }
+            (State::Ready(value), Need::Ahead) => Lookup::Ready(Arc::clone(value)),
+            (_, Need::Ahead) => Lookup::Pending,
+            (State::Downloading, Need::Now(fetch)) => {
+                entry.waiters.add(fetch);
+                Lookup::Pending
+            }
+            (State::Failed(error), Need::Now(_)) => {
+                let (error, is_recent) = (Arc::clone(error), now < entry.protected_until);
+                self.entries.swap_remove(at);
+                if is_recent { Lookup::Failed(error) } else { self.reserve(key, bytes, need, now) }
+            }
+        }
+    }
+
+    /// The space that an entry counts for. One that exceeds the cache takes all of it.
+    fn charge(&self, bytes: u64) -> u64 {
+        bytes.clamp(self.capacity / MAX_ENTRIES, self.capacity)
+    }
+
+    fn reserve(&mut self, key: Key, bytes: u64, need: Need<'_>, now: Tick) -> Lookup<T> {
+        let (limit, grace, fetch) = match need {
+            Need::Now(fetch) => (self.capacity, Duration::ZERO, fetch),
+            Need::Ahead => (self.capacity / 2, STALE_AFTER, None),
+        };
+        let (bytes, is_evictable) =
+            (self.charge(bytes), |it: &Entry<T>| it.is_consumed || it.is_unprotected_for(grace, now));
+        if self.entries.iter().filter(|it| !is_evictable(it)).map(|it| it.bytes).sum::<u64>() + bytes > limit
+        {
+            self.waiting_for_space.add(fetch);
+            return Lookup::Pending;
+        }
+        let mut used: u64 = self.entries.iter().map(|it| it.bytes).sum();
+        while used + bytes > self.capacity {
+            let evictable = self.entries.iter().enumerate().filter(|(_, it)| is_evictable(it));
+            let (at, _) = evictable
+                .min_by_key(|(_, it)| (!it.is_consumed, it.protected_until))
+                .expect("the others fit");
+            used -= self.entries.swap_remove(at).bytes;
+        }
+        let mut waiters = Waiters::default();
+        waiters.add(fetch);
+        self.entries.push(Entry {
+            key,
+            state: State::Downloading,
+            bytes,
+            protected_until: now,
+            is_consumed: false,
+            waiters,
+        });
+        Lookup::Reserved
+    }
+
+    /// Stores the result of a download with its size, and wakes the fetches that wait for it.
+    pub(super) fn finish(&mut self, key: Key, result: Result<(T, u64), RemoteError>, now: Tick) {
+        let bytes = self.charge(result.as_ref().map_or(0, |(_, bytes)| *bytes));
+        let entry =
+            self.entries.iter_mut().find(|entry| entry.key == key).expect("a download is not evicted");
+        entry.state = result
+            .map_or_else(|error| State::Failed(Arc::new(error)), |(value, _)| State::Ready(Arc::new(value)));
+        entry.protected_until = now + UNREAD_PROTECTION;
+        entry.waiters.wake();
+        if std::mem::replace(&mut entry.bytes, bytes) > bytes {
+            self.waiting_for_space.wake();
+        }
+    }
+
+    /// Ends the protection of an entry that its reader no longer needs.
+    pub(super) fn consume(&mut self, key: Key) {
+        if let Some(entry) =
+            self.entries.iter_mut().find(|it| it.key == key && matches!(it.state, State::Ready(_)))
+        {
+            entry.is_consumed = true;
+            self.waiting_for_space.wake();
+        }
+    }
+
+    pub(super) fn invalidate(&mut self, key: Key) {
+        self.entries.retain(|entry| entry.key != key || matches!(entry.state, State::Downloading));
+    }
+
+    pub(super) fn release_idle(&mut self, now: Tick) {
+        self.entries.retain(|entry| !entry.is_unprotected_for(IDLE_AFTER, now));
+    }
+}

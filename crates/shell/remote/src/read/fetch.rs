@@ -1,0 +1,226 @@
+//! Serves a fetch from remote storage.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_base::{ErrorCode, LeaderEpoch, Offset, TopicIdPartition, planted};
+use headwater_log::{AbortedTransaction, LogSlice, ReadMode};
+use headwater_runtime::sync::lock;
+use headwater_storage::partition::{FetchBound, LogView, NotCached, ParkedFetch, PartitionRead, ReadRequest};
+use headwater_tier::{RemoteLog, Span};
+
+use super::cache::Need;
+use super::file::WindowFile;
+use super::{Miss, Reader};
+use crate::error::RemoteError;
+use crate::replica::Replica;
+
+/// The maximum number of windows that are downloaded ahead of one reader.
+const MAX_READ_AHEAD: usize = 14;
+/// The number of sequential readers that are tracked.
+const MAX_STREAKS: usize = 256;
+
+/// The next offset of recent readers, and the depth of their read-ahead. The depth doubles with each window that a reader finishes,
+/// so a short read downloads little more than it needs.
+#[derive(Default)]
+pub(super) struct Streaks(VecDeque<(TopicIdPartition, Offset, usize)>);
+
+impl Streaks {
+    /// Records a read of `offsets`, and returns the number of windows to read ahead.
+    fn advance(&mut self, partition: TopicIdPartition, offsets: Range<Offset>, ends_window: bool) -> usize {
+        let continued = self.0.iter().position(|(id, next, _)| (*id, *next) == (partition, offsets.start));
+        let depth = match continued.and_then(|at| self.0.remove(at)) {
+            Some((.., depth)) if ends_window => (2 * depth + 1).min(MAX_READ_AHEAD),
+            Some((.., depth)) => depth,
+            None => 0,
+        };
+        self.0.push_front((partition, offsets.end, depth));
+        self.0.truncate(MAX_STREAKS);
+        depth
+    }
+}
+
+/// One attempt to read a replica's remote log.
+struct RemoteRead<'a> {
+    reader: &'a Arc<Reader>,
+    replica: &'a Replica,
+    local: LogView,
+    remote: Arc<RemoteLog>,
+    need: Need<'a>,
+}
+
+impl Reader {
+    /// Completes a read that the local log has refused with OFFSET_MOVED_TO_TIERED_STORAGE.
+    pub(crate) fn fetch(
+        self: &Arc<Self>,
+        replica: &Replica,
+        mut read: PartitionRead,
+        mode: ReadMode,
+        request: &ReadRequest,
+        park: Option<&Arc<ParkedFetch>>,
+    ) -> Result<PartitionRead, NotCached> {
+        let mut request = ReadRequest { last_fetched_epoch: LeaderEpoch::NONE, ..*request };
+        while read.error == ErrorCode::OffsetMovedToTieredStorage {
+            read.error = ErrorCode::None;
+            if request.max_bytes == 0 && !request.min_one_batch {
+                break;
+            }
+            match RemoteRead::new(self, replica, park)
+                .and_then(|attempt| attempt.fill(&mut read, mode, &request))
+            {
+                Ok(None) => {}
+                Ok(Some(next)) => {
+                    request.from = next;
+                    read = replica.partition.read_in(mode, &request, None)?;
+                }
+                Err(Miss::Pending) => read.is_downloading = true,
+                Err(Miss::NotCached) => return Err(NotCached),
+                Err(Miss::Failed(error)) => {
+                    read = PartitionRead::error(self.fail(replica, request.from, error))
+                }
+            }
+        }
+        Ok(read)
+    }
+
+    /// Reports a failed read, and returns the retriable error for the client.
+    pub(super) fn fail(&self, replica: &Replica, offset: Offset, error: Arc<RemoteError>) -> ErrorCode {
+        // Refresh the metadata, which may show that the segment was deleted. That check also reports gaps.
+        replica.retention_due.notify_one();
+        if !matches!(*error, RemoteError::Gap(_) | RemoteError::Outdated) {
+            replica.report_read(&self.context, Some((offset, error)));
+        }
+        ErrorCode::KafkaStorageError
+    }
+
+    /// Repeats a replica's last failed read, so that the problem ends even if no consumer returns to that offset.
+    pub(crate) fn retry_unreadable(self: &Arc<Self>, replica: &Replica) {
+        let Some(offset) = replica.unreadable() else { return };
+        let Ok(attempt) = RemoteRead::new(self, replica, None) else { return };
+        let span = attempt.remote.span_at(offset).filter(|_| offset >= attempt.local.offsets.start);
+        if span.is_none_or(|span| attempt.find(span, offset).is_ok()) {
+            replica.report_read(&self.context, None);
+        }
+    }
+}
+
+impl<'a> RemoteRead<'a> {
+    fn new(
+        reader: &'a Arc<Reader>,
+        replica: &'a Replica,
+        park: Option<&'a Arc<ParkedFetch>>,
+    ) -> Result<Self, Miss> {
+        let local = replica.view()?;
+        let remote = replica.remote_log(&local, park).ok_or(Miss::Pending)?;
+        Ok(Self { reader, replica, local, remote, need: Need::Now(park) })
+    }
+
+    /// The first window of a span's segment that has a batch at or after `from`, with its number.
+    fn find(&self, span: &Span, from: Offset) -> Result<Option<(usize, Arc<WindowFile>)>, Miss> {
+        let open = self.reader.segment(&span.segment, self.need)?;
+        for number in open.index.window_for(from)..open.index.window_count() {
+            if lock(&open.window_ends)[number].is_some_and(|end| end <= from) {
+                continue;
+            }
+            let window = self.reader.window(&open, number, self.need)?;
+            if window.0.end_offset() > from {
+                return Ok(Some((number, window)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Adds the requested batches to `read`. If compaction has left the rest of the span empty, returns the offset after it instead.
+    fn fill(
+        &self,
+        read: &mut PartitionRead,
+        mode: ReadMode,
+        request: &ReadRequest,
+    ) -> Result<Option<Offset>, Miss> {
+        let from = request.from;
+        let span = self.remote.span_at(from).ok_or(RemoteError::Gap(from..from + 1))?;
+        let found = self
+            .find(span, from)?
+            .filter(|(_, window)| !window.0.batches_in(from..span.offsets.end).is_empty());
+        let Some((number, window)) = found else { return Ok(Some(span.offsets.end)) };
+        let is_read_committed = request.bound == FetchBound::LastStable;
+        let upper = if is_read_committed { read.last_stable_offset } else { read.high_watermark };
+        let Some(selected) =
+            window.0.select(from..upper.min(span.offsets.end), request.max_bytes, request.min_one_batch)
+        else {
+            return Ok(None);
+        };
+        let end = selected.offsets.end;
+        if is_read_committed && window.0.is_transactional {
+            read.aborted = self.aborted(from..end, mode)?;
+        }
+        let ends_window = end >= window.0.end_offset().min(span.offsets.end);
+        let depth = lock(&self.reader.streaks).advance(span.segment.partition, from..end, ends_window);
+        if ends_window {
+            lock(&self.reader.windows).consume((span.segment.id, number));
+        }
+        self.read_ahead(from, number + 1, depth);
+        (read.available, read.goes_on) = (selected.bytes.len() as u64, true);
+        read.slice = Some(LogSlice {
+            file: window,
+            position: selected.bytes.start.into(),
+            len: read.available,
+            base_offset: selected.offsets.start,
+            segment_base_offset: span.segment.offsets.start,
+            end_offset_bound: end,
+        });
+        Ok(None)
+    }
+
+    /// Starts the download of `depth` windows from `next_window` of the segment with offset `from`. Indexes are loaded twice as far
+    /// ahead, because a segment's windows cannot start before them.
+    fn read_ahead(&self, from: Offset, mut next_window: usize, depth: usize) {
+        let mut distance = 0;
+        for span in self.remote.spans_from(from) {
+            if distance >= 2 * depth || span.offsets.start >= self.local.remote_read_end {
+                break;
+            }
+            let Ok(open) = self.reader.segment(&span.segment, Need::Ahead) else {
+                distance += span.bytes().div_ceil(self.reader.window_bytes).max(1) as usize;
+                continue;
+            };
+            let numbers = std::mem::take(&mut next_window).max(open.index.window_for(span.offsets.start))
+                ..open.index.window_count();
+            for number in numbers.clone().take(depth.saturating_sub(distance)) {
+                // The read that needs the window reports a failure.
+                let _ = self.reader.window(&open, number, Need::Ahead);
+            }
+            distance += numbers.len();
+        }
+    }
+
+    /// The aborted transactions with records in `offsets`. Their markers may be many segments later, or in the local log.
+    fn aborted(&self, offsets: Range<Offset>, mode: ReadMode) -> Result<Vec<AbortedTransaction>, Miss> {
+        let (mut found, mut next) = (Vec::new(), offsets.start);
+        loop {
+            if next >= self.local.remote_read_end {
+                if mode == ReadMode::CachedOnly {
+                    return Err(Miss::NotCached);
+                }
+                let local =
+                    self.replica.partition.aborted_from(next, offsets.end).map_err(RemoteError::Log)?;
+                found.extend(local.ok_or(Miss::Pending)?);
+                break;
+            }
+            let span = self.remote.span_at(next).ok_or(RemoteError::Gap(next..next + 1))?;
+            if next == offsets.start || span.segment.has_aborts {
+                let open = self.reader.segment(&span.segment, self.need)?;
+                open.index.collect_aborted(next..span.offsets.end, offsets.end, &mut found);
+                // The producer state at the end of a segment says nothing about a log that diverges before it.
+                if open.index.decided_end >= offsets.end && span.offsets.end == span.segment.offsets.end {
+                    break;
+                }
+            }
+            planted!(self.reader.context.runtime.planted(), LaterAbortsIgnored, break);
+            next = span.offsets.end;
+        }
+        found.sort_unstable_by_key(|entry| entry.first_offset);
+        Ok(found)
+    }
+}

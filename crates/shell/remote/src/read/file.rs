@@ -1,0 +1,55 @@
+//! Presents a downloaded window as a read-only file, so that responses and share groups handle it like a local segment.
+
+use std::any::Any;
+use std::io::{self, IoSlice};
+
+use headwater_log::DiskFile;
+use headwater_tier::window::Window;
+
+pub(super) struct WindowFile(pub(super) Window);
+
+fn read_only() -> io::Result<()> {
+    Err(io::ErrorKind::ReadOnlyFilesystem.into())
+}
+
+impl DiskFile for WindowFile {
+    fn len(&self) -> io::Result<u64> {
+        Ok(self.0.bytes.len() as u64)
+    }
+
+    fn read_at(&self, buffer: &mut [u8], position: u64) -> io::Result<usize> {
+        io::Read::read(&mut self.0.bytes.get(position as usize..).unwrap_or_default(), buffer)
+    }
+
+    fn as_bytes(&self) -> Option<&[u8]> {
+        Some(&self.0.bytes)
+    }
+
+    fn write_at(&self, _: &[u8], _: u64) -> io::Result<()> {
+        read_only()
+    }
+
+    fn write_vectored_at(&self, _: &[IoSlice<'_>], _: u64) -> io::Result<()> {
+        read_only()
+    }
+
+    fn truncate(&self, _: u64) -> io::Result<()> {
+        read_only()
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        read_only()
+    }
+
+    fn allocate(&self, _: u64) -> io::Result<()> {
+        read_only()
+    }
+
+    fn reserve(&self, _: u64) -> io::Result<()> {
+        read_only()
+    }
+
+    fn as_any(&self) -> &dyn Any {
+        self
+    }
+}

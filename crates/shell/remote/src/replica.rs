@@ -1,0 +1,171 @@
+//! The remote log of one local replica, and its problems.
+
+use std::sync::{Arc, Mutex, Weak};
+use std::time::Duration;
+
+use headwater_base::Offset;
+use headwater_log::Uncopied;
+use headwater_runtime::Tick;
+use headwater_runtime::sync::{Notify, lock};
+use headwater_storage::partition::{LogView, ParkedFetch, Partition};
+use headwater_tier::{PartitionSegments, RemoteLog, earlier_epochs};
+
+use crate::context::Context;
+use crate::error::RemoteError;
+
+/// How long the metadata topic may be unavailable before that is a problem. Shorter outages are part of every start and failover.
+const METADATA_GRACE: Duration = Duration::from_secs(15);
+
+/// The activities of tiered storage that fail independently.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Activity {
+    /// Reading the metadata topic, and applying retention.
+    Retention,
+    Copy,
+    Delete,
+    Read,
+}
+
+/// The state of a replica's remote log, as of its last retention check.
+#[derive(Clone, Debug, Default)]
+pub struct ReplicaStatus {
+    /// The first offset that has not been copied; `None` until the metadata topic has been read.
+    pub tiered_end: Option<Offset>,
+    /// The size of the log's records in remote storage.
+    pub remote_bytes: u64,
+    pub remote_segments: u64,
+    /// The copy lag.
+    pub uncopied: Uncopied,
+    /// The activities whose last attempt failed, with the cause.
+    pub problems: Vec<(Activity, Arc<RemoteError>)>,
+}
+
+/// A replica's local and remote log at one moment.
+pub(crate) struct Tiers {
+    pub(crate) local: LogView,
+    pub(crate) remote: Arc<RemoteLog>,
+    pub(crate) segments: Arc<PartitionSegments>,
+    /// The first local offset that is not in remote storage.
+    pub(crate) tiered_end: Offset,
+}
+
+/// Fetches that wait for an event. A fetch that has completed is not kept alive.
+#[derive(Default)]
+pub(crate) struct Waiters(Vec<Weak<ParkedFetch>>);
+
+impl Waiters {
+    pub(crate) fn add(&mut self, fetch: Option<&Arc<ParkedFetch>>) {
+        if let Some(fetch) = fetch.map(Arc::downgrade) {
+            self.0.retain(|known| known.strong_count() > 0 && !known.ptr_eq(&fetch));
+            self.0.push(fetch);
+        }
+    }
+
+    pub(crate) fn wake(&mut self) {
+        self.0.drain(..).filter_map(|fetch| fetch.upgrade()).for_each(|fetch| fetch.progress.notify_one());
+    }
+}
+
+#[derive(Default)]
+struct State {
+    /// The remote log, and the [generation](LogView::generation) of the local log that it matches.
+    remote: Option<(u64, Arc<RemoteLog>)>,
+    waiters: Waiters,
+    status: ReplicaStatus,
+    /// Since when each [`Activity`] has been failing.
+    failing_since: [Option<Tick>; 4],
+    /// The offset of the last failed read. The problem ends when that offset is read or deleted.
+    unreadable: Option<Offset>,
+}
+
+pub(crate) struct Replica {
+    pub(crate) partition: Arc<Partition>,
+    /// Starts the next retention check early.
+    pub(crate) retention_due: Notify,
+    /// Starts the next round of copies and deletions early.
+    pub(crate) transfer_due: Notify,
+    state: Mutex<State>,
+}
+
+impl Replica {
+    pub(crate) fn new(partition: Arc<Partition>) -> Self {
+        Self { partition, retention_due: Notify::new(), transfer_due: Notify::new(), state: Mutex::default() }
+    }
+
+    /// Matches the metadata, which may be up to `max_age` old, with the local log, and publishes the result to readers.
+    pub(crate) async fn refresh(&self, context: &Context, max_age: Duration) -> Result<Tiers, RemoteError> {
+        let segments = context.metadata.segments(self.partition.id, max_age).await?;
+        let mut local = self.view()?;
+        let earlier = earlier_epochs(&segments, &local.offsets, local.epochs.entries());
+        if !earlier.is_empty() {
+            self.partition.restore_remote_epochs(&local, &earlier);
+            local = self.view()?;
+        }
+        let remote = Arc::new(RemoteLog::new(&segments, &local.offsets, local.epochs.entries()));
+        let tiered_end = remote.covered_end(local.local_start);
+        let mut state = lock(&self.state);
+        state.status.tiered_end = Some(tiered_end);
+        state.status.remote_bytes = remote.bytes_from(Offset::ZERO);
+        state.status.remote_segments = remote.spans_from(Offset::ZERO).len() as u64;
+        state.remote = Some((local.generation, Arc::clone(&remote)));
+        state.waiters.wake();
+        Ok(Tiers { local, remote, segments, tiered_end })
+    }
+
+    pub(crate) fn view(&self) -> Result<LogView, RemoteError> {
+        self.partition.view().ok_or(RemoteError::Outdated)
+    }
+
+    /// The remote log that matches `local`. If there is none yet, requests a refresh, which wakes `park`.
+    pub(crate) fn remote_log(
+        &self,
+        local: &LogView,
+        park: Option<&Arc<ParkedFetch>>,
+    ) -> Option<Arc<RemoteLog>> {
+        let mut state = lock(&self.state);
+        let remote = state.remote.clone().filter(|(generation, _)| *generation == local.generation);
+        if remote.is_none() {
+            state.waiters.add(park);
+            self.retention_due.notify_one();
+        }
+        remote.map(|(_, remote)| remote)
+    }
+
+    pub(crate) fn status(&self) -> ReplicaStatus {
+        lock(&self.state).status.clone()
+    }
+
+    pub(crate) fn set_uncopied(&self, uncopied: Uncopied) {
+        lock(&self.state).status.uncopied = uncopied;
+    }
+
+    /// Records the outcome of an attempt for [`Replica::status`], and logs a failure.
+    pub(crate) fn report(&self, context: &Context, activity: Activity, error: Option<Arc<RemoteError>>) {
+        let (mut state, now) = (lock(&self.state), context.runtime.now());
+        state.status.problems.retain(|(known, _)| *known != activity);
+        let since = &mut state.failing_since[activity as usize];
+        let Some(error) = error.filter(|error| !matches!(**error, RemoteError::Outdated)) else {
+            *since = None;
+            return;
+        };
+        if now.since(*since.get_or_insert(now)) < METADATA_GRACE && matches!(*error, RemoteError::Metadata(_))
+        {
+            return;
+        }
+        if let Some(unlogged) = context.warnings.admit(now) {
+            tracing::warn!(partition = %self.partition.name, ?activity, %error, unlogged, "tiered storage failed; retrying");
+        }
+        state.status.problems.push((activity, error));
+    }
+
+    pub(crate) fn unreadable(&self) -> Option<Offset> {
+        lock(&self.state).unreadable
+    }
+
+    /// Records the offset and the cause of a failed read, or clears them.
+    pub(crate) fn report_read(&self, context: &Context, failure: Option<(Offset, Arc<RemoteError>)>) {
+        let (offset, error) = failure.unzip();
+        lock(&self.state).unreadable = offset;
+        self.report(context, Activity::Read, error);
+    }
+}

@@ -1,0 +1,53 @@
+//! The interface to an object store.
+
+mod directory;
+
+use std::fmt::Debug;
+use std::ops::Range;
+
+pub use directory::DirectoryStore;
+use headwater_runtime::LocalBoxFuture;
+
+/// Why a request failed. A failed write or deletion may still take effect.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum StoreError {
+    #[error("the object does not exist")]
+    NotFound,
+    #[error("the store did not respond in time")]
+    TimedOut,
+    #[error("{0}")]
+    Failed(String),
+}
+
+/// The response to a request. Polling it must not block, and dropping it abandons the request.
+pub type StoreFuture<T> = LocalBoxFuture<'static, Result<T, StoreError>>;
+
+/// A bucket or a directory that all brokers share. Keys are relative to the store's configured prefix.
+///
+/// An object becomes visible completely or not at all, and is durable when its write returns. The caller applies time limits, catches
+/// panics and retries.
+pub trait ObjectStore: Debug + Send + Sync {
+    /// Creates or replaces an object.
+    fn put(&self, key: &str, bytes: Vec<u8>) -> StoreFuture<()>;
+
+    /// Starts a multipart upload and returns its id.
+    fn start_upload(&self, key: &str) -> StoreFuture<String>;
+
+    /// Uploads a part and returns its tag. Parts are sent one at a time from index 0, and all but the last have the same size.
+    fn put_part(&self, key: &str, upload: &str, index: usize, bytes: Vec<u8>) -> StoreFuture<String>;
+
+    /// Creates or replaces the object from the parts with these tags.
+    fn complete_upload(&self, key: &str, upload: &str, tags: Vec<String>) -> StoreFuture<()>;
+
+    /// Discards all incomplete writes of this key, including those of other processes.
+    fn abort_uploads(&self, key: &str) -> StoreFuture<()>;
+
+    /// Reads an object, or a non-empty range of it. The result is shorter than the range if the object ends earlier.
+    fn get(&self, key: &str, range: Option<Range<u64>>) -> StoreFuture<Vec<u8>>;
+
+    /// Deletes an object if it exists.
+    fn delete(&self, key: &str) -> StoreFuture<()>;
+
+    /// The key and size of every object whose key starts with `prefix`.
+    fn list(&self, prefix: &str) -> StoreFuture<Vec<(String, u64)>>;
+}

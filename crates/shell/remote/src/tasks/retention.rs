@@ -1,0 +1,64 @@
+//! Applies total and local retention to a replica, based on the metadata topic alone.
+
+use std::sync::Arc;
+
+use headwater_base::config::remote::Limits;
+use headwater_log::LogError;
+use headwater_storage::housekeeping::remove_later;
+use headwater_storage::partition::Retired;
+use headwater_tier::policy;
+
+use super::Schedule;
+use crate::context::Context;
+use crate::error::RemoteError;
+use crate::read::Reader;
+use crate::replica::{Activity, Replica, Tiers};
+
+/// The share of the task interval for which replicas reuse each other's read of the metadata topic.
+const SHARED_READ_DIVISOR: u32 = 30;
+
+pub(super) async fn run(context: Arc<Context>, reader: Arc<Reader>, replica: Arc<Replica>) {
+    let mut schedule = Schedule::new(&context);
+    loop {
+        let error = check(&context, &replica).await.err().map(Arc::new);
+        replica.report(&context, Activity::Retention, error.clone());
+        reader.retry_unreadable(&replica);
+        schedule.pause(error.is_some(), &replica.retention_due).await;
+    }
+}
+
+async fn check(context: &Context, replica: &Arc<Replica>) -> Result<(), RemoteError> {
+    if !replica.partition.settings().tier.is_enabled {
+        return Ok(());
+    }
+    let tiers = replica.refresh(context, context.values().task_interval / SHARED_READ_DIVISOR).await?;
+    let (remote, local_start) = (Arc::clone(&tiers.remote), tiers.local.local_start);
+    let (shared, now_ms) = (Arc::clone(replica), context.runtime.wall_clock_ms());
+    if let Some(retired) =
+        replica.partition.directory().background.run(move || retain(&shared, &tiers, now_ms)).await?
+    {
+        remove_later(&context.runtime, retired);
+    }
+    let log_start = replica.view()?.offsets.start;
+    remote.first_gap(log_start..local_start).map_or(Ok(()), |gap| Err(RemoteError::Gap(gap)))
+}
+
+fn retain(replica: &Replica, tiers: &Tiers, now_ms: i64) -> Result<Option<Retired>, LogError> {
+    let (Tiers { local, remote, segments, tiered_end }, partition) = (tiers, &replica.partition);
+    let uncopied = partition.uncopied(*tiered_end, now_ms)?;
+    replica.set_uncopied(uncopied);
+    let mut start = policy::start_after_deletions(segments, remote, local.offsets.start..local.local_start);
+    if local.leader_epoch.is_some() {
+        let config = partition.log_config();
+        let limits = Limits { ms: config.retention_ms, bytes: config.retention_bytes };
+        start = policy::start_after_retention(
+            remote,
+            start..local.local_start,
+            uncopied.local_only_bytes,
+            limits,
+            now_ms,
+        );
+    }
+    partition.expire_remote_records(local, start)?;
+    partition.retain_locally(local, *tiered_end, now_ms)
+}

@@ -1,0 +1,203 @@
+//! A leader's uploads and deletions of remote segments.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_base::{Offset, Uuid};
+use headwater_log::ExportedSegment;
+use headwater_storage::partition::LogView;
+use headwater_tier::policy::{self, Cleanup};
+use headwater_tier::{RemoteSegment, SegmentState, records};
+
+use super::{Schedule, abandoned_before_ms};
+use crate::context::Context;
+use crate::error::RemoteError;
+use crate::replica::{Activity, Replica, Tiers};
+use crate::segments::{self, Upload};
+
+/// The number of deletions after which a round copies a segment, so that a large deletion does not fill the disk.
+const DELETIONS_PER_ROUND: usize = 16;
+
+/// A copy whose attempt failed. Its retries keep the segment id, so that an outage of the store adds no metadata records.
+struct UnfinishedCopy {
+    segment: RemoteSegment,
+    /// The [generation](LogView::generation) of the log that the segment was read from.
+    generation: u64,
+    /// The objects are verified and are not written again, because COPY_SEGMENT_FINISHED may already be committed.
+    is_verified: bool,
+}
+
+struct Transfers<'a> {
+    context: &'a Context,
+    replica: &'a Replica,
+    unfinished: Option<UnfinishedCopy>,
+}
+
+pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
+    let mut transfers = Transfers { context: &context, replica: &replica, unfinished: None };
+    let mut schedule = Schedule::new(&context);
+    loop {
+        // Box the round, so that an idle replica's task stays small.
+        let [deleted, copied] = Box::pin(transfers.round()).await;
+        let (mut has_failed, mut has_progressed) = (false, false);
+        for (activity, outcome) in [(Activity::Delete, deleted), (Activity::Copy, copied)] {
+            has_progressed |= matches!(outcome, Ok(true));
+            has_failed |= outcome.is_err();
+            replica.report(&context, activity, outcome.err().map(Arc::new));
+        }
+        if !has_progressed {
+            schedule.pause(has_failed, &replica.transfer_due).await;
+        }
+    }
+}
+
+impl Transfers<'_> {
+    /// Deletes some segments and copies one. Returns for each of the two whether there was anything to do.
+    async fn round(&mut self) -> [Result<bool, RemoteError>; 2] {
+        if !self.replica.partition.leads() {
+            self.unfinished = None;
+            return [Ok(false), Ok(false)];
+        }
+        match self.replica.refresh(self.context, Duration::ZERO).await {
+            Ok(tiers) => [self.delete(&tiers).await, self.copy(&tiers).await],
+            Err(error) => [Ok(false), Err(error)],
+        }
+    }
+
+    fn still_leads(&self, local: &LogView) -> bool {
+        local.leader_epoch == Some(self.replica.partition.leader_epoch())
+    }
+
+    async fn delete(&self, tiers: &Tiers) -> Result<bool, RemoteError> {
+        let needed_from = || {
+            let settings = self.replica.partition.settings().tier;
+            if !settings.is_enabled && settings.deletes_on_disable {
+                Offset(i64::MAX)
+            } else {
+                tiers.local.offsets.start
+            }
+        };
+        let cleanup = Cleanup {
+            log: &tiers.remote,
+            needed_from: needed_from(),
+            leader_epoch: tiers.local.leader_epoch.ok_or(RemoteError::Outdated)?,
+            abandoned_before_ms: abandoned_before_ms(self.context),
+        };
+        let mut has_deleted = false;
+        for (segment, state) in
+            tiers.segments.iter().filter(|(it, state)| cleanup.deletes(it, *state)).take(DELETIONS_PER_ROUND)
+        {
+            let _permit = self.context.transfers.acquire(1).await;
+            if !self.still_leads(&tiers.local) || needed_from() != cleanup.needed_from {
+                return Err(RemoteError::Outdated);
+            }
+            segments::delete(self.context, segment, *state).await?;
+            has_deleted = true;
+        }
+        Ok(has_deleted)
+    }
+
+    fn may_copy(&self, local: &LogView) -> bool {
+        let settings = self.replica.partition.settings().tier;
+        settings.is_enabled && !settings.is_copy_disabled && self.still_leads(local)
+    }
+
+    /// The offset from which the next segment is copied, if one is due.
+    async fn next_copy(&self, tiers: &Tiers) -> Result<Option<Offset>, RemoteError> {
+        let (partition, local, tiered_end) =
+            (Arc::clone(&self.replica.partition), tiers.local.clone(), tiers.tiered_end);
+        let remote_only = local.offsets.start..local.local_start;
+        let is_urgent = policy::lacks_restart_point(
+            &tiers.segments,
+            remote_only,
+            local.offsets.end,
+            local.epochs.entries(),
+        );
+        let (threads, now_ms) =
+            (partition.directory().background.clone(), self.context.runtime.wall_clock_ms());
+        let decide = move || {
+            let uncopied = partition.uncopied(tiered_end, now_ms)?;
+            if is_urgent && uncopied.segments == 0 {
+                partition.roll_for_copy(&local, now_ms)?;
+                return Ok(Some(local.local_start));
+            }
+            let is_due = is_urgent
+                || policy::is_copy_due(&uncopied, local.last_stable, partition.settings().tier.copy_lag);
+            Ok(is_due.then_some(tiered_end))
+        };
+        threads.run(decide).await
+    }
+
+    async fn copy(&mut self, tiers: &Tiers) -> Result<bool, RemoteError> {
+        let context = self.context;
+        if !self.may_copy(&tiers.local) {
+            return Ok(false);
+        }
+        let Some(from) = self.next_copy(tiers).await? else { return Ok(false) };
+        let _permit = context.transfers.acquire(1).await;
+        let (partition, local) = (Arc::clone(&self.replica.partition), tiers.local.clone());
+        let Some(source) = context.copy_threads.run(move || partition.export(&local, from)).await? else {
+            return Ok(false);
+        };
+        if source.epochs.is_empty() {
+            return Err(RemoteError::NoLeaderEpoch(from));
+        }
+        let retried = self.unfinished.take().filter(|it| {
+            (it.generation, &it.segment.offsets, it.segment.bytes)
+                == (tiers.local.generation, &source.offsets, source.slice.len)
+                && tiers.segments.state_of(it.segment.id) == Some(SegmentState::CopyStarted)
+        });
+        let is_retry = retried.is_some();
+        let mut copy = retried.unwrap_or_else(|| self.new_copy(&source, &tiers.local));
+        context.counters.copy_requests.add_shared(1);
+        if let Err(error) = self.attempt(&mut copy, &source, &tiers.local, is_retry).await {
+            context.counters.copy_errors.add_shared(u64::from(!matches!(error, RemoteError::Outdated)));
+            self.unfinished = Some(copy);
+            return Err(error);
+        }
+        tracing::info!(partition = %self.replica.partition.name, start_offset = %source.offsets.start, end_offset = %source.offsets.end,
+            bytes = source.slice.len, segment = %copy.segment.id, "copied a segment to remote storage");
+        self.replica.refresh(context, Duration::ZERO).await?;
+        self.replica.retention_due.notify_one();
+        Ok(true)
+    }
+
+    fn new_copy(&self, source: &ExportedSegment, local: &LogView) -> UnfinishedCopy {
+        let (runtime, partition) = (&self.context.runtime, &self.replica.partition);
+        let segment = RemoteSegment {
+            id: Uuid::from_random(runtime.random_u64(), runtime.random_u64()),
+            topic: partition.name.topic.clone(),
+            partition: partition.id,
+            offsets: source.offsets.clone(),
+            bytes: source.slice.len,
+            max_timestamp: source.max_timestamp,
+            epochs: source.epochs.clone(),
+            has_aborts: !source.indexes.transactions.is_empty(),
+            broker: self.context.storage.config().node_id,
+            started_ms: runtime.wall_clock_ms(),
+        };
+        UnfinishedCopy { segment, generation: local.generation, is_verified: false }
+    }
+
+    async fn attempt(
+        &self,
+        copy: &mut UnfinishedCopy,
+        source: &ExportedSegment,
+        local: &LogView,
+        is_retry: bool,
+    ) -> Result<(), RemoteError> {
+        let (context, segment) = (self.context, &copy.segment);
+        if !self.may_copy(local) {
+            return Err(RemoteError::Outdated);
+        }
+        if !is_retry {
+            context.metadata.append(segment.partition, &records::copy_started(segment)).await?;
+        }
+        if !copy.is_verified {
+            Upload { context, segment, source, is_wanted: &|| self.may_copy(local) }.run(is_retry).await?;
+            context.counters.copy_bytes.add_shared(segment.bytes);
+            copy.is_verified = true;
+        }
+        segments::commit_state(context, segment, SegmentState::CopyFinished).await
+    }
+}

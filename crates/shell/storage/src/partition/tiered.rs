@@ -1,0 +1,241 @@
+//! The operations of tiered storage on a local replica. The crate `remote` decides when they run; all but [`Partition::view`] may
+//! wait for the disk.
+//!
+//! A decision is based on a [`LogView`], and is ignored if the log has been truncated since.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_base::{LeaderEpoch, Offset};
+use headwater_log::checkpoint::EpochEntry;
+use headwater_log::epochs::LeaderEpochs;
+use headwater_log::{AbortedTransaction, ExportedSegment, LogError, LogPrefix, Uncopied};
+
+use super::{FetchBound, FollowError, Partition, Retired, Role, State};
+
+/// The offsets and leader epochs of a replica's log at one moment.
+#[derive(Clone, Debug)]
+pub struct LogView {
+    /// From the log start offset to the log end offset.
+    pub offsets: Range<Offset>,
+    /// The first offset on disk.
+    pub local_start: Offset,
+    /// Consumers read the offsets below this one from remote storage.
+    pub remote_read_end: Offset,
+    /// The last stable offset.
+    pub last_stable: Offset,
+    /// The log's leader epochs, including those of remote records.
+    pub epochs: LeaderEpochs,
+    /// The current leader epoch, if this replica is the leader.
+    pub leader_epoch: Option<LeaderEpoch>,
+    /// A counter that changes with each truncation.
+    pub generation: u64,
+}
+
+impl State {
+    /// The offset below which reads go to remote storage. For consumers that includes damaged segments that may have a remote copy.
+    pub(super) fn remote_read_end(&self, bound: FetchBound) -> Offset {
+        let local_start = self.log.local_start_offset();
+        if !self.log.is_tiered() || bound == FetchBound::LogEnd {
+            return local_start;
+        }
+        let tiered_end = self.tiered_end.unwrap_or(Offset(i64::MAX));
+        let damage = self.log.damage().into_iter().rfind(|damage| damage.offsets.start < tiered_end);
+        damage.map_or(local_start, |damage| damage.offsets.end.min(tiered_end).max(local_start))
+    }
+
+    fn matches(&self, partition: &Partition, view: &LogView) -> bool {
+        self.cuts == view.generation && self.check_open(partition).is_ok()
+    }
+}
+
+impl Partition {
+    /// The log's current state; `None` if the partition is offline or is being truncated.
+    #[must_use]
+    pub fn view(&self) -> Option<LogView> {
+        let state = self.state();
+        (state.check_open(self).is_ok() && !state.is_being_cut()).then(|| LogView {
+            offsets: state.log.log_start_offset()..state.log.log_end_offset(),
+            local_start: state.log.local_start_offset(),
+            remote_read_end: state.remote_read_end(FetchBound::HighWatermark),
+            last_stable: state.log.last_stable_offset(state.high_watermark),
+            epochs: state.log.epochs().clone(),
+            leader_epoch: if let Role::Leader { epoch, .. } = state.role { Some(epoch) } else { None },
+            generation: state.cuts,
+        })
+    }
+
+    /// Adds the leader epochs of remote records that the log has lost, newest first.
+    pub fn restore_remote_epochs(&self, view: &LogView, earlier: &[EpochEntry]) {
+        let mut state = self.state();
+        if state.matches(self, view) {
+            state.log.restore_remote_epochs(earlier);
+        }
+    }
+
+    /// Advances the log start offset past expired remote records, and checkpoints it before their objects are deleted.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn expire_remote_records(self: &Arc<Self>, view: &LogView, start: Offset) -> Result<(), LogError> {
+        let mut state = self.state();
+        let start = start.min(state.high_watermark);
+        if !state.matches(self, view) || !state.log.increase_log_start_offset(start)? {
+            return Ok(());
+        }
+        drop(state);
+        tracing::info!(partition = %self.name, "Incremented log start offset to {start} due to remote log retention");
+        self.checkpoint_log_start()
+    }
+
+    pub(super) fn checkpoint_log_start(self: &Arc<Self>) -> Result<(), LogError> {
+        let directory = self.directory();
+        directory.checkpoints.write_starts(&*directory.disk, [Arc::clone(self)])
+    }
+
+    /// Applies local retention, given that all local records below `tiered_end` are in remote storage. On a full disk it deletes all
+    /// copied segments.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn retain_locally(
+        self: &Arc<Self>,
+        view: &LogView,
+        tiered_end: Offset,
+        now_ms: i64,
+    ) -> Result<Option<Retired>, LogError> {
+        let _reshaping = self.reshaping();
+        let Some(start) = self.inspected(self.plan_local_retention(view, tiered_end, now_ms))? else {
+            return Ok(None);
+        };
+        if self.state().log.recovery_point() < start {
+            self.checkpoint()?;
+        }
+        self.checkpoint_log_start()?;
+        let removal = {
+            let mut state = self.state();
+            if !state.matches(self, view) {
+                return Ok(None);
+            }
+            state.log.delete_copied_segments(start, now_ms)?
+        };
+        let directory = self.directory();
+        if let Err(source) = removal.rename(&*directory.disk) {
+            let error = LogError::Io { path: self.name.to_string(), source };
+            directory.checkpoint_failed(&error, "deleting copied segments");
+            return Err(error);
+        }
+        if removal.segments > 0 {
+            tracing::info!(partition = %self.name, segments = removal.segments, bytes = removal.bytes,
+                "deleted local segments that are in remote storage");
+        }
+        Ok(Some(Retired { directory, removal, delay: self.delete_delay() }))
+    }
+
+    /// The new local start offset, if local retention advances it.
+    fn plan_local_retention(
+        &self,
+        view: &LogView,
+        tiered_end: Offset,
+        now_ms: i64,
+    ) -> Result<Option<Offset>, LogError> {
+        let is_full = self.is_out_of_space();
+        let mut state = self.state();
+        if !state.matches(self, view) || !state.log.is_tiered() {
+            return Ok(None);
+        }
+        state.tiered_end = Some(tiered_end);
+        if !is_full && !self.settings.load().tier.is_copy_disabled {
+            state.log.roll_for_local_retention(now_ms)?;
+        }
+        if state.is_only_replica() {
+            state.log.split_missing(tiered_end)?;
+        }
+        let limit = tiered_end.min(view.last_stable);
+        let start = if is_full { limit } else { state.log.retained_from(limit, now_ms)? };
+        Ok(Some(start).filter(|start| *start > state.log.local_start_offset()))
+    }
+
+    /// Describes the segments with records from `tiered_end` on.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn uncopied(&self, tiered_end: Offset, now_ms: i64) -> Result<Uncopied, LogError> {
+        let uncopied = self.state().log.uncopied(tiered_end, now_ms);
+        self.inspected(uncopied)
+    }
+
+    /// Closes the active segment, so that its records can be copied.
+    ///
+    /// # Errors
+    /// I/O errors.
+    pub fn roll_for_copy(&self, view: &LogView, now_ms: i64) -> Result<(), LogError> {
+        let _reshaping = self.reshaping();
+        let mut state = self.state();
+        if state.matches(self, view) { state.log.roll(now_ms) } else { Ok(()) }
+    }
+
+    /// Verifies and indexes the closed segment with offset `from`, without blocking appends. `None` if it has unstable records.
+    ///
+    /// # Errors
+    /// I/O errors and damage.
+    pub fn export(&self, view: &LogView, from: Offset) -> Result<Option<ExportedSegment>, LogError> {
+        let sealed = self.state().log.sealed();
+        let exported = sealed.export(from, view.last_stable);
+        let is_current = self.state().matches(self, view);
+        match exported {
+            _ if !is_current => Ok(None),
+            Err(LogError::Replaced(_)) => Ok(None),
+            exported => self.inspected(exported),
+        }
+    }
+
+    /// The aborted transactions that began before `upper` and have their marker in the local log, from `from` on. `None` if that
+    /// offset is no longer local.
+    ///
+    /// # Errors
+    /// I/O errors, or a missing range that may hold a marker.
+    pub fn aborted_from(
+        &self,
+        from: Offset,
+        upper: Offset,
+    ) -> Result<Option<Vec<AbortedTransaction>>, LogError> {
+        // Load or rebuild the indexes of closed segments first, without the partition's lock.
+        let sealed = self.state().log.sealed();
+        match sealed.aborted_transactions(from, upper) {
+            Err(LogError::Replaced(_)) => return Ok(None),
+            loaded => self.inspected(loaded)?,
+        };
+        let state = self.state();
+        let Ok(plan) = state.log.plan_read(from, state.log.log_end_offset()) else { return Ok(None) };
+        let aborted = state.log.aborted_transactions(from, upper)?;
+        if let Some(plan) = plan {
+            plan.skipping_missing(state.is_only_replica()).check_markers(&aborted)?;
+        }
+        Ok(Some(aborted).filter(|_| !state.is_being_cut()))
+    }
+
+    /// Deletes a follower's log and continues after the records that the leader of `epoch` has in remote storage.
+    ///
+    /// # Errors
+    /// See [`FollowError`].
+    pub fn restart_after(
+        self: &Arc<Self>,
+        epoch: LeaderEpoch,
+        prefix: LogPrefix,
+        now_ms: i64,
+    ) -> Result<(), FollowError> {
+        // Restart at the log start offset first, so that it is checkpointed before a later segment exists.
+        self.restart_as_follower(epoch, prefix.offsets.start, now_ms)?;
+        self.cut(epoch, prefix.offsets.end, |log| {
+            if log.is_tiered() { log.restart_after(prefix, now_ms) } else { Ok(()) }
+        })
+    }
+
+    /// Passes a result on. If it is a corruption, the damaged range is located first, which starts its repair.
+    fn inspected<T>(&self, result: Result<T, LogError>) -> Result<T, LogError> {
+        result.inspect_err(|error| {
+            self.locate_damage(error);
+        })
+    }
+}

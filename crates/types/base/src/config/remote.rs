@@ -1,0 +1,113 @@
+//! The effective settings of tiered storage (KIP-405).
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::node::NodeConfig;
+use super::topic_values::Effective;
+use super::value::Value;
+
+/// The internal topic that lists the remote segments.
+pub const METADATA_TOPIC: &str = "__remote_log_metadata";
+
+/// A limit on the age and the size of log data. A negative value means no limit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Limits {
+    /// The age in milliseconds.
+    pub ms: i64,
+    /// The size in bytes.
+    pub bytes: i64,
+}
+
+/// A topic's tiered storage settings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TopicTierValues {
+    /// `remote.log.storage.system.enable` of the node.
+    pub is_available: bool,
+    /// `remote.storage.enable`.
+    pub is_enabled: bool,
+    /// `remote.log.copy.disable`.
+    pub is_copy_disabled: bool,
+    /// `remote.log.delete.on.disable`.
+    pub deletes_on_disable: bool,
+    /// `local.retention.ms` and `local.retention.bytes`, with −2 replaced by the total retention.
+    pub local_retention: Limits,
+    /// `remote.copy.lag.ms` and `remote.copy.lag.bytes`, with −1 replaced by the local retention.
+    pub copy_lag: Limits,
+}
+
+/// A node's tiered storage settings.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct RemoteLogValues {
+    /// `remote.log.storage.system.enable`.
+    pub is_enabled: bool,
+    /// `remote.log.manager.task.interval.ms`.
+    pub task_interval: Duration,
+    /// `remote.log.manager.copier.thread.pool.size`: how many segments are uploaded at once.
+    pub concurrent_copies: u64,
+    /// `remote.log.manager.copy.max.bytes.per.second`, if it sets a limit.
+    pub copy_rate: Option<f64>,
+    /// `remote.log.manager.fetch.max.bytes.per.second`, if it sets a limit.
+    pub fetch_rate: Option<f64>,
+    /// `remote.fetch.max.wait.ms`.
+    pub fetch_wait: Duration,
+    /// `remote.list.offsets.request.timeout.ms`.
+    pub list_offsets_timeout: Duration,
+    /// `follower.fetch.last.tiered.offset.enable`.
+    pub follows_from_last_tiered: bool,
+    /// `headwater.remote.cache.bytes`.
+    pub cache_bytes: u64,
+    /// `headwater.remote.request.timeout.ms`.
+    pub request_timeout: Duration,
+}
+
+impl NodeConfig {
+    /// The tiered storage settings of a topic with these overrides.
+    #[must_use]
+    pub fn topic_tier(&self, overrides: &BTreeMap<String, String>) -> TopicTierValues {
+        let topic = Effective { overrides, node: &|name| self.value(name) };
+        let long_or =
+            |name, unset, fallback| Some(topic.long(name)).filter(|it| *it != unset).unwrap_or(fallback);
+        let local_retention = Limits {
+            ms: long_or("local.retention.ms", -2, topic.long("retention.ms")),
+            bytes: long_or("local.retention.bytes", -2, topic.long("retention.bytes")),
+        };
+        TopicTierValues {
+            is_available: self.value("remote.log.storage.system.enable") == Value::Boolean(true),
+            is_enabled: topic.boolean("remote.storage.enable"),
+            is_copy_disabled: topic.boolean("remote.log.copy.disable"),
+            deletes_on_disable: topic.boolean("remote.log.delete.on.disable"),
+            local_retention,
+            copy_lag: Limits {
+                ms: long_or("remote.copy.lag.ms", -1, local_retention.ms),
+                bytes: long_or("remote.copy.lag.bytes", -1, local_retention.bytes),
+            },
+        }
+    }
+
+    /// The node's tiered storage settings.
+    #[must_use]
+    pub fn remote_log(&self) -> RemoteLogValues {
+        let is_true = |name| self.value(name) == Value::Boolean(true);
+        let number = |name| match self.value(name) {
+            Value::Integer(value) => value.unsigned_abs(),
+            other => unreachable!("{name} is a number with a default, not {other:?}"),
+        };
+        let duration = |name| Duration::from_millis(number(name));
+        let rate = |name| Some(number(name)).filter(|rate| *rate < i64::MAX as u64).map(|rate| rate as f64);
+        RemoteLogValues {
+            is_enabled: is_true("remote.log.storage.system.enable"),
+            task_interval: duration("remote.log.manager.task.interval.ms"),
+            concurrent_copies: number("remote.log.manager.copier.thread.pool.size"),
+            copy_rate: rate("remote.log.manager.copy.max.bytes.per.second"),
+            fetch_rate: rate("remote.log.manager.fetch.max.bytes.per.second"),
+            fetch_wait: duration("remote.fetch.max.wait.ms"),
+            list_offsets_timeout: duration("remote.list.offsets.request.timeout.ms"),
+            follows_from_last_tiered: is_true("follower.fetch.last.tiered.offset.enable"),
+            cache_bytes: number("headwater.remote.cache.bytes"),
+            request_timeout: duration("headwater.remote.request.timeout.ms"),
+        }
+    }
+}
