@@ -7,6 +7,7 @@
 | `cluster` | several such nodes, on the loopback interface or in network namespaces (`network`) |
 | `services` | `headwater services` in front of any cluster |
 | `databases` | PostgreSQL, MariaDB, Redis and MongoDB |
+| `minio` | an S3 server; `tiered` has the settings of brokers that use it |
 
 `lib/env.sh` puts this package on `PYTHONPATH`.
 """

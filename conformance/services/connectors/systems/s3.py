@@ -5,14 +5,13 @@ import json
 import os
 import subprocess
 import urllib.parse
-import urllib.request
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import harness.minio
 from fixture import NO_RETENTION, Connect, must_match, restart
 from harness.connect import JSON_CONVERTER, STRING_CONVERTER
-from harness.databases import Database
 from harness.results import must
 
 from systems.aws_tools import CREDENTIALS, KEY_ID, PYTHON, SECRET
@@ -38,22 +37,7 @@ SCHEMA = {"type": "struct", "name": "Order", "fields": [
 CONVERTERS = {"key.converter": STRING_CONVERTER, "value.converter": JSON_CONVERTER, "header.converter": "org.apache.kafka.connect.converters.ByteArrayConverter"}
 
 
-class MinIO(Database):
-    installed = "minio"
-
-    @property
-    def url(self) -> str:
-        return f"http://127.0.0.1:{self.port}"
-
-    def command(self) -> list[str]:
-        return [self.program("bin/minio"), "--certs-dir", str(self.directory / "certs"), "server", "--address", f"127.0.0.1:{self.port}", str(self.data)]
-
-    def environment(self) -> dict[str, str]:
-        return {"MINIO_ROOT_USER": KEY_ID, "MINIO_ROOT_PASSWORD": SECRET, "MINIO_UPDATE": "off", "MINIO_BROWSER": "off"}
-
-    def ping(self) -> None:
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{self.url}/minio/health/cluster", timeout=10).close()
-
+class MinIO(harness.minio.MinIO):
     def client(self, command: str, path: str) -> list[Any]:
         script = Path(__file__).parent.parent / "read_s3.py"
         done = subprocess.run([PYTHON, script, self.url, KEY_ID, SECRET, command, path], capture_output=True, text=True, timeout=600, check=False,

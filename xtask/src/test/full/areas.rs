@@ -353,6 +353,12 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "tiered-mixed",
+        what: "followers of Headwater and of Apache Kafka start from each other's remote segments",
+        build: &[RELEASE],
+        parts: Parts::Named { names: &["mixed"], run: "conformance/scenarios/tiered/run $part" },
+    },
+    Area {
         name: "operations",
         what: "balancing, a restart, the doctor, backup and restore on four brokers of either kind, under load from librdkafka",
         build: &[RELEASE],

@@ -453,6 +453,13 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/scenarios/handover/run standalone $([ $quick ] || echo static live)",
         ..BROKER
     },
+    Suite { name: "tiered-s3", run: "conformance/scenarios/tiered/run s3", ..RING },
+    Suite {
+        name: "tiered-handover",
+        when: When::Usually,
+        run: "conformance/scenarios/tiered/run handover",
+        ..BROKER
+    },
     Suite {
         name: "control",
         load: Load::Heavy,
