@@ -2,7 +2,7 @@
 
 use headwater_base::{LeaderEpoch, NodeId, Offset, PartitionIndex, TopicIdPartition, Uuid};
 use headwater_log::checkpoint::EpochEntry;
-use headwater_protocol::storage::remote_log_record::RemoteLogRecord;
+use headwater_protocol::storage::RemoteLogRecord;
 use headwater_protocol::storage::{
     remote_log_segment_metadata_record as added, remote_log_segment_metadata_update_record as updated,
     remote_partition_delete_metadata_record as deleted,

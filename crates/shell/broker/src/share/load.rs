@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, planted};
 use headwater_runtime::LineLimit;
+use headwater_remote::TimeQuery;
 use headwater_share::state::{InitializeState, ReadState, ReadStateSummary, StoredState, WriteState};
 use headwater_share::{SharePartition, StateWrite, client_error};
 
