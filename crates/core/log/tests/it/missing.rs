@@ -419,3 +419,46 @@ fn a_transaction_is_not_aborted_while_another_replica_may_have_its_marker() {
     let (log, _) = open(&disk, config(), context);
     assert_eq!(log.batches_for_loss(&log.damage()[0], offsets.start + 4).unwrap(), None);
 }
+
+#[test]
+fn an_accepted_loss_keeps_the_sequences_of_idle_producers() {
+    for order in [[1, 2], [2, 1]] {
+        let disk = MemDisk::new();
+        let mut log = create(&disk, config());
+        (1..=2).for_each(|producer| _ = append(&mut log, records(1).of(producer, 0, 0).long(300)));
+        // Each lost segment has the last batch of a producer, and the start of a transaction.
+        for producer in 1..=2 {
+            append(&mut log, records(1).of(producer, 0, 1).long(900));
+            append(&mut log, records(1).of(producer + 2, 0, 0).transactional());
+        }
+        append(&mut log, records(1).long(900));
+        assert_eq!(Vec::from_iter(log.segment_bases()), [0, 2, 4, 6].map(Offset));
+        log.close().unwrap();
+        let lost = order.map(|index| offsets_of(&log, index));
+        lost.iter().for_each(|offsets| lose(&disk, offsets.start, None));
+        let (mut log, _) = open(&disk, config(), OpenContext::clean(NOW));
+        lost.iter().for_each(|offsets| accept_loss(&mut log, offsets.end));
+
+        let crashed = disk.fork();
+        crashed.power_loss(0);
+        let (recovered, _) = open(&crashed, config(), OpenContext::unclean(log.recovery_point(), true, NOW));
+        for mut log in [log, recovered] {
+            assert_eq!(log.last_stable_offset(Offset(7)), Offset(7));
+            (1..=2).for_each(|producer| _ = append(&mut log, records(1).of(producer, 0, 2)));
+        }
+    }
+}
+
+#[test]
+fn a_file_that_is_deleted_under_an_open_log_is_missing_as_after_a_restart() {
+    let (disk, healthy, context) = stopped(true);
+    let (mut log, _) = open(&disk, config(), context);
+    let base = offsets_of(&healthy, 1).start;
+    let scrub = log.plan_scrub(base).unwrap().unwrap();
+    lose(&disk, base, None);
+    let (mut restarted, _) = open(&disk.fork(), config(), context);
+    assert_eq!(log.recreate_file(&scrub).unwrap(), restarted.damage());
+    log.accept_losses(NOW).unwrap();
+    restarted.accept_losses(NOW).unwrap();
+    assert_eq!((log.damage(), read_committed(&log)), (restarted.damage(), read_committed(&restarted)));
+}

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use headwater_base::{Offset, PartitionIndex, PlantedBug, TopicPartition};
+use headwater_client::Record;
+use headwater_client::producer::TransactionalProducer;
 use headwater_operations::{Observer, loss};
 
 use crate::lost_logs::{Cluster, RECORDS, with_segments};
@@ -26,6 +28,14 @@ fn accept(cluster: &Cluster, offsets: i64) {
         let accepted = loss::accept(&runtime, admin, TOPIC, &[], &mut NoOutput).await.unwrap();
         assert_eq!(accepted.iter().map(|it| it.offsets.end - it.offsets.start).sum::<i64>(), offsets);
         loss::check_copyable(admin, &|_| true).await.unwrap();
+    });
+}
+
+fn reassign(cluster: &Cluster, replicas: Vec<i32>) {
+    cluster.administer(async move |admin| {
+        let name = TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) };
+        let moved = admin.alter_partition_reassignments(vec![(name, Some(replicas))], true).await;
+        assert!(moved.unwrap()[0].1.is_ok());
     });
 }
 
@@ -73,11 +83,7 @@ fn a_blocked_reassignment_finishes_after_the_loss_is_accepted() {
     cluster.delete_segment(3, TOPIC, 1);
     let left = cluster.stored_records(3, TOPIC);
     cluster.start(&[3]);
-    cluster.administer(async |admin| {
-        let name = TopicPartition { topic: TOPIC.to_owned(), partition: PartitionIndex(0) };
-        let moved = admin.alter_partition_reassignments(vec![(name, Some(vec![3, 2, 1]))], true).await;
-        assert!(moved.unwrap()[0].1.is_ok());
-    });
+    reassign(&cluster, vec![3, 2, 1]);
     cluster.three.sim.run_for(Duration::from_secs(3));
     accept(&cluster, RECORDS - left);
     assert_eq!(cluster.records_with(TOPIC, &[1, 2, 3]), RECORDS);
@@ -94,4 +100,43 @@ fn an_active_segment_that_is_lost_in_a_crash_is_reported() {
     cluster.records_with(TOPIC, &[3]);
     assert_eq!(cluster.replica(3, TOPIC).damage()[0].offsets.start, Offset(left));
     accept(&cluster, 1);
+}
+
+/// Commits a transaction whose marker is alone in a closed segment, and returns the index of that segment.
+fn commit_in_own_segment(cluster: &Cluster) -> usize {
+    let (runtime, mut config) = (cluster.three.clients.clone(), cluster.three.client());
+    config.insert("transactional.id".to_owned(), "id".to_owned());
+    cluster.three.sim.run_until(async move {
+        let mut producer = TransactionalProducer::from_properties(&runtime, &config).await.unwrap();
+        let transaction = producer.begin().await.unwrap();
+        transaction.send(Record::new(TOPIC, "value")).await.unwrap();
+        runtime.sleep(Duration::from_secs(1)).await;
+        transaction.commit().await.unwrap();
+        runtime.sleep(Duration::from_secs(1)).await;
+    });
+    let index = cluster.segments(3, TOPIC).len() - 1;
+    cluster.write(TOPIC);
+    index
+}
+
+#[test]
+fn a_replica_that_becomes_the_only_one_replaces_a_lost_marker() {
+    let cluster = with_segments(&[3, 2], PlantedBug::Nothing);
+    let index = commit_in_own_segment(&cluster);
+    cluster.stop(2);
+    cluster.stop(3);
+    cluster.delete_segment(3, TOPIC, index);
+    cluster.start(&[3]);
+    cluster.records_with(TOPIC, &[3]);
+    assert_eq!(cluster.stored_records(3, TOPIC), 2 * RECORDS + 1);
+    reassign(&cluster, vec![3]);
+    cluster.three.until(|_| cluster.stored_records(3, TOPIC) == 2 * RECORDS + 2);
+}
+
+#[test]
+fn the_only_replica_replaces_a_marker_that_is_deleted_while_it_runs() {
+    let cluster = with_segments(&[3], PlantedBug::Nothing);
+    cluster.delete_segment(3, TOPIC, commit_in_own_segment(&cluster));
+    assert_eq!(cluster.stored_records(3, TOPIC), 2 * RECORDS + 1);
+    cluster.three.until(|_| cluster.stored_records(3, TOPIC) == 2 * RECORDS + 2);
 }

@@ -34,10 +34,17 @@ struct Setup {
     voters: &'static [i32],
     directories: usize,
     planted: PlantedBug,
+    settings: &'static [(&'static str, &'static str)],
 }
 
-const USUAL: Setup =
-    Setup { level: 1, min_isr: 2, voters: &[1, 2, 3], directories: 1, planted: PlantedBug::Nothing };
+const USUAL: Setup = Setup {
+    level: 1,
+    min_isr: 2,
+    voters: &[1, 2, 3],
+    directories: 1,
+    planted: PlantedBug::Nothing,
+    settings: &[],
+};
 
 impl Cluster {
     /// Three nodes, and [`RECORDS`] in the partition of a topic with the replicas 3, 2 and 1.
@@ -45,10 +52,12 @@ impl Cluster {
         let features = BTreeMap::from([(ELIGIBLE_LEADER_REPLICAS.to_owned(), setup.level)]);
         let roles =
             Roles { voters: setup.voters.to_vec(), brokers: vec![1, 2, 3], static_voters: false, features };
-        let overrides = BTreeMap::from([
+        let mut overrides = BTreeMap::from([
             ("unclean.leader.election.interval.ms".to_owned(), "2000".to_owned()),
             ("min.insync.replicas".to_owned(), setup.min_isr.to_string()),
         ]);
+        overrides
+            .extend(setup.settings.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
         let shape = Shape { cores: 1, directories: setup.directories, overrides, transaction_version: 0 };
         let cluster =
             Self { three: ThreeNodes::with_roles(1, setup.planted, &roles, |_| shape.clone()), roles };
@@ -56,8 +65,12 @@ impl Cluster {
         cluster
     }
 
+    pub fn with_settings(settings: &'static [(&'static str, &'static str)]) -> Self {
+        Self::new(Setup { settings, ..USUAL })
+    }
+
     /// Creates a topic with one partition, and writes [`RECORDS`] to it.
-    fn create(&self, name: &'static str, replicas: &[i32], configs: &[(&str, &str)]) {
+    pub fn create(&self, name: &'static str, replicas: &[i32], configs: &[(&str, &str)]) {
         let mut topic = NewTopic::new(name);
         topic.assignments = vec![(0, replicas.to_vec())];
         topic.configs =
@@ -163,7 +176,7 @@ impl Cluster {
         self.three.nodes.iter().for_each(Server::power_loss);
     }
 
-    fn partition(&self, topic: &str) -> Option<Partition> {
+    pub fn partition(&self, topic: &str) -> Option<Partition> {
         let image = self.three.image()?;
         Some(Partition::clone(image.topics.by_name(topic)?.partition(PartitionIndex(0))?))
     }

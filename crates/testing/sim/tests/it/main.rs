@@ -7,6 +7,7 @@ mod clusters;
 mod combined_faults;
 mod compacted_replicas;
 mod cores;
+mod damaged_leaders;
 mod damaged_replicas;
 mod exact_copies;
 mod failover_times;
