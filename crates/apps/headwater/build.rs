@@ -1,4 +1,4 @@
-//! Links the binary with packed relocations (`DT_RELR`) and identical code folding, where the linker and the C library support them.
+//! Links the binary with packed relocations (`DT_RELR`) and folds identical code and data, where the linker and the C library can.
 //!
 //! The loader reads the whole relocation table at each start. Unpacked, the table takes more than 3 MiB of each process's resident
 //! memory. glibc loads packed relocations from version 2.36; `HEADWATER_PACK_RELOCATIONS=0` builds a binary for older versions.
@@ -10,12 +10,18 @@ use std::process::Command;
 const PACK_RELOCATIONS: &str = "-Wl,-z,pack-relative-relocs";
 /// Many generic functions compile to the same code. After folding, a backtrace shows the same function name for all of them.
 const FOLD_IDENTICAL_CODE: &str = "-Wl,--icf=all";
+/// Also folds read-only data, such as vtables, panic locations and exception tables, and then the functions that differed only in their
+/// copies. A constant whose address has a meaning must stay unique: mimalloc has two equal ones, and one of them means "out of memory".
+const FOLD_IDENTICAL_DATA: &str =
+    "-Wl,--ignore-data-address-equality,--keep-unique=_mi_theap_empty,--keep-unique=_mi_theap_empty_wrong";
 
 fn main() {
     println!("cargo::rerun-if-env-changed=HEADWATER_PACK_RELOCATIONS");
     let packs = var_os("HEADWATER_PACK_RELOCATIONS").is_none_or(|value| value != "0");
     let is_optimized = var_os("OPT_LEVEL").is_some_and(|level| level != "0");
-    for (argument, is_wanted) in [(PACK_RELOCATIONS, packs), (FOLD_IDENTICAL_CODE, is_optimized)] {
+    for (argument, is_wanted) in
+        [(PACK_RELOCATIONS, packs), (FOLD_IDENTICAL_CODE, is_optimized), (FOLD_IDENTICAL_DATA, is_optimized)]
+    {
         if is_wanted && var_os("TARGET") == var_os("HOST") && probe_runs(argument) == Some(true) {
             println!("cargo::rustc-link-arg-bins={argument}");
         }
