@@ -54,6 +54,8 @@ pub enum ErrorReason {
     CallTimedOut(String),
     /// The coordinator does not support subscriptions by regular expression.
     PatternUnsupported,
+    /// The consumer did not send a commit, because it is not a member of its group.
+    NotAMember,
 }
 
 /// A client error. It displays Kafka's message; `{error:#}` appends the causes, such as the refused connection that led to a timeout.
@@ -205,6 +207,7 @@ impl Error {
     /// The error's cause has the details.
     #[must_use]
     pub fn is_handshake_failure(&self) -> bool {
+        // Not a reason: a program can build this error with `Error::new` and Kafka's message.
         self.kind == ErrorKind::Config && self.message == HANDSHAKE_FAILED
     }
 

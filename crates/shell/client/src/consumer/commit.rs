@@ -14,7 +14,7 @@ use headwater_runtime::Tick;
 use super::group::{Member, Offsets};
 use super::{Consumer, Core};
 use crate::admin::{CommittedOffset, Each};
-use crate::error::{Error, Result, check};
+use crate::error::{Error, ErrorReason, Result, check};
 use crate::net::routing::Target;
 use crate::net::spread::by_topic;
 
@@ -199,7 +199,8 @@ impl Core {
                 // The epoch may have changed since the previous attempt.
                 let identity = self.identity();
                 if by_member && identity.is_none() {
-                    return Err(Error::api(ErrorCode::UnknownMemberId, Some(NO_MEMBER.to_owned())));
+                    return Err(Error::api(ErrorCode::UnknownMemberId, Some(NO_MEMBER.to_owned()))
+                        .with_reason(ErrorReason::NotAMember));
                 }
                 let (epoch, member_id, instance_id) = identity.unwrap_or_else(non_member_identity);
                 sent = epoch;
@@ -255,7 +256,7 @@ impl Core {
         }
         match error.code() {
             Some(code @ (ErrorCode::UnknownMemberId | ErrorCode::IllegalGeneration))
-                if error.message() == code.message() =>
+                if error.reason() != Some(&ErrorReason::NotAMember) =>
             {
                 Error::api(code, Some(REBALANCED.to_owned()))
             }
