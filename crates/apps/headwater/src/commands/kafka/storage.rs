@@ -157,12 +157,7 @@ fn config_path(values: &Values) -> PathBuf {
 
 /// The exception that Kafka throws for an invalid configuration.
 fn config_exception(failure: &Failure) -> Thrown {
-    let class = if failure.0.starts_with("requirement failed") {
-        "java.lang.IllegalArgumentException"
-    } else {
-        "org.apache.kafka.common.config.ConfigException"
-    };
-    Thrown::new(class, failure.0.clone())
+    Thrown::new("org.apache.kafka.common.config.ConfigException", failure.0.clone())
 }
 
 /// Maps a failure to Kafka's exception. Kafka's tool prints unexpected errors with their class name.
