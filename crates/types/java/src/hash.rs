@@ -19,20 +19,28 @@ pub fn hash_order<T>(items: Vec<T>, hash: impl Fn(&T) -> i32) -> Vec<T> {
 
 /// Like [`hash_order`], for a map with the initial capacity `capacity`.
 pub fn hash_order_sized<T>(items: Vec<T>, capacity: usize, hash: impl Fn(&T) -> i32) -> Vec<T> {
+    let order = bucket_order(items.len(), capacity, &|index| hash(&items[index]));
+    reorder(items, &order)
+}
+
+/// The indexes of `count` keys in iteration order. It is not generic, because each instance of a sort takes about 8 KB of machine code.
+fn bucket_order(count: usize, capacity: usize, hash: &dyn Fn(usize) -> i32) -> Vec<usize> {
     // The table size is a power of two and doubles above a load of 0.75. A bucket keeps insertion order.
     let mut table = u32::try_from(capacity.max(1).next_power_of_two()).unwrap_or(1 << 30);
-    while items.len() as u64 * 4 > u64::from(table) * 3 {
+    while count as u64 * 4 > u64::from(table) * 3 {
         table *= 2;
     }
-    let mut items: Vec<(u32, T)> = items
-        .into_iter()
-        .map(|item| {
-            let hash = hash(&item).cast_unsigned();
-            ((hash ^ (hash >> 16)) & (table - 1), item)
-        })
-        .collect();
-    items.sort_by_key(|(bucket, _)| *bucket);
-    items.into_iter().map(|(_, item)| item).collect()
+    let mut order: Vec<usize> = (0..count).collect();
+    order.sort_by_cached_key(|index| {
+        let hash = hash(*index).cast_unsigned();
+        (hash ^ (hash >> 16)) & (table - 1)
+    });
+    order
+}
+
+fn reorder<T>(items: Vec<T>, order: &[usize]) -> Vec<T> {
+    let mut items: Vec<Option<T>> = items.into_iter().map(Some).collect();
+    order.iter().filter_map(|index| items[*index].take()).collect()
 }
 
 #[cfg(test)]
