@@ -273,12 +273,6 @@ impl Struct {
         self.schema.field_index(name).map(|index| &self.values[index])
     }
 
-    /// As Java's `Struct.get`: the field's default in place of null.
-    pub fn get_or_default(&self, name: &str) -> Option<&Value> {
-        let index = self.schema.field_index(name)?;
-        Some(self.values[index].or_default(&self.schema.fields()[index].schema))
-    }
-
     pub fn put(&mut self, name: &str, value: impl Into<Value>) -> Result<()> {
         let index = self.schema.field_index(name);
         let index = index.ok_or_else(|| ConnectError::data(format!("{name} is not a valid field name")))?;
