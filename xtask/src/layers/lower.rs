@@ -4,6 +4,7 @@ use super::Row;
 
 pub(super) const ROWS: &[Row] = &[
     Row { folder: "crates/types/java", ours: &[], others: &[] },
+    Row { folder: "crates/types/java-regex", ours: &[], others: &["fancy-regex", "regex", "regex-syntax"] },
     Row { folder: "crates/types/base", ours: &["java"], others: &[] },
     Row { folder: "crates/types/protocol", ours: &["base"], others: &[] },
     Row {
@@ -86,13 +87,13 @@ pub(super) const ROWS: &[Row] = &[
     // Decimals, regular expressions and the JSON parser come from libraries.
     Row {
         folder: "crates/core/connect-data",
-        ours: &["java"],
+        ours: &["java", "java-regex"],
         others: &["base64", "bigdecimal", "jiff", "regex", "serde", "serde_json"],
     },
     // `sqlparser` has the tokens and expressions; the statements are ours.
     Row {
         folder: "crates/core/sql",
-        ours: &["java", "schema", "topology"],
+        ours: &["java", "java-regex", "schema", "topology"],
         others: &[
             "base64",
             "bigdecimal",

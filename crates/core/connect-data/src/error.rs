@@ -112,6 +112,12 @@ impl fmt::Debug for ConnectError {
     }
 }
 
+impl From<headwater_java_regex::LimitError> for ConnectError {
+    fn from(error: headwater_java_regex::LimitError) -> Self {
+        Self::data(error.to_string()).with_source(error)
+    }
+}
+
 /// Compares the kind and message of errors, but not their sources.
 impl PartialEq for ConnectError {
     fn eq(&self, other: &Self) -> bool {

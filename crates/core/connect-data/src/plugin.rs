@@ -29,7 +29,7 @@ pub trait Transform: Send {
 
 /// Decides whether a transform applies to a record.
 pub trait Predicate: Send {
-    fn test(&self, record: &Record) -> bool;
+    fn test(&self, record: &Record) -> Result<bool>;
 }
 
 /// A class that settings can name. `T` is one of the traits of this module.

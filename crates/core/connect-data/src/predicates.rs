@@ -1,11 +1,11 @@
 //! The predicates that Kafka ships.
 
-use regex::Regex;
+use headwater_java_regex::Regex;
 
-use crate::{ConfigDef, Plugin, Predicate, Record, settings};
+use crate::{ConfigDef, Plugin, Predicate, Record, Result, settings};
 
-impl<F: Fn(&Record) -> bool + Send> Predicate for F {
-    fn test(&self, record: &Record) -> bool {
+impl<F: Fn(&Record) -> Result<bool> + Send> Predicate for F {
+    fn test(&self, record: &Record) -> Result<bool> {
         self(record)
     }
 }
@@ -30,20 +30,20 @@ pub const ALL: &[Plugin<dyn Predicate>] = &[
         config_def: || HeaderConfig::declaration().config_def(),
         create: |properties| {
             let HeaderConfig { name } = HeaderConfig::declaration().parse(properties)?;
-            Ok(Box::new(move |record: &Record| record.header(&name).is_some()))
+            Ok(Box::new(move |record: &Record| Ok(record.header(&name).is_some())))
         },
     },
     Plugin {
         class: "org.apache.kafka.connect.transforms.predicates.RecordIsTombstone",
         config_def: ConfigDef::new,
-        create: |_| Ok(Box::new(Record::is_tombstone)),
+        create: |_| Ok(Box::new(|record: &Record| Ok(record.is_tombstone()))),
     },
     Plugin {
         class: "org.apache.kafka.connect.transforms.predicates.TopicNameMatches",
         config_def: || TopicConfig::declaration().config_def(),
         create: |properties| {
             let TopicConfig { pattern } = TopicConfig::declaration().parse(properties)?;
-            Ok(Box::new(move |record: &Record| pattern.is_match(&record.topic)))
+            Ok(Box::new(move |record: &Record| Ok(pattern.is_match(&record.topic)?)))
         },
     },
 ];

@@ -105,12 +105,13 @@ fn is_compatible(released: &str, current: &str) -> bool {
     let has_more_choices = accepted.contains("([")
         && accepted.split('(').next() == now_accepted.split('(').next()
         && choices(accepted).iter().all(|choice| choices(now_accepted).contains(choice));
+    let has_more_syntax = accepted == "Regex" && now_accepted == "BacktrackingRegex";
     match accepted {
         "refused" => current_definition.contains("\toptional\t"),
         "ignored" => current_definition.contains("\toptional\t") && now_accepted != "refused",
         _ => {
             definition == current_definition
-                && (accepted == now_accepted || now_accepted == "any" || has_more_choices)
+                && (accepted == now_accepted || now_accepted == "any" || has_more_choices || has_more_syntax)
         }
     }
 }
@@ -171,9 +172,13 @@ fn a_changed_setting_is_reported_and_a_new_one_is_not() {
 fn accepted_values_may_only_widen() {
     let row = |accepted: &str| format!("mode\tSTRING\toptional\tnull\t{accepted}");
     let narrow = r#"OneOf(["a"])"#;
-    for (before, after) in
-        [(narrow, r#"OneOf(["a", "b"])"#), (narrow, "any"), ("refused", narrow), ("refused", "ignored")]
-    {
+    for (before, after) in [
+        (narrow, r#"OneOf(["a", "b"])"#),
+        (narrow, "any"),
+        ("refused", narrow),
+        ("refused", "ignored"),
+        ("Regex", "BacktrackingRegex"),
+    ] {
         assert!(is_compatible(&row(before), &row(after)), "{before} to {after}");
         assert!(!is_compatible(&row(after), &row(before)), "{after} to {before}");
     }

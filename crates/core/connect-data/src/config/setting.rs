@@ -83,6 +83,8 @@ pub enum Validator {
     OneOfIgnoreCase(&'static [&'static str]),
     NonEmpty,
     Regex,
+    /// One regular expression, which may have look-around and backreferences.
+    BacktrackingRegex,
     /// Gets the trimmed value, and returns the reason to refuse it.
     Custom(fn(&str) -> Result<(), String>),
 }
@@ -107,6 +109,7 @@ impl Validator {
             Self::NonEmpty if items.is_empty() => Err("Empty list".to_owned()),
             Self::NonEmpty if value.is_empty() => Err("String must be non-empty".to_owned()),
             Self::Regex => items.iter().try_for_each(|item| crate::java::full_match_regex(item).map(drop)),
+            Self::BacktrackingRegex => crate::java::backtracking_full_match_regex(value).map(drop),
             Self::Custom(check) => check(value),
             _ => Ok(()),
         }

@@ -77,6 +77,15 @@ impl FromSetting for Regex {
     }
 }
 
+/// A Java pattern that must match a whole text, and may have look-around and backreferences.
+impl FromSetting for headwater_java_regex::Regex {
+    const VALIDATOR: Option<Validator> = Some(Validator::BacktrackingRegex);
+
+    fn parse(value: RawValue<'_>) -> Result<Self, ConfigProblem> {
+        crate::java::backtracking_full_match_regex(value.text).map_err(|reason| value.invalid(reason))
+    }
+}
+
 /// An optional setting, which is `None` if its value is missing or empty.
 impl<T: FromSetting> FromSetting for Option<T> {
     const VALIDATOR: Option<Validator> = T::VALIDATOR;

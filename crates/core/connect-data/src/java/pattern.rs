@@ -1,7 +1,10 @@
 //! Regular expressions and their replacement strings.
 
 use headwater_java::regex::{Ascii, translate};
-use regex::Regex;
+use headwater_java_regex::{LimitError, Regex};
+
+/// The default of the `regex` crate.
+const MAX_PROGRAM_BYTES: usize = 10 << 20;
 
 /// Unlike in Java, `\w` matches all letters. Existing lists of tables and columns rely on that.
 fn translated(pattern: &str) -> String {
@@ -9,14 +12,26 @@ fn translated(pattern: &str) -> String {
 }
 
 fn compile(pattern: &str) -> Result<Regex, String> {
-    Regex::new(pattern).map_err(|error| {
-        let error = error.to_string();
-        format!("Invalid regex: {}", error.lines().last().unwrap_or_default().trim_start_matches("error: "))
-    })
+    headwater_java_regex::compile(pattern, MAX_PROGRAM_BYTES)
+        .map_err(|reason| format!("Invalid regex: {reason}"))
 }
 
 /// A pattern that must match the whole text, as with Java's `Matcher.matches`. The error is one line.
-pub fn full_match_regex(pattern: &str) -> Result<Regex, String> {
+///
+/// Look-around and backreferences are refused, so a search cannot fail.
+pub fn full_match_regex(pattern: &str) -> Result<regex::Regex, String> {
+    anchored(pattern, |pattern| {
+        regex::Regex::new(pattern)
+            .map_err(|error| format!("Invalid regex: {}", headwater_java_regex::reason(&error)))
+    })
+}
+
+/// As [`full_match_regex`], with look-around and backreferences.
+pub(crate) fn backtracking_full_match_regex(pattern: &str) -> Result<Regex, String> {
+    anchored(pattern, compile)
+}
+
+fn anchored<T>(pattern: &str, compile: fn(&str) -> Result<T, String>) -> Result<T, String> {
     let pattern = translated(pattern);
     // Compile the pattern alone first, because the added group would balance a pattern such as `a)(b`.
     compile(&pattern)?;
@@ -34,11 +49,23 @@ pub(crate) struct Replacement {
 impl Replacement {
     pub fn new(pattern: &str, replacement: &str) -> Result<Self, String> {
         let first = compile(&translated(pattern))?;
-        Ok(Self { whole: full_match_regex(pattern)?, template: template(&first, replacement)?, first })
+        Ok(Self {
+            whole: backtracking_full_match_regex(pattern)?,
+            template: template(&first, replacement)?,
+            first,
+        })
     }
 
-    pub fn apply(&self, text: &str) -> Option<String> {
-        self.whole.is_match(text).then(|| self.first.replace(text, &self.template).into_owned())
+    pub fn apply(&self, text: &str) -> Result<Option<String>, LimitError> {
+        if !self.whole.is_match(text)? {
+            return Ok(None);
+        }
+        Ok(self.first.captures(text)?.map(|captures| {
+            let found = captures.range();
+            let mut result = text[..found.start].to_owned();
+            captures.expand(&self.template, &mut result);
+            result + &text[found.end..]
+        }))
     }
 }
 
@@ -54,7 +81,7 @@ fn template(regex: &Regex, replacement: &str) -> Result<String, String> {
             },
             '$' if characters.next_if_eq(&'{').is_some() => {
                 let name: String = characters.by_ref().take_while(|character| *character != '}').collect();
-                if !regex.capture_names().any(|known| known == Some(&name)) {
+                if !regex.has_group(&name) {
                     return Err(format!(
                         "The replacement uses the group {name}, which the regex does not have"
                     ));
@@ -66,7 +93,7 @@ fn template(regex: &Regex, replacement: &str) -> Result<String, String> {
                 let mut group = None;
                 while let Some(longer) = (characters.peek().and_then(|digit| digit.to_digit(10)))
                     .map(|digit| group.unwrap_or(0) * 10 + digit as usize)
-                    .filter(|longer| *longer < regex.captures_len())
+                    .filter(|longer| *longer < regex.group_count())
                 {
                     group = Some(longer);
                     characters.next();

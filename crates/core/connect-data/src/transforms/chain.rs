@@ -90,7 +90,9 @@ impl TransformChain {
     /// None if a transform dropped the record. The error comes with the class of the transform that failed.
     pub fn apply(&mut self, mut record: Record) -> Result<Option<Record>, (&'static str, ConnectError)> {
         for stage in &mut self.stages {
-            if stage.predicate.as_ref().is_some_and(|predicate| predicate.test(&record) == stage.negate) {
+            if let Some(predicate) = &stage.predicate
+                && predicate.test(&record).map_err(|error| (stage.class, error))? == stage.negate
+            {
                 continue;
             }
             match stage.transform.apply(record).map_err(|error| (stage.class, error))? {

@@ -23,19 +23,23 @@ impl RegexRouter {
         })
     }
 
-    pub fn route(&mut self, topic: &Arc<str>) -> Arc<str> {
+    pub fn route(&mut self, topic: &Arc<str>) -> Result<Arc<str>> {
+        if let Some(route) = self.routes.get(topic) {
+            return Ok(route.clone());
+        }
         if self.routes.len() >= Self::MAX_ROUTES {
             self.routes.clear();
         }
-        let replace = || self.replacement.apply(topic).map_or_else(|| topic.clone(), Arc::from);
-        self.routes.entry(topic.clone()).or_insert_with(replace).clone()
+        let route = self.replacement.apply(topic)?.map_or_else(|| topic.clone(), Arc::from);
+        self.routes.insert(topic.clone(), route.clone());
+        Ok(route)
     }
 }
 
 settings! {
     struct RegexRouterConfig {
         /// A regular expression for the whole topic name.
-        regex: String = string("regex").required().validator(Validator::Regex);
+        regex: String = string("regex").required().validator(Validator::BacktrackingRegex);
         /// The new name, in which $1 is the first group.
         replacement: String = string("replacement").required();
     }
@@ -54,7 +58,7 @@ impl Configurable for RegexRouter {
 
 impl Transform for RegexRouter {
     fn apply(&mut self, record: Record) -> Result<Option<Record>> {
-        Ok(Some(Record { topic: self.route(&record.topic), ..record }))
+        Ok(Some(Record { topic: self.route(&record.topic)?, ..record }))
     }
 }
 

@@ -91,7 +91,7 @@ impl Interpreter {
                 )]);
             }
             "apply" => return Ok(describe_record(self.transform.as_mut().unwrap().apply(record(argument))?)),
-            "test" => return Ok(vec![self.predicate.as_ref().unwrap().test(&record(argument)).to_string()]),
+            "test" => return Ok(vec![self.predicate.as_ref().unwrap().test(&record(argument))?.to_string()]),
             _ => panic!("unknown command {line}"),
         }
         Ok(Vec::new())

@@ -75,6 +75,28 @@ fn a_chain_runs_in_order_where_its_predicates_hold() {
 }
 
 #[test]
+fn transforms_and_predicates_have_look_around_and_backreferences() {
+    let mut chain = TransformChain::new(&settings(
+        "transforms=a; transforms.a.type=RegexRouter; transforms.a.regex=(?!tmp)(?<name>.+)-\\d; \
+         transforms.a.replacement=${name}.$1x\\$; transforms.a.predicate=p; transforms.a.negate=true; \
+         predicates=p; predicates.p.type=TopicNameMatches; predicates.p.pattern=(a|aa)+\\1-1",
+    ))
+    .unwrap();
+    let mut route = |topic: &str| chain.apply(record(&format!("topic={topic}"))).map(|it| it.unwrap().topic);
+    for (topic, expected) in [("a-1", "a.ax$"), ("tmp-1", "tmp-1"), ("aa-1", "aa-1")] {
+        assert_eq!(&*route(topic).unwrap(), expected);
+    }
+    let (_, error) = route(&"a".repeat(60)).unwrap_err();
+    assert_eq!(error.message(), "The regular expression needs more than 100000 backtracking steps.");
+}
+
+#[test]
+fn other_settings_refuse_look_around() {
+    let error = headwater_connect_data::java::full_match_regex("(?!x)").unwrap_err();
+    assert!(error.contains("look-around"), "{error}");
+}
+
+#[test]
 fn the_problems_of_a_chain_name_their_settings() {
     for (text, name, message) in [
         ("", "type", "Missing required configuration"),
@@ -83,9 +105,9 @@ fn the_problems_of_a_chain_name_their_settings() {
         ("transforms.a.type=Cast$Key; transforms.a.spec=x", "spec", "Cannot cast to \"x\""),
         ("transforms.a.type=Filter; transforms.a.predicate=p", "type", "The predicate p is not listed"),
         (
-            "transforms.a.type=RegexRouter; transforms.a.regex=(?!x); transforms.a.replacement=",
+            "transforms.a.type=RegexRouter; transforms.a.regex=(?!x; transforms.a.replacement=",
             "regex",
-            "look-around",
+            "Invalid regex",
         ),
         (
             "transforms.a.type=RegexRouter; transforms.a.regex=x; transforms.a.replacement=$1",

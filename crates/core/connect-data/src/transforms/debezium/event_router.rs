@@ -130,7 +130,7 @@ settings! {
         /// A regular expression for its value.
         topic_regex: String = string("route.topic.regex")
             .default("(?<routedByValue>.*)")
-            .validator(Validator::Regex)
+            .validator(Validator::BacktrackingRegex)
             .low();
         /// The topic, with the groups of that expression.
         topic_replacement: String = string("route.topic.replacement").default("outbox.event.${routedByValue}");
@@ -240,7 +240,7 @@ impl EventRouter {
         let ((key_schema, key), (id_schema, id)) =
             (column(row, &self.key_field)?, column(row, &self.id_field)?);
         let mut record = Record::new(
-            self.router.route(&route),
+            self.router.route(&route)?,
             SchemaAndValue::new(key_schema, key),
             SchemaAndValue::NULL,
         );

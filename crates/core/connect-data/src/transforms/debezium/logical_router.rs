@@ -1,6 +1,6 @@
 //! `ByLogicalTableRouter` and `ToLogicalTopicRouter`: send the events of several tables, such as shards, to one topic.
 
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 use std::mem;
 use std::sync::Arc;
 
@@ -41,7 +41,7 @@ struct Route {
 settings! {
     struct LogicalRouterConfig(by_table: bool) {
         /// A regular expression for the whole topic name.
-        topic_regex: Named<String> = string("topic.regex").required().validator(Validator::Regex);
+        topic_regex: Named<String> = string("topic.regex").required().validator(Validator::BacktrackingRegex);
         /// The new name, in which $1 is the first group.
         topic_replacement: Named<Option<String>> = string("topic.replacement").required();
         /// Whether the key gets a field that names the original topic.
@@ -51,7 +51,7 @@ settings! {
             .default(if by_table { "__dbz__physicalTableIdentifier" } else { "__dbz__sourceIdentifier" })
             .low();
         /// A regular expression for the original topic.
-        key_regex: Named<String> = string("key.field.regex").low().validator(Validator::Regex);
+        key_regex: Named<String> = string("key.field.regex").low().validator(Validator::BacktrackingRegex);
         /// The field's value if that expression matches.
         key_replacement: Named<Option<String>> = string("key.field.replacement").low();
         /// How schema names are made valid for Avro.
@@ -88,15 +88,20 @@ impl<const BY_TABLE: bool> Transform for LogicalRouter<BY_TABLE> {
         if self.routes.len() >= MAX_ROUTES {
             self.routes.clear();
         }
-        let route = self.routes.entry(record.topic.clone()).or_insert_with_key(|topic| {
-            let identifier = self.identifiers.as_ref().and_then(|identifiers| identifiers.apply(topic));
-            Some(Route {
-                topic: self.topics.apply(topic).filter(|name| !name.is_empty())?.into(),
-                identifier: identifier.as_deref().unwrap_or(topic).into(),
-                keys: SchemaCache::default(),
-                envelopes: SchemaCache::default(),
-            })
-        });
+        let route = match self.routes.entry(record.topic.clone()) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => {
+                let topic = &record.topic;
+                let identifier =
+                    self.identifiers.as_ref().map_or(Ok(None), |identifiers| identifiers.apply(topic))?;
+                entry.insert(self.topics.apply(topic)?.filter(|name| !name.is_empty()).map(|name| Route {
+                    topic: name.into(),
+                    identifier: identifier.as_deref().unwrap_or(topic).into(),
+                    keys: SchemaCache::default(),
+                    envelopes: SchemaCache::default(),
+                }))
+            }
+        };
         let Some(Route { topic, identifier, keys, envelopes }) = route else { return Ok(Some(record)) };
         let renamed = |schema: &Schema, suffix: &str| {
             struct_like(schema)

@@ -1,13 +1,14 @@
-//! Regular expressions in Java's syntax, without look-around and back references: matching takes linear time.
+//! Functions of regular expressions.
 
 use headwater_java::regex::{Ascii, translate};
-use regex::{Captures, Regex, RegexBuilder};
+use headwater_java_regex::{Captures, LimitError, Regex};
 
 use super::strings::bounded_array;
 use super::{Compiled, check_size, integer_or, text};
 use crate::builtins::Body::Prepared;
 use crate::builtins::Function;
 use crate::error::ValueError;
+use crate::limits::MAX_ELEMENTS;
 use crate::value::{Outcome, Value};
 
 const MAX_PROGRAM_BYTES: usize = 1 << 20;
@@ -15,7 +16,7 @@ const MAX_PROGRAM_BYTES: usize = 1 << 20;
 #[rustfmt::skip]
 pub(super) const ROWS: &[Function] = &[
     Function::new("REGEXP_EXTRACT", &["(pattern STRING, text STRING) STRING", "(pattern STRING, text STRING, group INT) STRING"],
-        "The first match or one of its groups, or NULL. Patterns have Java's syntax, without look-around and back references.",
+        "The first match or one of its groups, or NULL. Patterns have Java's syntax; look-around and backreferences have limits.",
         ("REGEXP_EXTRACT('(\\w+)@(\\w+)', 'to ann@example', 2)", "example"), Prepared(|call| Ok(Compiled::new(call, 0, compile)?.bind(extract)))),
     Function::new("REGEXP_EXTRACT_ALL", &["(pattern STRING, text STRING) ARRAY<STRING>", "(pattern STRING, text STRING, group INT) ARRAY<STRING>"],
         "All matches, or one group of each.",
@@ -28,39 +29,41 @@ pub(super) const ROWS: &[Function] = &[
 ];
 
 fn compile(pattern: &str) -> Result<Regex, String> {
-    RegexBuilder::new(&translate(pattern, Ascii::Classes)).size_limit(MAX_PROGRAM_BYTES).build().map_err(
-        |error| {
-            let error = error.to_string();
-            let reason =
-                error.lines().last().unwrap_or_default().trim_start_matches("error: ").trim_end_matches('.');
-            format!("The regular expression '{pattern}' is invalid: {reason}.")
-        },
-    )
+    headwater_java_regex::compile(&translate(pattern, Ascii::Classes), MAX_PROGRAM_BYTES).map_err(|reason| {
+        format!("The regular expression '{pattern}' is invalid: {}.", reason.trim_end_matches('.'))
+    })
+}
+
+impl From<LimitError> for ValueError {
+    fn from(error: LimitError) -> Self {
+        ValueError::limit(error.to_string())
+    }
 }
 
 fn group(regex: &Regex, args: &[Value]) -> Option<usize> {
-    usize::try_from(integer_or(args, 2, 0)).ok().filter(|group| *group < regex.captures_len())
+    usize::try_from(integer_or(args, 2, 0)).ok().filter(|group| *group < regex.group_count())
 }
 
 fn extract(regex: &Regex, args: &[Value]) -> Outcome {
-    let found = group(regex, args).and_then(|group| regex.captures(text(args, 1))?.get(group));
-    Ok(found.map(|found| found.as_str()).into())
+    let Some(group) = group(regex, args) else { return Ok(Value::Null) };
+    Ok(regex.captures(text(args, 1))?.and_then(|captures| captures.get(group)).into())
 }
 
 fn extract_all(regex: &Regex, args: &[Value]) -> Outcome {
     let Some(group) = group(regex, args) else { return Ok(Value::Null) };
-    bounded_array(
-        regex.captures_iter(text(args, 1)).map(|captures| captures.get(group).map(|found| found.as_str())),
-    )
+    let groups = regex.captures_iter(text(args, 1))?.map(|captures| captures.map(|it| it.get(group)));
+    bounded_array(groups.take(MAX_ELEMENTS + 1).collect::<Result<Vec<_>, _>>()?.into_iter())
 }
 
 fn replace(regex: &Regex, args: &[Value]) -> Outcome {
     let (whole, mut result, mut copied) = (text(args, 0), String::new(), 0);
-    for captures in regex.captures_iter(whole) {
-        let found = captures.get_match();
-        result += &whole[copied..found.start()];
+    for captures in regex.captures_iter(whole)? {
+        let captures = captures?;
+        let found = captures.range();
+        // With `\K` in a look-behind, a match can start before the end of the previous one.
+        result += whole.get(copied..found.start).unwrap_or_default();
         expand(&captures, text(args, 2), &mut result)?;
-        copied = found.end();
+        copied = found.end;
     }
     Ok((result + &whole[copied..]).into())
 }
@@ -77,19 +80,19 @@ fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Re
             '\\' => result.push(letters.next().ok_or_else(invalid)?),
             '$' if letters.next_if_eq(&'{').is_some() => {
                 let name: String = letters.by_ref().take_while(|letter| *letter != '}').collect();
-                *result += captures.name(&name).map_or("", |found| found.as_str());
+                *result += captures.name(&name).unwrap_or_default();
             }
             '$' => {
                 // After `$` in a replacement, take the longest run of digits that is the number of a capture group.
                 let mut group = None;
                 while let Some(digit) = letters.peek().and_then(|letter| letter.to_digit(10))
                     && let longer = group.unwrap_or(0) * 10 + digit as usize
-                    && longer < captures.len()
+                    && longer < captures.group_count()
                 {
                     group = Some(longer);
                     letters.next();
                 }
-                *result += captures.get(group.ok_or_else(invalid)?).map_or("", |found| found.as_str());
+                *result += captures.get(group.ok_or_else(invalid)?).unwrap_or_default();
             }
             _ => result.push(letter),
         }
@@ -101,12 +104,13 @@ fn expand(captures: &Captures<'_>, replacement: &str, result: &mut String) -> Re
 /// Splits a string by a regex. A pattern that matches the empty string gives no empty parts at the ends.
 fn split(regex: &Regex, args: &[Value]) -> Outcome {
     let whole = text(args, 0);
-    if whole.is_empty() || !regex.is_match("") {
-        return if whole.is_empty() {
-            Ok(Value::array([args[0].clone()]))
-        } else {
-            bounded_array(regex.split(whole))
-        };
+    let regex = match regex {
+        _ if whole.is_empty() => return Ok(Value::array([args[0].clone()])),
+        Regex::Linear(regex) => regex,
+        Regex::Backtracking(_) => return split_by_backtracking(regex, whole),
+    };
+    if !regex.is_match("") {
+        return bounded_array(regex.split(whole));
     }
     let starts_empty = regex.find(whole).is_some_and(|first| first.end() == 0);
     let count = regex
@@ -116,4 +120,20 @@ fn split(regex: &Regex, args: &[Value]) -> Outcome {
         .last()
         .map_or(0, |(index, _)| index + 1);
     bounded_array(regex.split(whole).take(count).skip(usize::from(starts_empty)))
+}
+
+/// As in Java, an empty match at the start, such as that of a look-ahead, gives no empty first part.
+fn split_by_backtracking(regex: &Regex, whole: &str) -> Outcome {
+    let mut parts = Vec::new();
+    let mut start = 0;
+    for captures in regex.captures_iter(whole)? {
+        let found = captures?.range();
+        parts.extend(whole.get(start..found.start).filter(|_| found.end > 0));
+        start = found.end;
+    }
+    parts.push(&whole[start..]);
+    if regex.captures("")?.is_some() {
+        while parts.pop_if(|part| part.is_empty()).is_some() {}
+    }
+    bounded_array(parts.into_iter())
 }
