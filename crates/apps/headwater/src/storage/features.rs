@@ -4,6 +4,7 @@ use headwater_controller::features::{self, ELIGIBLE_LEADER_REPLICAS};
 use headwater_metadata::MetadataVersion;
 use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 
+use super::error::FormatError;
 use crate::failure::Failure;
 
 /// The feature that lets groups use the consumer protocol (KIP-848).
@@ -61,7 +62,7 @@ impl Levels {
     pub const SINGLE_NODE: Levels = Levels { eligible_leader_replicas: 0, ..Self::DEFAULT };
 
     /// Parses the feature levels from `--release-version` and `--feature`.
-    pub fn parse(release: Option<&str>, named: &[String]) -> Result<Self, Failure> {
+    pub fn parse(release: Option<&str>, named: &[String]) -> Result<Self, FormatError> {
         let (mut levels, mut eligible_leaders) = (Self::DEFAULT, None);
         if let Some(name) = release {
             levels.metadata_version = metadata_version(name)?;
@@ -73,7 +74,8 @@ impl Levels {
                     return Err(Failure(
                         "Use --release-version instead of --feature metadata.version=X to avoid ambiguity."
                             .to_owned(),
-                    ));
+                    )
+                    .into());
                 }
                 MetadataVersion::FEATURE => {
                     levels.metadata_version = supported()
@@ -140,12 +142,14 @@ fn no_metadata_version(level: i16) -> Failure {
     ))
 }
 
-fn name_and_level(text: &str) -> Result<(&str, i16), Failure> {
-    let (name, level) = text
-        .split_once('=')
-        .ok_or_else(|| Failure(format!("Can't parse feature=level string {text}: equals sign not found.")))?;
+fn name_and_level(text: &str) -> Result<(&str, i16), FormatError> {
+    let (name, level) = text.split_once('=').ok_or_else(|| {
+        FormatError::MalformedFeature(format!(
+            "Can't parse feature=level string {text}: equals sign not found."
+        ))
+    })?;
     let parsed = level.trim().parse().map_err(|_| {
-        Failure(format!(
+        FormatError::MalformedFeature(format!(
             "Can't parse feature=level string {text}: unable to parse {} as a short.",
             level.trim()
         ))
@@ -174,12 +178,14 @@ fn supported() -> impl Iterator<Item = MetadataVersion> {
     (MetadataVersion::OLDEST.0..=MetadataVersion::LATEST.0).filter_map(MetadataVersion::from_level)
 }
 
-fn metadata_version(name: &str) -> Result<MetadataVersion, Failure> {
+fn metadata_version(name: &str) -> Result<MetadataVersion, FormatError> {
     let found = MetadataVersion::from_name(name).filter(|version| supported().any(|it| it == *version));
     found.ok_or_else(|| {
         let names: Vec<&str> = supported().map(MetadataVersion::name).collect();
         let known = names.join(", ");
-        Failure(format!("Unknown metadata.version '{name}'. Supported metadata.version are: {known}"))
+        FormatError::UnknownRelease(format!(
+            "Unknown metadata.version '{name}'. Supported metadata.version are: {known}"
+        ))
     })
 }
 
@@ -189,7 +195,7 @@ mod tests {
 
     fn parse(release: Option<&str>, named: &[&str]) -> Result<(i16, Option<i16>), String> {
         let named: Vec<String> = named.iter().map(|text| (*text).to_owned()).collect();
-        let levels = Levels::parse(release, &named).map_err(|failure| failure.0)?;
+        let levels = Levels::parse(release, &named).map_err(|error| error.to_string())?;
         Ok((levels.metadata_version.0, levels.kraft_version))
     }
 
@@ -227,7 +233,7 @@ mod tests {
     fn a_new_cluster_defaults_to_the_newest_protocols() {
         let shown = |named: &[&str]| {
             let named: Vec<String> = named.iter().map(|text| (*text).to_owned()).collect();
-            let levels = Levels::parse(None, &named).map_err(|failure| failure.0).expect("known levels");
+            let levels = Levels::parse(None, &named).expect("known levels");
             let records = levels.records().into_iter().map(|it| format!("{}={}", it.name, it.feature_level));
             records.collect::<Vec<_>>().join(" ")
         };

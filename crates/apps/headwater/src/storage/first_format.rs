@@ -6,7 +6,7 @@ use std::path::Path;
 use headwater_base::config::node::NodeConfig;
 
 use crate::failure::Failure;
-use crate::storage::{self, Levels, Plan, Voter};
+use crate::storage::{self, Levels, Plan, Progress, Voter};
 
 /// Formats the directories if none is formatted. `cluster_level` has the initial cluster-wide broker settings.
 pub fn if_new(
@@ -58,14 +58,14 @@ pub fn with_voters(
         credentials: Vec::new(),
         ignore_formatted: false,
     };
-    let mut said = Vec::new();
-    let outcome = storage::format_directories(&plan, &mut said);
-    for line in said {
+    let mut progress = Vec::new();
+    let outcome = storage::format_directories(&plan, &mut progress);
+    for line in progress {
         // Log the long list of bootstrap records at DEBUG, so that it does not dominate the log of a first start.
-        match line.starts_with("Bootstrap metadata") {
-            true => tracing::debug!(what = %line, "storage is formatted"),
-            false => tracing::info!(what = %line, "storage is formatted"),
+        match line {
+            Progress::BootstrapRecords(line) => tracing::debug!(what = %line, "storage is formatted"),
+            Progress::Step(line) => tracing::info!(what = %line, "storage is formatted"),
         }
     }
-    outcome
+    Ok(outcome?)
 }

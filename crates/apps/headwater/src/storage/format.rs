@@ -15,6 +15,7 @@ use headwater_raft::format::Format;
 use headwater_tools::java::{hash_order_sized, string_hash};
 
 use super::directory::{self, META_PROPERTIES};
+use super::error::FormatError;
 use super::features::Levels;
 use super::random_uuid;
 use super::voters::{self, Voter};
@@ -76,8 +77,16 @@ enum DirectoryState {
     Unreadable,
 }
 
+/// A line of the formatter's output.
+pub enum Progress {
+    /// What happens to the directories.
+    Step(String),
+    /// The list of bootstrap records.
+    BootstrapRecords(String),
+}
+
 /// Formats the directories that are not formatted yet.
-pub fn format_directories(plan: &Plan, out: &mut Vec<String>) -> Result<(), Failure> {
+pub fn format_directories(plan: &Plan, out: &mut Vec<Progress>) -> Result<(), FormatError> {
     let mut empty = Vec::new();
     let mut formatted = Vec::new();
     let mut unreadable = Vec::new();
@@ -96,21 +105,21 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<String>) -> Result<(), Fail
         return Err(Failure(format!(
             "Log directory {directory} is already formatted. Use --ignore-formatted to ignore this directory and \
              format the others."
-        )));
+        )).into());
     }
     for directory in &unreadable {
-        out.push(format!("I/O error trying to read log directory {directory}. Ignoring..."));
+        out.push(Progress::Step(format!("I/O error trying to read log directory {directory}. Ignoring...")));
     }
     if empty.is_empty() && formatted.is_empty() {
-        return Err(Failure("No available log directories to format.".to_owned()));
+        return Err(Failure("No available log directories to format.".to_owned()).into());
     }
     if empty.is_empty() {
-        out.push("All of the log directories are already formatted.".to_owned());
+        out.push(Progress::Step("All of the log directories are already formatted.".to_owned()));
         return Ok(());
     }
     let levels = plan.levels.records();
     let configs = configs(plan);
-    out.push(format!("Bootstrap metadata: {}", shown(&levels, &configs, plan)));
+    out.push(Progress::BootstrapRecords(format!("Bootstrap metadata: {}", shown(&levels, &configs, plan))));
     // Format the metadata directory last, so that a node has a metadata log only if all other directories are formatted.
     empty.sort_by_key(|directory| **directory == plan.metadata_directory);
     let credentials = plan.credentials.iter().cloned().map(MetadataRecord::from);
@@ -125,7 +134,7 @@ pub fn format_directories(plan: &Plan, out: &mut Vec<String>) -> Result<(), Fail
     Ok(())
 }
 
-fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, Failure> {
+fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, FormatError> {
     let path = Path::new(directory);
     if path.exists() && !path.is_dir() {
         return Ok(DirectoryState::Unreadable);
@@ -137,7 +146,7 @@ fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, Failure> {
     };
     let file = path.join(META_PROPERTIES);
     if found.cluster_id.as_ref().is_some_and(|id| *id != plan.cluster_id) {
-        return Err(Failure(format!(
+        return Err(FormatError::IdMismatch(format!(
             "Invalid cluster.id in: {}. Expected {}, but read {}",
             file.display(),
             plan.cluster_id,
@@ -145,7 +154,7 @@ fn look(plan: &Plan, directory: &str) -> Result<DirectoryState, Failure> {
         )));
     }
     if found.node_id.is_some_and(|id| id != plan.node_id.0) {
-        return Err(Failure(format!(
+        return Err(FormatError::IdMismatch(format!(
             "Stored node id {} doesn't match previous node id {} in {}. If you moved your data, make sure your \
              configured node id matches. If you intend to create a new node, you should remove all data in your data \
              directories.",
@@ -161,7 +170,7 @@ fn format_one(
     plan: &Plan,
     directory: &str,
     records: &[Vec<u8>],
-    out: &mut Vec<String>,
+    out: &mut Vec<Progress>,
 ) -> Result<(), Failure> {
     let holds_metadata = directory == plan.metadata_directory;
     let own = plan.initial_voters.iter().flatten().find(|voter| voter.node_id == plan.node_id);
@@ -172,7 +181,7 @@ fn format_one(
         (true, Some(_), Some(own)) => ("dynamic metadata voter directory", own.directory_id),
     };
     let version = plan.levels.metadata_version.name();
-    out.push(format!("Formatting {kind} {directory} with metadata.version {version}."));
+    out.push(Progress::Step(format!("Formatting {kind} {directory} with metadata.version {version}.")));
     let voters: Option<VoterSet> =
         plan.initial_voters.as_deref().map(|them| voters::voter_set(them, &plan.controller_listener));
     let format = Format {

@@ -1,6 +1,7 @@
 //! Formats and inspects log directories, for `storage`, `kafka-storage` and the first start of a node.
 
 mod directory;
+mod error;
 mod features;
 pub mod first_format;
 mod format;
@@ -12,8 +13,9 @@ mod voters;
 use headwater_base::Uuid;
 
 pub use directory::read_meta_properties;
+pub use error::FormatError;
 pub use features::Levels;
-pub use format::{Plan, directories, format_directories, standalone};
+pub use format::{Plan, Progress, directories, format_directories, standalone};
 pub use info::{Report, inspect};
 pub use membership::{Membership, REMOVED_FILE};
 pub use scram::{parse as parse_scram, random_salt};

@@ -16,7 +16,7 @@ use headwater_tools::releases::{LATEST, OLDEST};
 use crate::commands::storage::{FormatArguments, StorageCommand, execute};
 use crate::failure::Failure;
 use crate::settings;
-use crate::storage::{Report, inspect, parse_voters};
+use crate::storage::{FormatError, Report, inspect, parse_voters};
 
 fn config(parser: Parser) -> Parser {
     parser.argument(option(&["--config", "-c"], "The Kafka configuration file to use.").required())
@@ -116,7 +116,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
         }
         "random-uuid" => StorageCommand::RandomUuid,
         "info" if format == Format::Json => {
-            let report = inspect(&config_path(&values)).map_err(|failure| refusal(&failure))?;
+            let report = inspect(&config_path(&values)).map_err(|failure| terse(failure.0))?;
             console.line(info_json(&report).to_string());
             return if report.problems.is_empty() { Ok(()) } else { Err(Stop::Exit(1)) };
         }
@@ -130,7 +130,7 @@ fn run(arguments: &[String], console: &mut Console) -> Result<(), Stop> {
     match outcome {
         Ok(code) if code == ExitCode::SUCCESS => Ok(()),
         Ok(_) => Err(Stop::Exit(1)),
-        Err(failure) => Err(refusal(&failure)),
+        Err(error) => Err(refusal(error)),
     }
 }
 
@@ -161,15 +161,14 @@ fn config_exception(failure: &Failure) -> Thrown {
 }
 
 /// Maps a failure to Kafka's exception. Kafka's tool prints unexpected errors with their class name.
-fn refusal(failure: &Failure) -> Stop {
-    let unexpected = ["Can't parse feature=level", "Invalid cluster.id in", "Stored node id"];
-    if unexpected.iter().any(|beginning| failure.0.starts_with(beginning)) {
-        return Thrown::new("java.lang.RuntimeException", failure.0.clone()).into();
+fn refusal(error: FormatError) -> Stop {
+    match error {
+        FormatError::MalformedFeature(message) | FormatError::IdMismatch(message) => {
+            Thrown::new("java.lang.RuntimeException", message).into()
+        }
+        FormatError::UnknownRelease(message) => Thrown::illegal_argument(message).into(),
+        FormatError::Other(failure) => terse(failure.0),
     }
-    if failure.0.starts_with("Unknown metadata.version") {
-        return Thrown::illegal_argument(failure.0.clone()).into();
-    }
-    terse(failure.0.clone())
 }
 
 fn format_arguments(values: &Values) -> Result<FormatArguments, Stop> {

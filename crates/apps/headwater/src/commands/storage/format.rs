@@ -9,7 +9,8 @@ use headwater_base::config::node::NodeConfig;
 use crate::failure::Failure;
 use crate::settings;
 use crate::storage::{
-    Levels, Plan, Voter, directories, format_directories, parse_scram, parse_voters, standalone,
+    FormatError, Levels, Plan, Progress, Voter, directories, format_directories, parse_scram, parse_voters,
+    standalone,
 };
 
 /// Arguments of `storage format`.
@@ -44,13 +45,15 @@ pub struct FormatArguments {
     pub initial_controllers: Option<String>,
 }
 
-pub fn run(arguments: &FormatArguments, out: &mut Vec<String>) -> Result<ExitCode, Failure> {
+pub fn run(arguments: &FormatArguments, out: &mut Vec<String>) -> Result<ExitCode, FormatError> {
     let config = settings::check(&settings::read(&arguments.config)?)?;
-    format_directories(&plan(arguments, &config)?, out)?;
-    Ok(ExitCode::SUCCESS)
+    let mut progress = Vec::new();
+    let outcome = format_directories(&plan(arguments, &config)?, &mut progress);
+    out.extend(progress.into_iter().map(|(Progress::Step(line) | Progress::BootstrapRecords(line))| line));
+    outcome.map(|()| ExitCode::SUCCESS)
 }
 
-fn plan(arguments: &FormatArguments, config: &NodeConfig) -> Result<Plan, Failure> {
+fn plan(arguments: &FormatArguments, config: &NodeConfig) -> Result<Plan, FormatError> {
     let levels = Levels::parse(arguments.release_version.as_deref(), &arguments.feature)?;
     let initial_voters = initial_voters(arguments, config)?;
     check_quorum(arguments, config, levels)?;

@@ -12,7 +12,7 @@ use std::process::ExitCode;
 pub use format::FormatArguments;
 
 use crate::failure::Failure;
-use crate::storage::{info, random_uuid};
+use crate::storage::{FormatError, info, random_uuid};
 
 /// Arguments of `storage`.
 #[derive(Debug, clap::Args)]
@@ -44,16 +44,16 @@ pub fn run(arguments: &StorageArguments) -> Result<ExitCode, Failure> {
     for line in lines {
         writeln!(stdout, "{line}").map_err(|error| Failure::about("standard output", error))?;
     }
-    outcome
+    Ok(outcome?)
 }
 
 /// Runs one command. Output from before a failure is returned too.
-pub fn execute(command: &StorageCommand) -> (Vec<String>, Result<ExitCode, Failure>) {
+pub fn execute(command: &StorageCommand) -> (Vec<String>, Result<ExitCode, FormatError>) {
     let mut out = Vec::new();
     let outcome = match command {
-        StorageCommand::Info { config } => info::run(config, &mut out),
+        StorageCommand::Info { config } => info::run(config, &mut out).map_err(FormatError::Other),
         StorageCommand::Format(arguments) => format::run(arguments, &mut out),
-        StorageCommand::RandomUuid => random_uuid().map(|id| {
+        StorageCommand::RandomUuid => random_uuid().map_err(FormatError::Other).map(|id| {
             out.push(id.to_string());
             ExitCode::SUCCESS
         }),

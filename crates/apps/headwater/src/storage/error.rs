@@ -1,0 +1,25 @@
+//! The error of formatting.
+
+use crate::failure::Failure;
+
+/// Why formatting failed. Kafka's tool prints a different exception for each kind.
+#[derive(Debug, thiserror::Error)]
+pub enum FormatError {
+    /// A `--feature` argument is not `name=level`.
+    #[error("{0}")]
+    MalformedFeature(String),
+    /// `--release-version` is not a supported release.
+    #[error("{0}")]
+    UnknownRelease(String),
+    /// A directory is formatted with another cluster id or node id.
+    #[error("{0}")]
+    IdMismatch(String),
+    #[error(transparent)]
+    Other(#[from] Failure),
+}
+
+impl From<FormatError> for Failure {
+    fn from(error: FormatError) -> Self {
+        Self(error.to_string())
+    }
+}
