@@ -15,6 +15,7 @@ pub mod login;
 pub mod node;
 pub mod oauth;
 pub mod remote;
+mod remote_rules;
 mod rows;
 pub mod stores;
 pub mod topic;

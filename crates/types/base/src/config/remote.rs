@@ -4,11 +4,45 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::node::NodeConfig;
+pub use super::remote_rules::check_topic_change;
 use super::topic_values::Effective;
 use super::value::Value;
 
 /// The internal topic that lists the remote segments.
 pub const METADATA_TOPIC: &str = "__remote_log_metadata";
+
+/// The node setting that enables tiered storage.
+pub const SYSTEM_ENABLE: &str = "remote.log.storage.system.enable";
+
+/// Whether a topic with these overrides has `remote.storage.enable=true`.
+#[must_use]
+pub fn is_tiered(overrides: &BTreeMap<String, String>) -> bool {
+    is_set_to_true(overrides, "remote.storage.enable")
+}
+
+pub(super) fn is_set_to_true(overrides: &BTreeMap<String, String>, name: &str) -> bool {
+    overrides.get(name).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+}
+
+/// Whether brokers load their own state from this topic. Such a topic is never tiered.
+#[must_use]
+pub fn is_system_topic(name: &str) -> bool {
+    matches!(name, METADATA_TOPIC | "__consumer_offsets" | "__transaction_state" | "__share_group_state")
+}
+
+/// The settings that [`METADATA_TOPIC`] is created with (`rlmm.config.remote.log.metadata.topic.*`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct MetadataTopicValues {
+    /// `num.partitions`; 50 by default.
+    pub partitions: i32,
+    /// `replication.factor`; that of the offsets topic by default.
+    pub replication_factor: i16,
+    /// `min.isr`; 2 by default, or 1 with a single replica.
+    pub min_isr: i32,
+    /// `retention.ms`; unlimited by default.
+    pub retention_ms: i64,
+}
 
 /// A limit on the age and the size of log data. A negative value means no limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +109,7 @@ impl NodeConfig {
             bytes: long_or("local.retention.bytes", -2, topic.long("retention.bytes")),
         };
         TopicTierValues {
-            is_available: self.value("remote.log.storage.system.enable") == Value::Boolean(true),
+            is_available: self.value(SYSTEM_ENABLE) == Value::Boolean(true),
             is_enabled: topic.boolean("remote.storage.enable"),
             is_copy_disabled: topic.boolean("remote.log.copy.disable"),
             deletes_on_disable: topic.boolean("remote.log.delete.on.disable"),
@@ -98,7 +132,7 @@ impl NodeConfig {
         let duration = |name| Duration::from_millis(number(name));
         let rate = |name| Some(number(name)).filter(|rate| *rate < i64::MAX as u64).map(|rate| rate as f64);
         RemoteLogValues {
-            is_enabled: is_true("remote.log.storage.system.enable"),
+            is_enabled: is_true(SYSTEM_ENABLE),
             task_interval: duration("remote.log.manager.task.interval.ms"),
             concurrent_copies: number("remote.log.manager.copier.thread.pool.size"),
             copy_rate: rate("remote.log.manager.copy.max.bytes.per.second"),

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::definition::Definition;
-use super::rows;
 use super::value::{ConfigError, Value};
+use super::{remote_rules, rows};
 
 /// All topic settings.
 pub fn definitions() -> impl Iterator<Item = &'static Definition> {
@@ -131,11 +131,7 @@ pub fn validate_all(
         ));
     }
     if effective("remote.storage.enable") == Value::Boolean(true) {
-        return Err(
-            "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with \
-                    remote log storage."
-                .to_owned(),
-        );
+        remote_rules::check_tiered_topic(&effective, defaults)?;
     }
     Ok(())
 }

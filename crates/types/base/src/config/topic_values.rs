@@ -133,7 +133,8 @@ impl TopicConfigValues {
         let policies = it.list("cleanup.policy");
         let has = |policy: &str| policies.iter().any(|it| it == policy);
         Self {
-            cleanup_compact: has("compact"),
+            // Validation cannot prevent a later change of `log.cleanup.policy` from reaching a tiered topic.
+            cleanup_compact: has("compact") && !it.boolean("remote.storage.enable"),
             cleanup_delete: has("delete"),
             compression_type: it.compression(),
             delete_retention_ms: it.long("delete.retention.ms"),

@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use super::dynamic::{base_name, same_keys};
-use super::{NodeConfig, Values, definition, encryption, links, listeners, logins, network, rules, support};
+use super::{
+    NodeConfig, Values, definition, encryption, links, listeners, logins, network, remote, rules, support,
+};
 use crate::config::definition::{Definition, Scope, Support};
 use crate::config::java;
 use crate::config::value::ConfigError;
@@ -170,8 +172,7 @@ fn reconfigurable(values: &Values, change: &BrokerChange<'_>) -> Result<(), Stri
         }
     }
     if values != old {
-        local_retention(values, "ms", values.topic_long("retention.ms"))?;
-        local_retention(values, "bytes", values.long("log.retention.bytes"))?;
+        remote::check_local_retention(values)?;
     }
     let reporter = "org.apache.kafka.common.metrics.JmxReporter";
     if differs("metric.reporters") && values.list("metric.reporters").iter().any(|class| class != reporter) {
@@ -197,24 +198,6 @@ fn threads(key: &str, old: i64, new: i64) -> Result<(), String> {
         refuse(format!("value should be at least half the current value {old}"))
     } else if new > old * 2 {
         refuse(format!("value should not be greater than double the current value {old}"))
-    } else {
-        Ok(())
-    }
-}
-
-fn local_retention(values: &Values, unit: &str, retention: i64) -> Result<(), String> {
-    let (key, whole) = (format!("log.local.retention.{unit}"), format!("log.retention.{unit}"));
-    let local = values.long(&key);
-    if retention <= -1 || local == -2 {
-        Ok(())
-    } else if local == -1 {
-        Err(format!(
-            "Invalid value -1 for configuration {key}: Value must not be -1 as {whole} value is set as {retention}."
-        ))
-    } else if local > retention {
-        Err(format!(
-            "Invalid value {local} for configuration {key}: Value must not be more than {whole} property value: {retention}"
-        ))
     } else {
         Ok(())
     }

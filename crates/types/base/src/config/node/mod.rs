@@ -13,6 +13,7 @@ mod groups;
 mod links;
 mod listeners;
 mod logins;
+mod remote;
 mod replication;
 mod rules;
 mod shares;
@@ -197,7 +198,8 @@ impl NodeConfig {
         // Read TLS first, because its errors name the remedy for settings of other key store types.
         let encryptions = encryption::read(&values, texts, &listeners)?;
         let authorizer = authorizer::read(&values, texts)?;
-        let mut warnings = support::check(texts)?;
+        let mut warnings = support::check(&values, texts)?;
+        remote::check(&values, texts)?;
         logins::check_nodes(&values, texts, &listeners, roles)?;
         let links = links::read(&values, texts, &listeners, roles, &quorum)?;
         let linked = links.controllers.encryption.as_ref().and(listeners.controller_names.first());

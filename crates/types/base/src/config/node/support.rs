@@ -4,14 +4,15 @@
 use std::collections::BTreeMap;
 
 use super::listeners::Listeners;
-use super::{authorizer, definition, definitions, encryption, logins, replication};
+use super::{Values, authorizer, definition, definitions, encryption, logins, remote, replication};
 use crate::config::definition::{Definition, Fallback, Kind, Support};
+use crate::config::remote::SYSTEM_ENABLE;
 use crate::config::value::ConfigError;
 
 /// Checks whether the configured settings are implemented.
 ///
 /// Returns a warning for each setting that has no effect.
-pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, ConfigError> {
+pub(super) fn check(values: &Values, texts: &BTreeMap<String, String>) -> Result<Vec<String>, ConfigError> {
     let mut warnings = Vec::new();
     for (name, text) in texts {
         let found = definition(name).map(|row| (row, row.support));
@@ -44,6 +45,11 @@ pub(super) fn check(texts: &BTreeMap<String, String>) -> Result<Vec<String>, Con
             None if authorizer::KEYS.contains(&name.as_str()) => {
                 if texts.get(authorizer::CLASS).is_none_or(|class| class.trim().is_empty()) {
                     warnings.push(format!("{name} has no effect without {}", authorizer::CLASS));
+                }
+            }
+            None if remote::is_prefixed(values, name) => {
+                if !values.boolean(SYSTEM_ENABLE) {
+                    warnings.push(format!("{name} has no effect without {SYSTEM_ENABLE}=true"));
                 }
             }
             // Config providers were already resolved when the file was loaded.

@@ -50,6 +50,10 @@ pub(in crate::config) const NODE: &[Definition] = &[
         .doc("Time from the start of one scrub of a log directory to the start of the next. The first starts after log.initial.task.delay.ms."),
     long("headwater.log.dir.reserve.bytes", is("-1")).at_least(-1.0).used()
         .doc("Bytes of each log directory's file system that records leave free, for metadata, indexes and deletions; -1 takes 64 MiB, or a twentieth of a small file system."),
+    long("headwater.remote.cache.bytes", is("67108864")).at_least(1024.0).used()
+        .doc("Memory for records and indexes that a broker has read from remote storage."),
+    long("headwater.remote.request.timeout.ms", is("30000")).at_least(1.0).used()
+        .doc("Time after which a request to the object store of tiered storage fails."),
 ];
 
 /// Topic settings.

@@ -33,10 +33,10 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Segment size below the allowed minimum, for tests."),
     list("leader.replication.throttled.replicas", is("")).check(ThrottledReplicas).topic().used()
         .doc("Replicas that replicate at the throttled rate as leaders."),
-    long("local.retention.bytes", is("-2")).at_least(-2.0).topic()
-        .doc("Size that stays on local disks; -2 takes retention.bytes."),
-    long("local.retention.ms", is("-2")).at_least(-2.0).topic()
-        .doc("Age up to which segments stay on local disks; -2 takes retention.ms."),
+    long("local.retention.bytes", is("-2")).at_least(-2.0).topic().used()
+        .doc("Size of a tiered partition that stays on local disks; -2 takes retention.bytes."),
+    long("local.retention.ms", is("-2")).at_least(-2.0).topic().used()
+        .doc("Age up to which a tiered topic's segments stay on local disks; -2 takes retention.ms."),
     long("max.compaction.lag.ms", is("9223372036854775807")).at_least(1.0).topic().used()
         .doc("Age by which a record is compacted."),
     int("max.decompressed.message.bytes", is("2147483639")).between(1.0, 2147483639.0).topic().used()
@@ -57,16 +57,16 @@ pub(in crate::config) const ROWS: &[Definition] = &[
         .doc("Replicas that must be in sync for a write with acks=all."),
     boolean("preallocate", is("false")).topic().used()
         .doc("Allocates the whole segment when it is created."),
-    long("remote.copy.lag.bytes", is("-1")).at_least(-1.0).topic()
-        .doc("Bytes of newer data after which a segment is copied to remote storage; -1 takes the local retention size."),
-    long("remote.copy.lag.ms", is("0")).at_least(-1.0).topic()
-        .doc("Age at which a segment is copied to remote storage; -1 takes the local retention time."),
-    boolean("remote.log.copy.disable", is("false")).topic()
-        .doc("Stops copying to remote storage and keeps what is there."),
-    boolean("remote.log.delete.on.disable", is("false")).topic()
-        .doc("Deletes what is in remote storage when it is turned off."),
-    boolean("remote.storage.enable", is("false")).topic()
-        .doc("Keeps segments in remote storage."),
+    long("remote.copy.lag.bytes", is("-1")).at_least(-1.0).topic().used()
+        .doc("Bytes of newer data after which a closed segment is copied to remote storage, unless the time lag is reached first; -1 takes the local retention size."),
+    long("remote.copy.lag.ms", is("0")).at_least(-1.0).topic().used()
+        .doc("Age at which a closed segment is copied to remote storage, unless the size lag is reached first; -1 takes the local retention time."),
+    boolean("remote.log.copy.disable", is("false")).topic().used()
+        .doc("Stops copying to remote storage. Existing remote segments stay readable."),
+    boolean("remote.log.delete.on.disable", is("false")).topic().used()
+        .doc("Allows setting remote.storage.enable back to false, which deletes the remote segments."),
+    boolean("remote.storage.enable", is("false")).topic().used()
+        .doc("Copies closed segments to remote storage. The topic must not be compacted."),
     long("retention.bytes", is("-1")).topic().used()
         .doc("Size of a partition above which old segments are deleted; -1 keeps all."),
     long("retention.ms", is("604800000")).at_least(-1.0).topic().used()
