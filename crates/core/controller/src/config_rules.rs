@@ -12,7 +12,7 @@ use headwater_metadata::{ConfigResource, ResourceType};
 
 use crate::error::ApiError;
 use crate::state::Controller;
-use crate::topic_name;
+use crate::{tiered, topic_name};
 
 /// The longest value, in characters.
 const MAX_VALUE_LENGTH: usize = i16::MAX as usize;
@@ -45,7 +45,7 @@ impl Controller {
                     let message = format!("The topic '{}' does not exist.", resource.name);
                     return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, message));
                 }
-                Ok(())
+                tiered::check_change(&self.state.image, resource, all)
             }
             ResourceType::BROKER => self.check_broker_name(&resource.name),
             ResourceType::CLIENT_METRICS => {

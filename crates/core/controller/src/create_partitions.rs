@@ -23,7 +23,7 @@ use crate::mutation_quota::{MutatingClient, PartitionQuota};
 use crate::placement;
 use crate::random::Random;
 use crate::state::Controller;
-use crate::topic_name;
+use crate::{tiered, topic_name};
 
 fn result(name: &str, outcome: Result<(), ApiError>) -> CreatePartitionsTopicResult {
     let error = outcome.err().unwrap_or(ApiError::of(ErrorCode::None));
@@ -74,6 +74,7 @@ impl Controller {
             return Err(ApiError::of(ErrorCode::UnknownTopicOrPartition));
         };
         let additional = additional(request, topic)?;
+        tiered::check_new_partitions(&request.name)?;
         if topic_name::is_internal(&request.name) {
             let message = format!(
                 "Cannot add partitions to {}: its partition count determines the coordinator of every group or transactional id, \

@@ -27,6 +27,7 @@ use crate::placement;
 use crate::random::Random;
 use crate::spellings::CaseFoldedNames;
 use crate::state::Controller;
+use crate::tiered;
 use crate::topic_name;
 
 /// The maximum number of partitions per request (`ReplicationControlManager.MAX_PARTITIONS_PER_BATCH`).
@@ -226,6 +227,7 @@ impl Controller {
             (name.clone(), value.clone().unwrap_or_default())
         };
         let configs: BTreeMap<String, String> = topic.configs.iter().map(pair).collect();
+        tiered::check_creation(&topic.name, &configs)?;
         if configs.is_empty() {
             return Ok(configs);
         }

@@ -14,6 +14,7 @@ use crate::decision::{Context, Decision, MAX_RECORDS_PER_USER_OP};
 use crate::error::ApiError;
 use crate::mutation_quota::MutatingClient;
 use crate::state::Controller;
+use crate::tiered;
 
 /// The names or ids of a request, split into unique and duplicate ones.
 #[derive(Default)]
@@ -87,7 +88,7 @@ impl Controller {
         let mut quota = self.partition_quota(context, client);
         for (id, name) in &deletable {
             let partitions = self.state.image.topics.by_id(*id).map_or(0, |topic| topic.partition_count());
-            let taken = quota.take(partitions);
+            let taken = tiered::check_deletion(&self.state.image, name).and_then(|()| quota.take(partitions));
             if taken.is_ok() {
                 records.push(RemoveTopicRecord { topic_id: *id }.into());
             }

@@ -63,6 +63,7 @@ mod register_controller;
 mod sessions;
 mod spellings;
 mod state;
+pub mod tiered;
 pub mod topic_name;
 mod unregister_broker;
 mod unregister_controller;

@@ -4,17 +4,21 @@
 //! |---|---|---|
 //! | a feature at a level that is not implemented | `headwater.lower.features` | permanently lowered to 0 in the log |
 //! | `metadata.version`, `kraft.version` out of range | – | |
-//! | topics in tiered storage | – | |
+//! | tiered topics, on a node without tiered storage | – | |
 //!
 //! ACLs, SCRAM credentials and delegation tokens are not checked: they take effect only with node settings (`authorizer.class.name`,
 //! SASL listeners, `delegation.token.secret.key`). Without those settings they are still stored.
 
 use std::fmt;
 
-use headwater_metadata::{Image, MetadataVersion, ResourceType};
+use headwater_base::config::Value;
+use headwater_base::config::remote::SYSTEM_ENABLE;
+use headwater_metadata::{Image, MetadataVersion};
 use headwater_protocol::metadata::MetadataRecord;
 
+use crate::config::ControllerConfig;
 use crate::features::{self, UnsupportedFeature};
+use crate::tiered;
 
 /// The name of client quotas in `headwater.not.enforced`: they are kept, and no client is throttled.
 pub const CLIENT_QUOTAS: &str = "client.quotas";
@@ -42,8 +46,8 @@ impl fmt::Display for Missing {
             Missing::Feature(feature) => feature.fmt(f),
             Missing::TieredTopic(name) => write!(
                 f,
-                "topic {name} has remote.storage.enable=true: its older records may lie in tiered storage, which this \
-                 version does not have"
+                "topic {name} has remote.storage.enable=true, but this node has no tiered storage: start it with \
+                 --tiered-storage LOCATION, or set {SYSTEM_ENABLE}=true and, on a broker, rsm.config.*"
             ),
         }
     }
@@ -60,11 +64,22 @@ pub fn missing(image: &Image, bootstrap: &[MetadataRecord], waivers: &Waivers) -
     }
     unsupported.retain(|feature| !waives(waivers, feature));
     let mut found: Vec<Missing> = unsupported.into_iter().map(Missing::Feature).collect();
-    let tiered = image.configs.iter().filter(|(resource, configs)| {
-        resource.kind == ResourceType::TOPIC
-            && configs.get("remote.storage.enable").is_some_and(|value| value == "true")
-    });
-    found.extend(tiered.map(|(resource, _)| Missing::TieredTopic(resource.name.to_string())));
+    found.extend(tiered::topics(image).map(|name| Missing::TieredTopic(name.to_owned())));
+    found
+}
+
+/// Like [`missing`], but accepts tiered topics if `node` has tiered storage enabled.
+#[must_use]
+pub fn missing_on(
+    node: &ControllerConfig,
+    image: &Image,
+    bootstrap: &[MetadataRecord],
+    waivers: &Waivers,
+) -> Vec<Missing> {
+    let mut found = missing(image, bootstrap, waivers);
+    if node.node_value(SYSTEM_ENABLE) == Value::Boolean(true) {
+        found.retain(|it| !matches!(it, Missing::TieredTopic(_)));
+    }
     found
 }
 
@@ -123,7 +138,7 @@ pub fn advice_for_cluster(missing: &[Missing]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use headwater_metadata::Changes;
+    use headwater_metadata::{Changes, ResourceType};
     use headwater_protocol::metadata::config_record::ConfigRecord;
     use headwater_protocol::metadata::feature_level_record::FeatureLevelRecord;
 

@@ -19,6 +19,7 @@ use std::time::Duration;
 use headwater_base::error_code::ErrorCode;
 use headwater_base::extensions::accepted_loss_end;
 use headwater_base::{AclOperation, LeaderEpoch, Offset, Resource};
+use headwater_controller::tiered;
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::delete_records_request::DeleteRecordsRequest;
 use headwater_protocol::messages::delete_records_response::{
@@ -111,6 +112,7 @@ fn delete(broker: &Broker, topic: &str, index: i32, offset: Offset) -> Result<De
         return Err(ErrorCode::InvalidTopicException);
     }
     let partition = partition?;
+    tiered::check_deletion(&broker.image(), topic).map_err(|error| error.code)?;
     let start = partition.delete_records(offset)?;
     Ok(Deletion { partition, start })
 }

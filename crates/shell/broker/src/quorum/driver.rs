@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_controller::Bootstrap;
-use headwater_controller::missing::missing;
+use headwater_controller::missing::missing_on;
 use headwater_raft::messages::Request;
 use headwater_raft::{Event, recovery};
 use headwater_runtime::sync::{Either3, mpsc, oneshot, select3};
@@ -242,7 +242,7 @@ impl Driver {
             if !self.has_caught_up() {
                 return Ok(());
             }
-            let missing = missing(self.loader.image(), &[], &self.config.waivers);
+            let missing = missing_on(&self.config.controller, self.loader.image(), &[], &self.config.waivers);
             if !missing.is_empty() {
                 return Err(QuorumError::MissingInCluster(missing));
             }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use headwater_base::Offset;
 use headwater_controller::Bootstrap;
-use headwater_controller::missing::missing;
+use headwater_controller::missing::missing_on;
 use headwater_metadata::Image;
 use headwater_raft::snapshot::BOOTSTRAP_FILE_NAME;
 use headwater_raft::{Now, Raft, RaftLog, SnapshotId, VoterHistory};
@@ -71,7 +71,12 @@ pub(super) fn check_features(
     config: &QuorumConfig,
 ) -> Result<(), QuorumError> {
     let is_new = image.features.metadata_version().is_none();
-    let missing = missing(image, if is_new { bootstrap.records() } else { &[] }, &config.waivers);
+    let missing = missing_on(
+        &config.controller,
+        image,
+        if is_new { bootstrap.records() } else { &[] },
+        &config.waivers,
+    );
     if missing.is_empty() { Ok(()) } else { Err(QuorumError::Missing(missing)) }
 }
 
