@@ -1,5 +1,6 @@
 //! Adjusts the default replication factors and minimum ISR sizes to the size of the cluster.
 
+use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_broker::coordinator::{SHARE_STATE_TOPIC, TRANSACTIONS_TOPIC};
 use headwater_client::ErrorCode;
 use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, ResourceType};
@@ -33,7 +34,7 @@ pub async fn of_brokers(
 
 /// Applies `bound` to `min.insync.replicas` of the internal topics that override it.
 pub async fn of_state_topics(session: &Session, bound: impl Fn(usize) -> usize) -> Result<(), Failure> {
-    for name in [TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC] {
+    for name in [TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC, METADATA_TOPIC] {
         let topic = ConfigResource::new(ResourceType::Topic, name);
         let values = numbers(session, topic.clone(), &IN_SYNC[..1]).await?;
         alter(session, topic, values, &bound).await?;

@@ -31,6 +31,9 @@ pub struct ServerArguments {
     /// Override a setting of the file; can be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,
+    /// Enable tiered storage in s3://BUCKET/PREFIX, or in a directory that all brokers share. With --from-env the default is `$HEADWATER_TIERED_STORAGE`.
+    #[arg(long, value_name = "LOCATION")]
+    pub tiered_storage: Option<String>,
     /// Write the port of the first listener into this file once the node is ready.
     #[arg(long, value_name = "FILE")]
     pub port_file: Option<PathBuf>,
@@ -48,6 +51,11 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
         }
     };
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
+    let variable =
+        std::env::var("HEADWATER_TIERED_STORAGE").ok().filter(|it| arguments.from_env && !it.is_empty());
+    if let Some(location) = arguments.tiered_storage.as_ref().or(variable.as_ref()) {
+        settings::apply_tiered_storage(&mut texts, location)?;
+    }
     let config = settings::check(&texts)?;
     let services = settings::services(&texts)?.beside(&config, Demand::None)?;
     if let Some(cluster_id) = &cluster_id {

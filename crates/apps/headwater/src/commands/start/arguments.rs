@@ -53,6 +53,9 @@ pub struct StartArguments {
     /// Override a setting, as in a server.properties file; can be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,
+    /// Enable tiered storage in s3://BUCKET/PREFIX, or in a directory that all nodes share. The data directory stores the location.
+    #[arg(long, value_name = "LOCATION", value_parser = super::tiered::parse)]
+    pub tiered_storage: Option<String>,
     /// Where the services listen, or `off`. Without it a plain start runs them on 127.0.0.1:9021, and a cluster's other
     /// nodes on that machine on free ports. --ephemeral, --with-parent and port 0 run none.
     #[arg(long, value_name = "HOST:PORT|off", num_args = 0..=1, default_missing_value = super::SERVICES_ON)]

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use headwater_base::config::node::NodeConfig;
+use headwater_base::config::remote::METADATA_TOPIC;
 
 use super::StartArguments;
 use super::member::Member;
@@ -10,6 +11,7 @@ use super::private;
 use super::protected_names;
 use super::secure::{self, Secured};
 use super::services;
+use super::tiered;
 use crate::failure::Failure;
 use crate::services::{Plan, state};
 use crate::settings;
@@ -51,10 +53,18 @@ pub fn configuration(
     }
     services::allow_short_sessions(member, arguments, &mut texts);
     settings::apply_overrides(&mut texts, &arguments.overrides)?;
+    if let Some(location) = tiered::location(&directory, arguments.tiered_storage.as_deref())? {
+        if Path::new(&location).starts_with(&directory) {
+            return Err(Failure(format!("--tiered-storage {location} must be outside the data directory.")));
+        }
+        settings::apply_tiered_storage(&mut texts, &location)?;
+    }
     if secured.is_some() {
         secure::add_super_users(&mut texts);
         let services = Plan::of_node(&texts)?;
         state::protect(&services.settings, &mut texts);
+        // Also without tiered storage, because brokers would trust the topic's records once it is enabled.
+        state::add_names(&mut texts, "headwater.acl.protected.topics", METADATA_TOPIC);
         protected_names::add_stored(&directory, &mut texts)?;
         secure::accept_sign_on(&services, &mut texts);
     }

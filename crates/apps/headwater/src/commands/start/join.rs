@@ -4,6 +4,7 @@ use std::net::{IpAddr, TcpListener};
 use std::path::Path;
 use std::time::Duration;
 
+use headwater_base::config::remote::SYSTEM_ENABLE;
 use headwater_client::admin::{ConfigResource, NewTopic, ResourceType};
 use headwater_client::config::Properties;
 use headwater_client::{ErrorCode, Runtime};
@@ -13,6 +14,7 @@ use super::StartArguments;
 use super::configuration::configuration;
 use super::member::{CONTROLLER, Member};
 use super::secure::Secured;
+use super::tiered;
 use crate::address;
 use crate::cluster::{self, CLAIM_PREFIX, Session, View};
 use crate::failure::Failure;
@@ -60,10 +62,13 @@ pub fn prepare(folder: &Path, server: &str, arguments: &StartArguments) -> Resul
 
 fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArguments) -> Result<(), Failure> {
     let own = reach(server)?;
+    let local = credentials::node_at(server).filter(|node| node.command == "start");
+    let local_directory = local.as_ref().and_then(|node| node.data.first()).map(Path::new);
+    let requested = arguments.tiered_storage.as_deref();
+    let location = tiered::location(local_directory.unwrap_or(folder), requested)?;
     // Services listen on loopback by default, so only those of one machine can work together.
-    let local =
-        credentials::node_at(server).filter(|node| node.command == "start" && node.services.is_some());
-    if let Some(directory) = local.as_ref().and_then(|node| node.data.first()).map(Path::new) {
+    let has_services = local.as_ref().is_some_and(|node| node.services.is_some());
+    if let Some(directory) = local_directory.filter(|_| has_services) {
         member.shared_services =
             Some(Member::of(directory, &StartArguments::default())?.services_to_share(directory));
     }
@@ -81,9 +86,14 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
         // Validate everything before a node id is claimed.
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         check_listeners(&session, &view, &config.listeners.inter_broker).await?;
+        if location.is_none() && !config.remote_log().is_enabled {
+            check_not_tiered(&session, &view).await?;
+        }
         member.node_id = claim_id(&session, &view).await?;
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         member.save(folder)?;
+        // A location from the command line is stored once the node has started with it.
+        tiered::store(folder, location.as_deref().filter(|_| requested.is_none()))?;
         first_format::with_voters(
             &config,
             &view.cluster_id,
@@ -221,20 +231,34 @@ async fn check_listeners(session: &Session, view: &View, own: &str) -> Result<()
                 .to_owned(),
         ));
     }
-    let broker = view.brokers().first().map(i32::to_string).unwrap_or_default();
-    let asked = (
-        ConfigResource::new(ResourceType::Broker, &broker),
-        Some(vec!["inter.broker.listener.name".to_owned()]),
-    );
     let mut names: Vec<_> = view.controllers().map(|(name, _)| (name.clone(), CONTROLLER)).collect();
-    for (_, described) in session.admin.describe_configs(vec![asked], false, false).await {
-        names.extend(described?.into_iter().filter_map(|it| Some((it.value?, own))));
-    }
+    names.extend(broker_setting(session, view, "inter.broker.listener.name").await?.map(|name| (name, own)));
     match names.into_iter().find(|(theirs, ours)| !theirs.eq_ignore_ascii_case(ours)) {
         None => Ok(()),
         Some((theirs, ours)) => Err(Failure(format!(
             "The nodes of this cluster use the listener {theirs}, and this one has {ours}. See \"From files\" in docs/deploy/cluster.md."
         ))),
+    }
+}
+
+/// Refuses a cluster with tiered storage. Its location cannot be copied, because brokers hide `rsm.config.*`.
+async fn check_not_tiered(session: &Session, view: &View) -> Result<(), Failure> {
+    if broker_setting(session, view, SYSTEM_ENABLE).await?.as_deref() == Some("true") {
+        return Err(Failure(
+            "This cluster uses tiered storage. Add --tiered-storage with the location of its other nodes."
+                .to_owned(),
+        ));
+    }
+    Ok(())
+}
+
+/// The value of a setting on one of the cluster's brokers.
+async fn broker_setting(session: &Session, view: &View, name: &str) -> Result<Option<String>, Failure> {
+    let broker = view.brokers().first().map(i32::to_string).unwrap_or_default();
+    let request = (ConfigResource::new(ResourceType::Broker, &broker), Some(vec![name.to_owned()]));
+    match session.admin.describe_configs(vec![request], false, false).await.into_iter().next() {
+        Some((_, described)) => Ok(described?.into_iter().find_map(|it| it.value)),
+        None => Ok(None),
     }
 }
 

@@ -16,6 +16,7 @@ mod reserved_port;
 mod secure;
 mod services;
 mod several;
+mod tiered;
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -170,10 +171,13 @@ fn run_in(
         Purpose::Demo(applications) => ("demo", None, Some(applications)),
     };
     // `config` already protects the names. They must be stored before a service writes under them, but not by a start that fails.
-    let store_names: &dyn Fn() -> Result<(), Failure> =
-        &|| protected_names::store(directory, &arguments.overrides);
+    let is_secured = secured.is_some();
+    let store_options: &dyn Fn() -> Result<(), Failure> = &|| {
+        tiered::store(directory, arguments.tiered_storage.as_deref())?;
+        if is_secured { protected_names::store(directory, &arguments.overrides) } else { Ok(()) }
+    };
     let ready = Ready {
-        before_ready: secured.is_some().then_some(store_names),
+        before_ready: Some(store_options),
         then,
         command,
         port_file: arguments.port_file.clone(),

@@ -268,7 +268,14 @@ fn words(arguments: &StartArguments, services: Vec<String>) -> impl Iterator<Ite
     let flags = flags.into_iter().filter(|(_, is_set)| *is_set).map(|(flag, _)| flag.to_owned());
     let overrides = arguments.overrides.iter().map(|pair| format!("--override={pair}"));
     let faults = arguments.preparations.faults.iter().map(|fault| format!("--fault={fault}"));
-    flags.chain(overrides).chain(services).chain(faults).chain(arguments.logging.clone()).map(OsString::from)
+    let tiered = arguments.tiered_storage.iter().map(|location| format!("--tiered-storage={location}"));
+    flags
+        .chain(tiered)
+        .chain(overrides)
+        .chain(services)
+        .chain(faults)
+        .chain(arguments.logging.clone())
+        .map(OsString::from)
 }
 
 async fn announce(

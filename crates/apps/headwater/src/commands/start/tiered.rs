@@ -1,0 +1,50 @@
+//! Stores the location of `--tiered-storage` in the data directory. The remote log metadata does not contain it, so a node with
+//! another location would not find its segments.
+
+use std::path::Path;
+
+use headwater_base::properties;
+
+use super::files::{self, PUBLIC};
+use crate::failure::Failure;
+use crate::settings;
+
+const FILE: &str = ".headwater_tiered";
+const LOCATION: &str = "location";
+
+/// The stored location, or else the `requested` one. It is an error if they differ.
+pub fn location(directory: &Path, requested: Option<&str>) -> Result<Option<String>, Failure> {
+    match (read(directory)?, requested) {
+        (Some(stored), Some(requested)) if stored != requested => Err(Failure(format!(
+            "--tiered-storage {requested}: the remote segments of this cluster are in {stored}.\n\
+             To move them, stop all nodes, copy the objects, and delete {} and the same file of every other node.",
+            directory.join(FILE).display()
+        ))),
+        (stored, requested) => Ok(stored.or(requested.map(str::to_owned))),
+    }
+}
+
+pub fn store(directory: &Path, location: Option<&str>) -> Result<(), Failure> {
+    match location {
+        // An unchanged file is not rewritten, so that a node can start on a full disk.
+        Some(location) if read(directory)?.as_deref() != Some(location) => {
+            files::put(directory, FILE, PUBLIC, &properties::write([(LOCATION, location)]))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Parses the argument of `--tiered-storage` into a form that can be compared, and used in any working directory.
+pub fn parse(text: &str) -> Result<String, String> {
+    crate::object_store::settings_for(text)?;
+    if text.contains("://") {
+        return Ok(text.trim_end_matches('/').to_owned());
+    }
+    let path = std::path::absolute(text).map_err(|error| error.to_string())?;
+    path.components().as_path().to_str().map(str::to_owned).ok_or_else(|| "the path is not UTF-8".to_owned())
+}
+
+fn read(directory: &Path) -> Result<Option<String>, Failure> {
+    let file = directory.join(FILE);
+    Ok(if file.exists() { settings::read(&file)?.remove(LOCATION) } else { None })
+}
