@@ -14,7 +14,11 @@ pub(super) const ROWS: &[Row] = &[
     Row { folder: "crates/core/disk", ours: &[], others: &[] },
     Row { folder: "crates/core/log", ours: &["base", "protocol", "records", "disk"], others: &["thiserror"] },
     Row { folder: "crates/core/replica", ours: &["base"], others: &[] },
-    Row { folder: "crates/core/tier", ours: &["base", "protocol", "records", "log"], others: &["thiserror"] },
+    Row {
+        folder: "crates/core/tier",
+        ours: &["base", "protocol", "records", "log"],
+        others: &["base64", "serde_json", "thiserror"],
+    },
     // The metadata log is truncated by the same rule as any partition.
     Row {
         folder: "crates/core/raft",

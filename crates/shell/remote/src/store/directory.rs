@@ -1,1 +1,239 @@
+//! An object store in a directory, such as a network file system that all brokers mount.
+//!
+//! An object is written to a temporary file with a random name, synced and renamed. The root directory is never created here: if it is
+//! missing, its file system is probably not mounted, and every request fails.
 
+use std::fmt;
+use std::io::{self, ErrorKind};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use headwater_runtime::{DirEntry, Disk, DiskFile, IoPool, OpenMode, Runtime};
+
+use super::{ObjectStore, StoreError, StoreFuture};
+
+const THREADS: usize = 4;
+/// Limits the memory of abandoned writes while the file system hangs.
+const QUEUE: usize = 4;
+/// The limit for reading an object without a range, which only manifests and indexes need.
+const MAX_WHOLE_BYTES: u64 = 256 << 20;
+/// A concurrent deletion can remove a new directory while it is empty.
+const CREATE_ATTEMPTS: usize = 8;
+const TEMPORARY_SUFFIX: &str = ".part";
+
+/// Stores each object as the file `ROOT/PREFIXKEY`, like the `FileSystemStorage` of Aiven's plugin.
+pub struct DirectoryStore {
+    runtime: Runtime,
+    threads: IoPool,
+    root: PathBuf,
+    prefix: String,
+}
+
+impl fmt::Debug for DirectoryStore {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}/{}", self.root.display(), self.prefix)
+    }
+}
+
+/// A blocking operation on the path of a key.
+type Operation<T> = Box<dyn FnOnce(&dyn Disk, &str) -> io::Result<T> + Send>;
+
+impl DirectoryStore {
+    /// Creates the store without accessing the directory.
+    ///
+    /// # Errors
+    /// Its threads cannot be started.
+    pub fn new(runtime: &Runtime, root: &Path, prefix: &str) -> io::Result<Self> {
+        let threads = runtime.io_pool("remote-dir", THREADS, QUEUE)?;
+        Ok(Self { runtime: runtime.clone(), threads, root: root.to_owned(), prefix: prefix.to_owned() })
+    }
+
+    fn run<T: Send + 'static>(&self, key: &str, operation: Operation<T>) -> StoreFuture<T> {
+        let (runtime, threads, root) = (self.runtime.clone(), self.threads.clone(), self.root.clone());
+        let path = format!("{}{key}", self.prefix);
+        let work = move || {
+            if path.starts_with('/') || path.split('/').any(|name| name == "..") {
+                return Err(StoreError::Failed(format!("{path} is outside the store's directory")));
+            }
+            let failed = |error: io::Error| StoreError::Failed(error.to_string());
+            let result = operation(&*runtime.disk(&root).map_err(failed)?, &path);
+            // The absence of a file means nothing if the root has disappeared in the meantime.
+            runtime.disk(&root).map_err(failed)?;
+            result.map_err(|error| match error.kind() {
+                ErrorKind::NotFound => StoreError::NotFound,
+                _ => failed(error),
+            })
+        };
+        Box::pin(async move { threads.run(work).await })
+    }
+
+    fn new_upload_id(&self) -> String {
+        let mut id = [0; 8];
+        self.runtime.random_bytes(&mut id);
+        format!("{:016x}", u64::from_be_bytes(id))
+    }
+}
+
+impl ObjectStore for DirectoryStore {
+    fn put(&self, key: &str, bytes: Vec<u8>) -> StoreFuture<()> {
+        let upload = self.new_upload_id();
+        let put = move |disk: &dyn Disk, path: &str| {
+            let temporary = temporary_path(path, &upload);
+            let written = append(&*create(disk, &temporary)?, &bytes);
+            written
+                .and_then(|()| publish(disk, &temporary, path))
+                .inspect_err(|_| drop(remove(disk, &temporary)))
+        };
+        self.run(key, Box::new(put))
+    }
+
+    fn start_upload(&self, key: &str) -> StoreFuture<String> {
+        let upload = self.new_upload_id();
+        self.run(
+            key,
+            Box::new(move |disk, path| create(disk, &temporary_path(path, &upload)).map(|_| upload)),
+        )
+    }
+
+    /// A part's tag is its size.
+    fn put_part(&self, key: &str, upload: &str, _: usize, bytes: Vec<u8>) -> StoreFuture<String> {
+        let put = move |disk: &dyn Disk, path: &str| {
+            append(&*disk.open(path, OpenMode::Existing)?, &bytes).map(|()| bytes.len().to_string())
+        };
+        self.run(&temporary_path(key, upload), Box::new(put))
+    }
+
+    fn complete_upload(&self, key: &str, upload: &str, tags: Vec<String>) -> StoreFuture<()> {
+        let upload = upload.to_owned();
+        let expected: Option<u64> = tags.iter().map(|tag| tag.parse::<u64>().ok()).sum();
+        let complete = move |disk: &dyn Disk, path: &str| {
+            let temporary = temporary_path(path, &upload);
+            if Some(disk.open(&temporary, OpenMode::Existing)?.len()?) != expected {
+                return Err(io::Error::other("the size of the upload differs from that of its parts"));
+            }
+            publish(disk, &temporary, path)
+        };
+        self.run(key, Box::new(complete))
+    }
+
+    fn abort_uploads(&self, key: &str) -> StoreFuture<()> {
+        let abort = |disk: &dyn Disk, path: &str| {
+            let start = format!("{path}.");
+            for DirEntry { name, .. } in entries(disk, parent(path))? {
+                if name.starts_with(&start) && name.ends_with(TEMPORARY_SUFFIX) {
+                    remove(disk, &name)?;
+                }
+            }
+            Ok(())
+        };
+        self.run(key, Box::new(abort))
+    }
+
+    fn get(&self, key: &str, range: Option<Range<u64>>) -> StoreFuture<Vec<u8>> {
+        let get = move |disk: &dyn Disk, path: &str| {
+            let file = disk.open(path, OpenMode::Existing)?;
+            let len = file.len()?;
+            let range =
+                range.or((len <= MAX_WHOLE_BYTES).then_some(0..len)).ok_or(ErrorKind::FileTooLarge)?;
+            let mut bytes = vec![0; range.end.min(len).saturating_sub(range.start) as usize];
+            let read = file.read_at(&mut bytes, range.start)?;
+            bytes.truncate(read);
+            Ok(bytes)
+        };
+        self.run(key, Box::new(get))
+    }
+
+    fn delete(&self, key: &str) -> StoreFuture<()> {
+        self.run(key, Box::new(remove))
+    }
+
+    fn list(&self, prefix: &str) -> StoreFuture<Vec<(String, u64)>> {
+        let key_start = self.prefix.len();
+        let list = move |disk: &dyn Disk, prefix: &str| {
+            let (mut pending, mut objects) = (entries(disk, parent(prefix))?, Vec::new());
+            while let Some(DirEntry { name, is_dir }) = pending.pop() {
+                if !name.starts_with(prefix) || name.ends_with(TEMPORARY_SUFFIX) || name == "lost+found" {
+                    continue;
+                }
+                if is_dir {
+                    pending.extend(entries(disk, &name)?);
+                } else if let Some(file) = if_found(disk.open(&name, OpenMode::Existing))? {
+                    objects.push((name[key_start..].to_owned(), file.len()?));
+                }
+            }
+            objects.reverse();
+            Ok(objects)
+        };
+        self.run(prefix, Box::new(list))
+    }
+}
+
+fn temporary_path(path: &str, upload: &str) -> String {
+    format!("{path}.{upload}{TEMPORARY_SUFFIX}")
+}
+
+/// The directories between the root and a file, outermost first.
+fn directories(path: &str) -> impl DoubleEndedIterator<Item = &str> {
+    path.match_indices('/').map(|(slash, _)| &path[..slash])
+}
+
+fn parent(path: &str) -> &str {
+    directories(path).next_back().unwrap_or_default()
+}
+
+fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+/// The entries of a directory, named by their paths; none if it does not exist.
+fn entries(disk: &dyn Disk, directory: &str) -> io::Result<Vec<DirEntry>> {
+    let mut entries = if_found(disk.list(directory))?.unwrap_or_default();
+    if !directory.is_empty() {
+        entries.iter_mut().for_each(|entry| entry.name = format!("{directory}/{}", entry.name));
+    }
+    Ok(entries)
+}
+
+/// Creates a file and its directories.
+fn create(disk: &dyn Disk, path: &str) -> io::Result<Arc<dyn DiskFile>> {
+    for _ in 1..CREATE_ATTEMPTS {
+        if let Some(file) = if_found(disk.open(path, OpenMode::CreateNew))? {
+            return Ok(file);
+        }
+        for directory in directories(path) {
+            if let Err(error) = disk.create_dir(directory)
+                && !matches!(error.kind(), ErrorKind::AlreadyExists | ErrorKind::NotFound)
+            {
+                return Err(error);
+            }
+        }
+    }
+    disk.open(path, OpenMode::CreateNew)
+}
+
+/// Syncs each part, because one sync of a whole segment could exceed the time limit of a request.
+fn append(file: &dyn DiskFile, bytes: &[u8]) -> io::Result<()> {
+    file.write_at(bytes, file.len()?)?;
+    file.sync_data()
+}
+
+fn publish(disk: &dyn Disk, temporary: &str, path: &str) -> io::Result<()> {
+    disk.rename(temporary, path)?;
+    // Another broker may have created the directories without syncing them yet.
+    directories(path).rev().chain([""]).try_for_each(|directory| disk.sync_dir(directory))
+}
+
+/// Durably removes a file if it exists, and the directories that become empty.
+fn remove(disk: &dyn Disk, path: &str) -> io::Result<()> {
+    if_found(disk.remove_file(path))?;
+    for directory in directories(path).rev() {
+        if if_found(disk.remove_dir(directory)).is_err() && if_found(disk.sync_dir(directory))?.is_some() {
+            return Ok(());
+        }
+    }
+    disk.sync_dir("")
+}

@@ -1,0 +1,64 @@
+//! The names and formats of a remote segment's objects, which are those of Aiven's plugin for Apache Kafka.
+//!
+//! ```text
+//! TOPIC-TOPICID/PARTITION/STARTOFFSET-SEGMENTID.log            the record batches
+//!                                              .indexes        the indexes, concatenated
+//!                                              .rsm-manifest   JSON: the positions in both, and the segment's metadata
+//! ```
+//!
+//! Headwater writes the batches unchanged. It also reads the plugin's zstd chunks, but no encrypted objects.
+
+mod chunks;
+mod manifest;
+#[cfg(test)]
+mod tests;
+
+pub use manifest::{EncodedObjects, Manifest, described_segment, encode_objects};
+
+use crate::segment::RemoteSegment;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ObjectKind {
+    Log,
+    Indexes,
+    Manifest,
+}
+
+impl ObjectKind {
+    pub const ALL: [Self; 3] = [Self::Log, Self::Indexes, Self::Manifest];
+
+    /// The end of the object's key.
+    #[must_use]
+    pub fn suffix(self) -> &'static str {
+        match self {
+            Self::Log => ".log",
+            Self::Indexes => ".indexes",
+            Self::Manifest => ".rsm-manifest",
+        }
+    }
+}
+
+/// Why an object cannot be decoded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum LayoutError {
+    #[error("it is not valid JSON")]
+    NotJson,
+    #[error("the manifest's field {0} is missing or invalid")]
+    Field(&'static str),
+    #[error("the segment is encrypted (rsm.config.encryption.enabled), which Headwater does not support")]
+    Encrypted,
+    #[error("the segment is shorter than the requested range")]
+    OutOfRange,
+    #[error("its size differs from the size in the manifest")]
+    Size,
+    #[error("its compressed chunk {0} is damaged")]
+    Chunk(usize),
+}
+
+/// The key of an object, without the store's prefix.
+#[must_use]
+pub fn object_key(segment: &RemoteSegment, kind: ObjectKind) -> String {
+    let RemoteSegment { id, topic, partition, offsets, .. } = segment;
+    let (topic_id, index) = (partition.topic_id, partition.partition.0);
+    format!("{topic}-{topic_id}/{index}/{:020}-{id}{}", offsets.start.0, kind.suffix())
+}
