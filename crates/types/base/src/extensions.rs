@@ -18,6 +18,20 @@ pub mod integrity_report {
     pub const LOG_ENDS: &str = "headwater:log-ends";
 }
 
+/// A broker's report on its replicas of tiered topics, in the form of the [`integrity_report`].
+pub mod tier_report {
+    /// The topic that requests the report. Other topics in the request limit the report to their listed partitions.
+    pub const TOPIC: &str = "headwater:tiers";
+    /// An entry for each replica: `partition_size` is its bytes on disk, and `offset_lag` its local start offset.
+    pub const LOCAL: &str = "headwater:local";
+    /// An entry for each replica whose remote log is known: `partition_size` is its bytes, and `offset_lag` its number of segments.
+    pub const REMOTE: &str = "headwater:remote";
+    /// As [`REMOTE`], for the closed segments that have not been copied.
+    pub const COPY_LAG: &str = "headwater:copy-lag";
+    /// The prefix of a section for one problem of one replica. The rest of its name is `KIND:CAUSE`.
+    pub const PROBLEM: &str = "headwater:problem:";
+}
+
 /// The DeleteRecords offset that accepts the loss of the damaged range before `end`. It is negative, and so out of range for Kafka.
 #[must_use]
 pub fn accept_loss_offset(end: Offset) -> i64 {
