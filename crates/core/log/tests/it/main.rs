@@ -20,5 +20,6 @@ mod sequences;
 mod std_disk;
 mod support;
 mod swap_order;
+mod tiered;
 mod unlocked;
 mod writes;

@@ -174,3 +174,112 @@ impl<T> Cache<T> {
         self.entries.retain(|entry| !entry.is_unprotected_for(IDLE_AFTER, now));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+    use std::task::{Context, Waker};
+
+    use super::*;
+
+    const START: Tick = Tick(0);
+    const NOW: Need<'static> = Need::Now(None);
+
+    fn key(window: usize) -> Key {
+        (Uuid(1), window)
+    }
+
+    /// A cache that two unread entries fill.
+    fn full() -> Cache<usize> {
+        let mut cache = Cache::new(100);
+        for window in 0..2 {
+            assert!(matches!(cache.get(key(window), 50, NOW, START), Lookup::Reserved));
+            cache.finish(key(window), Ok((window, 50)), START);
+        }
+        cache
+    }
+
+    fn reserves(cache: &mut Cache<usize>, window: usize, need: Need<'_>, elapsed: Duration) -> bool {
+        matches!(cache.get(key(window), 50, need, START + elapsed), Lookup::Reserved)
+    }
+
+    fn has(cache: &Cache<usize>, window: usize) -> bool {
+        cache.entries.iter().any(|entry| entry.key == key(window))
+    }
+
+    fn is_woken(fetch: &ParkedFetch) -> bool {
+        pin!(fetch.progress.notified()).poll(&mut Context::from_waker(Waker::noop())).is_ready()
+    }
+
+    #[test]
+    fn readers_share_a_download_and_are_woken_by_it() {
+        let (mut cache, fetches) = (Cache::new(100), <[Arc<ParkedFetch>; 2]>::default());
+        assert!(reserves(&mut cache, 0, Need::Now(Some(&fetches[0])), Duration::ZERO));
+        assert!(!reserves(&mut cache, 0, Need::Now(Some(&fetches[1])), Duration::ZERO));
+        assert!(!fetches.iter().any(|fetch| is_woken(fetch)));
+        cache.finish(key(0), Ok((7, 50)), START);
+        assert!(fetches.iter().all(|fetch| is_woken(fetch)));
+        assert!(matches!(cache.get(key(0), 50, NOW, START), Lookup::Ready(value) if *value == 7));
+    }
+
+    #[test]
+    fn an_entry_is_evicted_only_after_its_protection() {
+        let mut cache = full();
+        assert!(matches!(cache.get(key(1), 50, NOW, START), Lookup::Ready(_)));
+        assert!(!reserves(&mut cache, 2, NOW, READ_PROTECTION / 2));
+        assert!(reserves(&mut cache, 2, NOW, READ_PROTECTION));
+        assert!(has(&cache, 0) && !has(&cache, 1));
+        assert!(!reserves(&mut cache, 3, NOW, UNREAD_PROTECTION / 2));
+        assert!(reserves(&mut cache, 3, NOW, UNREAD_PROTECTION));
+    }
+
+    #[test]
+    fn a_consumed_entry_wakes_waiting_readers_and_is_evicted_first() {
+        let (mut cache, fetch) = (full(), Arc::<ParkedFetch>::default());
+        assert!(!reserves(&mut cache, 2, Need::Now(Some(&fetch)), Duration::ZERO));
+        cache.consume(key(1));
+        assert!(is_woken(&fetch));
+        assert!(reserves(&mut cache, 2, NOW, UNREAD_PROTECTION));
+        assert!(has(&cache, 0) && !has(&cache, 1));
+    }
+
+    #[test]
+    fn read_ahead_uses_only_half_of_the_cache() {
+        let mut cache = Cache::new(100);
+        assert!(reserves(&mut cache, 0, Need::Ahead, Duration::ZERO));
+        assert!(!reserves(&mut cache, 1, Need::Ahead, Duration::ZERO));
+        assert!(reserves(&mut cache, 1, NOW, Duration::ZERO));
+    }
+
+    #[test]
+    fn an_oversized_download_takes_the_whole_cache_and_is_never_dropped() {
+        let mut cache = Cache::new(10);
+        assert!(reserves(&mut cache, 0, NOW, Duration::ZERO));
+        cache.consume(key(0));
+        cache.invalidate(key(0));
+        cache.release_idle(START + IDLE_AFTER);
+        assert!(!reserves(&mut cache, 1, NOW, IDLE_AFTER));
+    }
+
+    #[test]
+    fn a_failure_is_reported_once_and_only_while_it_is_recent() {
+        let mut cache = Cache::new(100);
+        assert!(reserves(&mut cache, 0, NOW, Duration::ZERO));
+        cache.finish(key(0), Err(RemoteError::Outdated), START);
+        assert!(!reserves(&mut cache, 0, Need::Ahead, Duration::ZERO));
+        assert!(matches!(cache.get(key(0), 50, NOW, START), Lookup::Failed(_)));
+        assert!(reserves(&mut cache, 0, NOW, Duration::ZERO));
+        cache.finish(key(0), Err(RemoteError::Outdated), START);
+        assert!(reserves(&mut cache, 0, NOW, UNREAD_PROTECTION));
+    }
+
+    #[test]
+    fn invalid_and_idle_entries_are_released() {
+        let mut cache = full();
+        cache.invalidate(key(0));
+        cache.release_idle(START + IDLE_AFTER);
+        assert!(!has(&cache, 0) && has(&cache, 1));
+        cache.release_idle(START + UNREAD_PROTECTION + IDLE_AFTER);
+        assert!(!has(&cache, 1));
+    }
+}

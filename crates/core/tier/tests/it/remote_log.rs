@@ -1,0 +1,91 @@
+//! The mapping of a replica's offsets to remote segments.
+
+use std::ops::Range;
+
+use headwater_base::Offset;
+use headwater_testkit::{Random, seeds};
+use headwater_tier::{RemoteLog, earlier_epochs};
+
+use crate::support::*;
+
+fn spans(log: &RemoteLog) -> Vec<(u128, Range<i64>)> {
+    log.spans_from(Offset(0))
+        .iter()
+        .map(|it| (it.segment.id.0, it.offsets.start.0..it.offsets.end.0))
+        .collect()
+}
+
+#[test]
+fn overlaps_count_once_and_gaps_are_found() {
+    let ranges = [(1, 0, 10), (2, 3, 8), (3, 5, 20), (4, 25, 30)];
+    let segments = finished(&ranges.map(|(id, start, end)| segment(id, start..end, &[(0, start)])));
+    let log = RemoteLog::new(&segments, &offsets(2..40), &epochs(&[(0, 2)]));
+    assert_eq!(spans(&log), [(1, 2..10), (3, 10..20), (4, 25..30)]);
+    assert_eq!(log.bytes_from(Offset(2)), 230);
+    assert_eq!([2, 20, 25].map(|from| log.covered_end(Offset(from)).0), [20, 20, 30]);
+    assert_eq!(log.first_gap(offsets(2..20)), None);
+    assert_eq!(log.first_gap(offsets(2..40)), Some(offsets(20..25)));
+    assert_eq!(log.first_gap(offsets(25..40)), Some(offsets(30..40)));
+}
+
+#[test]
+fn only_the_common_prefix_of_a_diverged_segment_is_read() {
+    let segments = finished(&[
+        segment(1, 0..10, &[(0, 0), (1, 8)]),
+        segment(2, 10..20, &[(1, 10)]),
+        segment(3, 6..15, &[(2, 6)]),
+    ]);
+    let of = |history: &[(i32, i64)]| spans(&RemoteLog::new(&segments, &offsets(0..30), &epochs(history)));
+    assert_eq!(of(&[(0, 0), (2, 6)]), [(1, 0..6), (3, 6..15)]);
+    assert_eq!(of(&[(0, 0), (1, 8)]), [(1, 0..10), (2, 10..20)]);
+}
+
+/// The epoch entries of a range of a log that is given as the leader epoch of each offset.
+fn entries(log: &[i32], range: Range<usize>) -> Vec<(i32, i64)> {
+    let mut entries: Vec<_> = range.map(|offset| (log[offset], offset as i64)).collect();
+    entries.dedup_by_key(|entry| entry.0);
+    entries
+}
+
+#[test]
+fn after_unclean_elections_an_offset_is_readable_exactly_if_a_segment_has_its_record() {
+    for seed in seeds(200) {
+        let mut random = Random::new(seed);
+        // Each leader continues a prefix of any earlier leader's log, and uploads one range. The segment id is the index of its log.
+        let (mut logs, mut uploads) = (vec![vec![0_i32; 10]], Vec::new());
+        for epoch in 1..8 {
+            let mut log = random.pick(&logs).clone();
+            log.truncate(log.len().saturating_sub(random.below(6)));
+            log.resize(log.len() + 1 + random.below(8), epoch);
+            let start = random.below(log.len());
+            let end = start + 1 + random.below(log.len() - start);
+            uploads.push(segment(logs.len() as u128, start as i64..end as i64, &entries(&log, start..end)));
+            logs.push(log);
+        }
+        let segments = finished(&uploads);
+        for log in &logs {
+            let start = random.below(log.len());
+            let known = epochs(&entries(log, start..log.len()));
+            let remote = RemoteLog::new(&segments, &offsets(start as i64..log.len() as i64), &known);
+            for (at, epoch) in log.iter().enumerate().skip(start) {
+                let offset = Offset(at as i64);
+                let mut copies = uploads
+                    .iter()
+                    .filter(|it| it.offsets.contains(&offset) && logs[it.id.0 as usize][at] == *epoch);
+                match remote.span_at(offset) {
+                    Some(span) => assert!(copies.any(|it| it.id == span.segment.id), "seed {seed}"),
+                    None => assert_eq!(copies.next(), None, "seed {seed}"),
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn lost_leader_epochs_are_restored_down_to_the_log_start_offset() {
+    let segments = finished(&[segment(1, 0..10, &[(0, 0), (1, 2)]), segment(2, 10..20, &[(1, 10), (3, 14)])]);
+    let earlier = |known: &[(i32, i64)]| earlier_epochs(&segments, &offsets(4..30), &epochs(known));
+    assert_eq!(earlier(&[(3, 20)]), epochs(&[(3, 14), (1, 4)]));
+    assert_eq!(earlier(&[]), epochs(&[(3, 14), (1, 4)]));
+    assert!(earlier(&[(1, 4), (3, 14)]).is_empty());
+}
