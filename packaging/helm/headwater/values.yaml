@@ -18,6 +18,8 @@ storage:
   size: 100Gi
   # Default: the cluster's default storage class.
   className: ""
+  # Enables tiered storage in s3://BUCKET/PREFIX. Put the AWS_* variables into `extraEnv`. Do not change it while a topic is tiered.
+  tiered: ""
 
 resources:
   # The page cache counts towards a memory limit, and a CPU limit adds latency, so there are no limits by default.

@@ -69,6 +69,10 @@ spec:
             - name: HEADWATER_METRICS_TOKEN
               valueFrom: {secretKeyRef: {name: {{ quote . }}, key: metrics-token}}
             {{- end }}
+            {{- with .Values.storage.tiered }}
+            - name: HEADWATER_TIERED_STORAGE
+              value: {{ quote . }}
+            {{- end }}
             {{- include "headwater.settingsEnv" . | trim | nindent 12 }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
