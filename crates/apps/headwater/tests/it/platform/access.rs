@@ -37,6 +37,10 @@ fn table() -> Vec<(String, [bool; 3])> {
         ("$ groups config mine", WILDCARD),
         ("$ consume __headwater_audit", NONE),
         ("$ produce __headwater_audit", NONE),
+        (
+            "$ kafka-topics --create --topic __remote_log_metadata --config retention.ms=-1 --config cleanup.policy=delete",
+            NONE,
+        ),
         ("$ groups => schema-registry", NONE),
         ("GET /api/transactions => headwater-", NONE),
         ("GET /api/topics/configs/records", NONE),
