@@ -179,10 +179,17 @@ impl TopicSettings {
         self.values.get(name)?.parse().ok()
     }
 
+    pub(crate) fn is_tiered(&self) -> bool {
+        self.values.get(REMOTE_STORAGE).is_some_and(|it| it.eq_ignore_ascii_case("true"))
+    }
+
     pub fn min_in_sync(&self) -> usize {
         self.number("min.insync.replicas").and_then(|count| usize::try_from(count).ok()).unwrap_or(1)
     }
 }
+
+/// The setting that makes a topic tiered.
+pub(crate) const REMOTE_STORAGE: &str = "remote.storage.enable";
 
 pub(crate) fn partition(topic: &str, index: i32) -> TopicPartition {
     TopicPartition { topic: topic.to_owned(), partition: PartitionIndex(index) }

@@ -110,5 +110,6 @@ mod share;
 pub mod shared_server;
 mod silent_brokers;
 mod storage_follower;
+mod tier_state;
 mod tls;
 mod transaction_end;

@@ -50,13 +50,8 @@ impl IntegrityReport {
 
     /// Requests the report of a cluster's only broker over any connection, without using its advertised address.
     pub async fn of_sole_broker(admin: &Admin, broker: i32) -> Result<Self> {
-        let topics = Some(vec![DescribableLogDirTopic { topic: TOPIC.to_owned(), partitions: vec![0] }]);
-        let response = admin.call(&Target::Any, &DescribeLogDirsRequest { topics }).await?;
-        if response.error_code != 0 {
-            return Err(Error::api(ErrorCode::from_code(response.error_code), None));
-        }
         let mut report = Self::default();
-        response.results.iter().for_each(|section| report.add(broker, section));
+        sections_of_any_broker(admin, TOPIC).await?.iter().for_each(|section| report.add(broker, section));
         Ok(report)
     }
 
@@ -114,6 +109,16 @@ impl IntegrityReport {
         }
         found
     }
+}
+
+/// Requests the report that a reserved topic name selects, over any connection.
+pub(crate) async fn sections_of_any_broker(admin: &Admin, topic: &str) -> Result<Vec<DescribeLogDirsResult>> {
+    let topics = Some(vec![DescribableLogDirTopic { topic: topic.to_owned(), partitions: vec![0] }]);
+    let response = admin.call(&Target::Any, &DescribeLogDirsRequest { topics }).await?;
+    if response.error_code != 0 {
+        return Err(Error::api(ErrorCode::from_code(response.error_code), None));
+    }
+    Ok(response.results)
 }
 
 fn overlap(one: &Range<i64>, other: &Range<i64>) -> Option<Range<i64>> {

@@ -1,6 +1,6 @@
 //! A cluster's health as a client sees it, for `headwater status`, `headwater cluster` and the console: its nodes and partitions
 //! ([`View`]), what such a view lacks ([`unknown`]), why a partition has no leader, when a log directory needs attention,
-//! which replicas are damaged, and the text of a node's metrics.
+//! which replicas are damaged, the state of tiered replicas, and the text of a node's metrics.
 //!
 //! **It does not know** how its findings are shown, or how the metrics are fetched.
 
@@ -8,6 +8,7 @@ mod directory;
 mod integrity;
 mod leaderless;
 mod samples;
+mod tiers;
 pub mod unknown;
 mod view;
 pub mod words;
@@ -16,6 +17,7 @@ pub use directory::Directory;
 pub use integrity::{IntegrityReport, PartitionRange};
 pub use leaderless::LeaderlessCause;
 pub use samples::Samples;
+pub use tiers::{TierProblem, TierReport, TierSizes, TieredReplica};
 pub use view::{Member, Placed, View, address};
 
 /// The severity of a finding.

@@ -32,6 +32,8 @@ pub enum Unknown {
     HiddenTopics(Vec<String>),
     /// The brokers' integrity reports could not be read, for this reason.
     UncheckedReplicas(String),
+    /// The state of some tiered replicas is not known, for this reason.
+    UncheckedTiers(String),
 }
 
 impl fmt::Display for Unknown {
@@ -41,6 +43,7 @@ impl fmt::Display for Unknown {
                 write!(f, "{} {} not respond", nodes(ids), if ids.len() == 1 { "does" } else { "do" })
             }
             Self::UncheckedReplicas(cause) => write!(f, "the replicas were not checked for damage: {cause}"),
+            Self::UncheckedTiers(cause) => write!(f, "tiered storage was not checked: {cause}"),
             Self::HiddenTopics(names) => {
                 let names: Vec<_> = names.iter().map(String::as_str).collect();
                 write!(
@@ -60,6 +63,16 @@ impl Unknown {
         Self::UncheckedReplicas(match error.is(ErrorCode::ClusterAuthorizationFailed) {
             true => LACKS_CLUSTER_DESCRIBE.to_owned(),
             false => error.to_string().trim_end_matches('.').to_owned(),
+        })
+    }
+
+    /// The finding for this many tiered replicas whose remote log is not known; `None` for 0.
+    pub fn unread_remote_logs(replicas: u64) -> Option<Self> {
+        (replicas > 0).then(|| {
+            Self::UncheckedTiers(format!(
+                "the remote log metadata of {} has not been read",
+                things(replicas, "replica")
+            ))
         })
     }
 

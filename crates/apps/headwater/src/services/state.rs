@@ -95,7 +95,8 @@ impl Owners {
         };
         // Users write this topic with their own credentials, so it is internal but not protected.
         let redrive = ("redrive", NameList::parse(headwater_redrive::LEDGER_TOPIC));
-        Self(ROWS.iter().map(owned).chain([redrive]).collect())
+        let tiers = ("tiered storage", NameList::parse(headwater_base::config::remote::METADATA_TOPIC));
+        Self(ROWS.iter().map(owned).chain([redrive, tiers]).collect())
     }
 
     /// A service such as `registry`, or a query such as `query DELAYS`. `None` for a name of the user's.

@@ -42,7 +42,11 @@ fn growth<'a>(facts: &Facts, name: &'a TopicPartition) -> Option<Growth<'a>> {
         return None;
     }
     let bytes_per_day = records_per_day * bytes as f64 / records as f64;
-    let limit = |name: &str| settings.number(name).filter(|it| *it >= 0).map(|it| it as f64);
+    let limit = |name: &str| {
+        // A local retention of -2 means the total retention.
+        let local = settings.number(&format!("local.{name}")).filter(|it| settings.is_tiered() && *it != -2);
+        local.or(settings.number(name)).filter(|it| *it >= 0).map(|it| it as f64)
+    };
     let by_time = limit("retention.ms").map(|ms| bytes_per_day * ms / DAY_MS);
     let steady = by_time.into_iter().chain(limit("retention.bytes")).fold(f64::INFINITY, f64::min);
     Some(Growth { topic: &name.topic, bytes_per_day, limit: (steady - bytes as f64).max(0.0) })
@@ -67,6 +71,10 @@ fn filling_disk(facts: &Facts, broker: i32, directory: &LogDirectory) -> Option<
     let held: u64 =
         directory.replicas.iter().filter(|(name, _)| name.topic == topic).map(|(_, bytes)| bytes).sum();
     let allowed = (held as f64 + usable / 2.0) / count as f64;
+    let (setting, effect) = match facts.settings.get(topic)?.is_tiered() {
+        true => ("local.retention.bytes", "Its older records stay in remote storage"),
+        false => ("retention.bytes", "This deletes its oldest records at the limit"),
+    };
     Some(Finding {
         check: "disk-full",
         title: format!("The disk of broker {broker} will be full in {}", duration(days * 86_400.0)),
@@ -76,12 +84,10 @@ fn filling_disk(facts: &Facts, broker: i32, directory: &LogDirectory) -> Option<
             size(usable),
             size(replicas.iter().map(|it| it.bytes_per_day).sum())
         ),
-        advice: format!(
-            "Add disk space, or limit {topic} to half of the free space. This deletes its oldest records at the limit:"
-        ),
+        advice: format!("Add disk space, or limit {topic} to half of the free space. {effect}:"),
         command: facts.command(
             "kafka-configs",
-            &format!("--alter --topic {} --add-config retention.bytes={allowed:.0}", word(topic)),
+            &format!("--alter --topic {} --add-config {setting}={allowed:.0}", word(topic)),
         ),
     })
 }

@@ -6,7 +6,7 @@ use headwater_health::words::{duration, nodes, things};
 
 use super::{Facts, Finding, some_of, word};
 
-const REPLICAS: usize = 3;
+pub(super) const REPLICAS: usize = 3;
 const CERTIFICATE_WARNING_MS: i64 = 30 * 86_400_000;
 
 pub(super) fn unknown(facts: &Facts) -> Vec<Finding> {
@@ -15,6 +15,11 @@ pub(super) fn unknown(facts: &Facts) -> Vec<Finding> {
             (
                 "The partitions led there, the balance, and all groups and transactions were not checked.",
                 "Check whether the process is frozen or its advertised address is unreachable from here.",
+            )
+        } else if matches!(unknown, Unknown::UncheckedTiers(_)) {
+            (
+                "The remote logs of those replicas and the balance were not checked.",
+                "Repeat the check. If this remains, check that __remote_log_metadata is online.",
             )
         } else {
             (
@@ -88,7 +93,7 @@ pub(super) fn expiring_certificates(facts: &Facts) -> Vec<Finding> {
     findings.collect()
 }
 
-fn replicas(partitions: &[Placed]) -> usize {
+pub(super) fn replicas(partitions: &[Placed]) -> usize {
     partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(0)
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use headwater_client::TopicPartition;
 use headwater_client::admin::AclBinding;
 use headwater_health::unknown::Unknown;
-use headwater_health::{IntegrityReport, Placed};
+use headwater_health::{IntegrityReport, Placed, TierReport};
 
 use crate::inventory::{Inventory, TopicSettings};
 
@@ -19,6 +19,7 @@ pub struct Facts {
     pub(super) inventory: Inventory,
     pub(super) unknown: Vec<Unknown>,
     pub(super) integrity: IntegrityReport,
+    pub(super) tiers: TierReport,
     pub(super) settings: BTreeMap<String, TopicSettings>,
     /// The logs of the partitions that have a leader.
     pub(super) logs: BTreeMap<TopicPartition, Log>,
@@ -48,7 +49,7 @@ pub(super) struct Log {
     pub records: u64,
     /// The number of records written between the two measurements.
     pub new_records: u64,
-    /// The write rate, averaged over the last day.
+    /// The write rate, averaged over the last day; 0 once local retention limits a tiered log.
     pub records_per_day: f64,
 }
 

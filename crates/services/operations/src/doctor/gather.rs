@@ -1,4 +1,5 @@
-//! Reads the facts from a cluster. It changes nothing, and reads record batches only to count them.
+//! Reads the facts from a cluster. It changes nothing, and reads record batches only to count them. It reads nothing from remote
+//! storage.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,18 +11,27 @@ use headwater_client::admin::{
 use headwater_client::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
 use headwater_client::shared::ConsumerGroupDescription;
 use headwater_client::{Admin, ErrorCode, Target, TopicPartition};
-use headwater_health::IntegrityReport;
 use headwater_health::unknown::{Unknown, silent_brokers};
+use headwater_health::{IntegrityReport, TierReport};
 use headwater_protocol::Records;
 
 use super::access::{PROTECTED_TOPICS, STRICT_SUBJECTS};
 use super::facts::{Access, Facts, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
 use super::queues::ACCEPTS_DEAD_LETTERS;
 use crate::error::Result;
-use crate::inventory::{Inventory, TopicSettings, topic_names};
+use crate::inventory::{Inventory, REMOTE_STORAGE, TopicSettings, topic_names};
 
-const SETTINGS: [&str; 5] =
-    ["min.insync.replicas", "cleanup.policy", "retention.ms", "retention.bytes", ACCEPTS_DEAD_LETTERS];
+const SETTINGS: [&str; 9] = [
+    "min.insync.replicas",
+    "cleanup.policy",
+    "retention.ms",
+    "retention.bytes",
+    ACCEPTS_DEAD_LETTERS,
+    REMOTE_STORAGE,
+    "local.retention.ms",
+    "local.retention.bytes",
+    "unclean.leader.election.enable",
+];
 const DAY_MS: i64 = 86_400_000;
 /// A rate is averaged over at least this long, so that the first load of a new topic is not taken for its steady rate.
 const MIN_RATE_MS: i64 = 3_600_000;
@@ -72,24 +82,24 @@ impl Examination {
         unknown.extend(Unknown::list(silent, Vec::new()));
         let reader = Reader::new(admin, &inventory);
         let (now_ms, second) = (clock(), reader.snapshot().await?);
-        let logs = reader.logs(&inventory, &first, &second, now_ms).await;
+        let local_starts = reader.offsets(OffsetSpec::EarliestLocal, IsolationLevel::ReadUncommitted).await;
+        let logs = reader.logs(&inventory, &first, &second, &local_starts, now_ms).await;
+        let brokers = Vec::from_iter(inventory.directories.keys().copied());
+        let tiers = TierReport::of(admin, &brokers).await?;
+        unknown.extend(tiers.unknown());
         let mut up = inventory.directories.keys().filter_map(|id| inventory.view.members.get(id));
         let any_broker = up.find_map(|member| Some(member.broker.as_ref()?.to_string()));
         Ok(Facts {
             bootstrap_servers: bootstrap_servers.map(str::to_owned).or(any_broker).unwrap_or_default(),
             now_ms,
             interval_ms: now_ms - began_ms,
-            samples: reader.samples(&logs, &second.ends).await?,
+            samples: reader.samples(&logs, &second.ends, &local_starts).await?,
             groups: reader.groups(&first, &second).await,
             share_groups: reader.share_groups(&first, &second).await,
             transactions: reader.transactions(&second.ends).await?,
             access: access(admin, &inventory).await?,
-            integrity: IntegrityReport::of(
-                admin,
-                &Vec::from_iter(inventory.directories.keys().copied()),
-                &[],
-            )
-            .await?,
+            integrity: IntegrityReport::of(admin, &brokers, &[]).await?,
+            tiers,
             inventory,
             unknown,
             settings,
@@ -166,20 +176,25 @@ impl<'a> Reader<'a> {
         inventory: &Inventory,
         first: &OffsetSnapshot,
         second: &OffsetSnapshot,
+        local_starts: &Offsets,
         now_ms: i64,
     ) -> BTreeMap<TopicPartition, Log> {
         let (sizes, mut logs) = (inventory.sizes(), BTreeMap::new());
+        let mut fully_local = Reader { partitions: Vec::new(), ..*self };
         for (name, start) in self.offsets(OffsetSpec::Earliest, IsolationLevel::ReadUncommitted).await {
             let Some(&end) = second.ends.get(&name) else { continue };
             let new_records = first.ends.get(&name).map_or(0, |before| distance(*before, end));
             let bytes = sizes.get(&name).copied().unwrap_or(0);
+            if local_starts.get(&name).is_none_or(|local_start| *local_start <= start) {
+                fully_local.partitions.push(name.clone());
+            }
             logs.insert(
                 name,
                 Log { bytes, records: distance(start, end), new_records, records_per_day: 0.0 },
             );
         }
         let since_yesterday =
-            self.listed(OffsetSpec::Timestamp(now_ms - DAY_MS), IsolationLevel::ReadUncommitted);
+            fully_local.listed(OffsetSpec::Timestamp(now_ms - DAY_MS), IsolationLevel::ReadUncommitted);
         for (name, offset, timestamp) in since_yesterday.await {
             if let Some(log) = logs.get_mut(&name) {
                 let records = distance(offset, second.ends[&name]);
@@ -199,6 +214,7 @@ impl<'a> Reader<'a> {
         &self,
         logs: &BTreeMap<TopicPartition, Log>,
         ends: &Offsets,
+        local_starts: &Offsets,
     ) -> Result<BTreeMap<String, Sample>> {
         let ids: BTreeMap<_, _> =
             self.admin.list_topics(false).await?.into_iter().map(|it| (it.name, it.id)).collect();
@@ -211,6 +227,7 @@ impl<'a> Reader<'a> {
                 continue;
             }
             let fetch_offset = ends[name] - SAMPLED_RECORDS.min(log.records.cast_signed());
+            let fetch_offset = fetch_offset.max(local_starts.get(name).copied().unwrap_or(0));
             let partition = FetchPartition {
                 partition: name.partition.0,
                 fetch_offset,

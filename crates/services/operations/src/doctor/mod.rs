@@ -11,6 +11,7 @@ mod integrity;
 mod queues;
 #[cfg(test)]
 mod tests;
+mod tiers;
 
 use headwater_health::words::some_of;
 use serde::Serialize;
@@ -34,13 +35,15 @@ pub struct Finding {
 }
 
 /// The diagnostic rules, the most urgent first.
-const RULES: [fn(&Facts) -> Vec<Finding>; 22] = [
+const RULES: [fn(&Facts) -> Vec<Finding>; 24] = [
     durability::unknown,
     durability::nodes_down,
     durability::leaderless_partitions,
     integrity::unreadable_records,
     integrity::truncated_records,
     integrity::damaged_replicas,
+    tiers::problems,
+    tiers::fragile_metadata,
     queues::refused_dead_letters,
     queues::stalled_share_groups,
     durability::expiring_certificates,

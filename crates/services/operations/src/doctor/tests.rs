@@ -2,7 +2,7 @@ use headwater_client::admin::{
     AccessControlEntry, AclBinding, AclOperation, AclPermissionType, AclResourceType, PatternType,
     ResourcePattern,
 };
-use headwater_health::View;
+use headwater_health::{TierProblem, View};
 
 use super::facts::{Access, Certificate, Group, Log, OpenTransaction, Sample, ShareGroup, ShareProgress};
 use super::*;
@@ -228,4 +228,44 @@ fn access_to_the_state_of_the_services() {
     assert_eq!(checks(&[(Allow, Read, "*"), (Deny, All, "_schemas")], &[""], false), "");
     assert_eq!(checks(&[(Allow, All, "*")], &["_schemas", "other, _s*"], false), "");
     assert_eq!(checks(&[(Allow, Describe, "*")], &[""], true), "lenient-subject-rights");
+}
+
+fn tier(facts: &mut Facts) {
+    let settings = facts.settings.entry("t".to_owned()).or_default();
+    settings.values.insert("remote.storage.enable".to_owned(), "true".to_owned());
+}
+
+#[test]
+fn only_local_retention_counts_for_the_disk_of_a_tiered_topic() {
+    let keep_forever = |facts: &mut Facts, local_ms| {
+        tier(facts);
+        set(facts, "retention.ms", -1);
+        set(facts, "local.retention.ms", local_ms);
+    };
+    let (_, command) = found("disk-full", |facts| keep_forever(facts, -2));
+    assert!(command.contains("--add-config local.retention.bytes="), "{command}");
+    let mut facts = healthy();
+    keep_forever(&mut facts, 7 * DAY_MS);
+    assert_eq!(examine(&facts), []);
+}
+
+#[test]
+fn tiered_storage() {
+    found("tiered-storage", |facts| facts.tiers.problems.push(TierProblem::default()));
+    let mut facts = healthy();
+    tier(&mut facts);
+    let topic = "__remote_log_metadata";
+    facts.inventory.view.partitions[0].name = partition(topic, 0);
+    assert_eq!(tiers::fragile_metadata(&facts), []);
+    facts.inventory.view.partitions[0].replicas = vec![1];
+    let values = [("retention.ms", "1000"), ("retention.bytes", "-1")]
+        .map(|(name, value)| (name.to_owned(), value.to_owned()));
+    facts.settings.entry(topic.to_owned()).or_default().values = values.into();
+    assert_eq!(
+        Vec::from_iter(tiers::fragile_metadata(&facts).into_iter().map(|it| it.title)),
+        [
+            format!("{topic} has 1 replica, fewer than a tiered topic"),
+            format!("{topic} has retention.ms=1000")
+        ]
+    );
 }

@@ -4,7 +4,7 @@
 //!
 //! The sizes of idle logs are read from disk, so the work runs on the directories' background threads.
 //!
-//! Extension: a reserved topic name requests the broker's integrity report instead (`integrity_report.rs`).
+//! Extension: reserved topic names request a report instead (`integrity_report.rs`, `tier_report.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use headwater_base::error_code::ErrorCode;
 use headwater_base::extensions::integrity_report::TOPIC as REPORT_TOPIC;
+use headwater_base::extensions::tier_report::TOPIC as TIER_TOPIC;
 use headwater_base::{AclOperation, Resource};
 use headwater_protocol::api::ApiKey;
 use headwater_protocol::messages::describe_log_dirs_request::{
@@ -24,7 +25,7 @@ use headwater_storage::log_directory::LogDirectory;
 use headwater_storage::moves::Move;
 use headwater_storage::partition::Partition;
 
-use super::{ApiHandler, Close, Reply, Request, Row, integrity_report};
+use super::{ApiHandler, Close, Reply, Request, Row, integrity_report, tier_report};
 use crate::broker::Broker;
 use crate::concurrent::join_all;
 
@@ -42,6 +43,14 @@ fn handle(request: &Request<'_>, body: &mut [u8]) -> Result<Reply, Close> {
         return Ok(request.answerer.now(&DescribeLogDirsResponse { results, ..Default::default() }));
     }
     let broker = Arc::clone(request.broker);
+    if message.topics.iter().flatten().any(|it| it.topic == TIER_TOPIC) {
+        let wanted = partitions(&broker, message.topics.filter(|topics| topics.len() > 1));
+        return Ok(request.answerer.later(async move {
+            let io = broker.cold_reads.clone();
+            let results = io.run(move || tier_report::sections(&broker, &wanted)).await;
+            DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
+        }));
+    }
     Ok(request.answerer.later(async move {
         let wanted = partitions(&broker, message.topics).into_iter();
         let wanted: Arc<Vec<_>> =

@@ -26,15 +26,14 @@ pub(super) fn sections(broker: &Broker, named: &[Arc<Partition>]) -> Vec<Describ
         }
     }
     let log_ends = named.iter().map(|partition| entry(partition, partition.extent().1.0, 0)).collect();
-    let section = |(name, topics): (&str, _)| DescribeLogDirsResult {
-        log_dir: name.to_owned(),
-        topics,
-        ..DescribeLogDirsResult::default()
-    };
-    [(DAMAGED, damaged), (TRUNCATED, truncated), (LOG_ENDS, log_ends)].map(section).into()
+    vec![section(DAMAGED, damaged), section(TRUNCATED, truncated), section(LOG_ENDS, log_ends)]
 }
 
-fn entry(partition: &Partition, partition_size: i64, offset_lag: i64) -> DescribeLogDirsTopic {
+pub(super) fn section(name: &str, topics: Vec<DescribeLogDirsTopic>) -> DescribeLogDirsResult {
+    DescribeLogDirsResult { log_dir: name.to_owned(), topics, ..DescribeLogDirsResult::default() }
+}
+
+pub(super) fn entry(partition: &Partition, partition_size: i64, offset_lag: i64) -> DescribeLogDirsTopic {
     let partition_index = partition.name.partition.0;
     let values =
         DescribeLogDirsPartition { partition_index, partition_size, offset_lag, is_future_key: false };

@@ -87,6 +87,7 @@ mod streams_group_topology_description_update;
 mod sync_group;
 #[cfg(test)]
 pub(crate) mod tests;
+mod tier_report;
 mod topic_names;
 mod transactional_appends;
 mod txn_offset_commit;

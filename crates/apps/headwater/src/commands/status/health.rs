@@ -16,6 +16,7 @@ use super::rows::nodes::Nodes;
 use super::rows::process::Process;
 use super::rows::quorum::Quorum;
 use super::rows::services::Services;
+use super::rows::tiers::Tiers;
 use super::rows::traffic::Traffic;
 use super::rows::transactions::Transactions;
 use crate::failure::Failure;
@@ -42,6 +43,7 @@ pub struct Health {
     pub latencies: Vec<(String, Latency)>,
     pub directories: Vec<Directory>,
     pub integrity: Integrity,
+    pub tiers: Option<Tiers>,
     pub connections: Connections,
     pub process: Option<Process>,
     pub services: Option<Services>,
@@ -110,6 +112,7 @@ impl Health {
                 }
                 (self.nodes, self.leaderless) = (other.nodes, other.leaderless);
                 self.unknown = other.unknown;
+                self.tiers = other.tiers.or(self.tiers.take());
                 self.integrity.of_cluster = other.integrity.of_cluster;
             }
             Err(failure) => self.problem(format!("clients are not served: {failure}")),

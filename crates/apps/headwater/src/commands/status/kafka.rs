@@ -11,11 +11,12 @@ use headwater_client::messages::metadata_request::MetadataRequest;
 use headwater_client::messages::metadata_response::MetadataResponse;
 use headwater_client::{Admin, ErrorKind, Request, Target};
 use headwater_health::unknown::{Unknown, broker_ids, fetches_metadata, hidden_topics, silent_brokers};
-use headwater_health::{Directory, IntegrityReport, address};
+use headwater_health::{Directory, IntegrityReport, TierReport, address};
 
 use super::health::Health;
 use super::rows::cluster::Cluster;
 use super::rows::quorum::Quorum;
+use super::rows::tiers::Tiers;
 use crate::cluster::View;
 use crate::cluster::probe;
 use crate::failure::Failure;
@@ -108,7 +109,9 @@ impl Broker<'_> {
         health.directories = directories.iter().map(Directory::from).collect();
         let mut view = View::of_brokers(&self.admin, &metadata).await?;
         brokers.retain(|id| !silent.contains(id));
-        self.read_integrity(&mut health, &brokers).await;
+        if self.read_integrity(&mut health, &brokers).await {
+            self.read_tiers(&mut health, &brokers, &view).await;
+        }
         if view.members.len() > 1 {
             brokers.retain(|id| Some(*id) != own);
             let described = self.admin.describe_log_dirs(&brokers, None).await;
@@ -127,16 +130,34 @@ impl Broker<'_> {
         Ok((health, silent))
     }
 
-    /// Adds the integrity reports of the brokers that respond.
-    async fn read_integrity(&self, health: &mut Health, brokers: &[i32]) {
+    /// Adds the integrity reports of the brokers that respond. Returns whether they could be read.
+    async fn read_integrity(&self, health: &mut Health, brokers: &[i32]) -> bool {
         let report = match *brokers {
             // The advertised address may be unreachable from here, as in a container's health check.
             [id] if health.cluster.brokers == 1 => IntegrityReport::of_sole_broker(&self.admin, id).await,
             _ => IntegrityReport::of(&self.admin, brokers, &[]).await,
         };
+        let is_read = report.is_ok();
         match report {
             Ok(report) => health.integrity.of_cluster = report,
             Err(error) => health.unknown.push(Unknown::unchecked_replicas(&error)),
+        }
+        is_read
+    }
+
+    async fn read_tiers(&self, health: &mut Health, brokers: &[i32], view: &View) {
+        let report = match *brokers {
+            [id] if health.cluster.brokers == 1 => TierReport::of_sole_broker(&self.admin, id).await,
+            _ => TierReport::of(&self.admin, brokers).await,
+        };
+        match report {
+            Ok(report) => {
+                health.unknown.extend(report.unknown());
+                health.tiers = Some(Tiers { sizes: report.total(view), problems: report.problems });
+            }
+            Err(error) => health
+                .unknown
+                .push(Unknown::UncheckedTiers(error.to_string().trim_end_matches('.').to_owned())),
         }
     }
 

@@ -60,7 +60,8 @@ pub struct StatusArguments {
     /// Also exit with 1 if a service, connector or query has failed, or if the services' state is unknown.
     #[arg(long)]
     pub services: bool,
-    /// Show damaged and missing ranges as warnings, which do not change the exit code. For health checks that restart a node.
+    /// Show damaged and missing ranges and failures of tiered storage as warnings, which do not change the exit code. For health checks
+    /// that restart a node.
     #[arg(long)]
     pub allow_damage: bool,
     #[command(flatten)]

@@ -75,7 +75,15 @@ fn lag(table: &PartitionTable, of: Committed, now_ms: i64) -> Option<Lag> {
     // Records removed by retention do not count as lag.
     let next = Offset((*committed).max(offsets.log_start.0));
     let records = (offsets.high_watermark.0 - next.0).max(0);
-    let waits_since = if records > 0 { timestamp_at(&partition, next) } else { None };
+    let waits_since = if records == 0 {
+        None
+    } else if next < offsets.local_start {
+        // A scrape downloads nothing. A remote record is older than the first local one, or else than the local retention.
+        let retention_ms = partition.settings().tier.local_retention.ms.max(0);
+        timestamp_at(&partition, offsets.local_start).or(Some(now_ms.saturating_sub(retention_ms)))
+    } else {
+        timestamp_at(&partition, next)
+    };
     let seconds = waits_since.map_or(0.0, |since_ms| (now_ms - since_ms).max(0) as f64 / 1e3);
     Some(Lag { of, records, seconds })
 }

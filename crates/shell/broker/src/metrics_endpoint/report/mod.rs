@@ -12,6 +12,7 @@ mod quotas;
 mod replication;
 mod requests;
 mod shares;
+mod tiers;
 mod topics;
 mod transactions;
 
@@ -91,6 +92,7 @@ pub async fn write(observed: &Observed, format: Format, sink: &mut impl Sink) ->
     out.flush().await?;
     lag::write(&mut out, broker).await?;
     shares::write(&mut out, broker).await?;
+    tiers::write(&mut out, broker, &seen).await?;
     topics::write(&mut out, broker, &seen).await?;
     out.text.finish();
     let rest = out.text.take();

@@ -28,7 +28,7 @@ pub struct Integrity {
 }
 
 impl Integrity {
-    fn damage_severity(&self) -> Severity {
+    pub(super) fn damage_severity(&self) -> Severity {
         if self.allows_damage { Severity::Warning } else { Severity::Problem }
     }
 }

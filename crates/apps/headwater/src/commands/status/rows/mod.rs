@@ -11,6 +11,7 @@ pub mod nodes;
 pub mod process;
 pub mod quorum;
 pub mod services;
+pub mod tiers;
 pub mod traffic;
 pub mod transactions;
 
@@ -43,6 +44,7 @@ pub const ROWS: &[Row] = &[
     traffic::ROW,
     latency::ROW,
     directories::ROW,
+    tiers::ROW,
     integrity::ROW,
     connections::ROW,
     process::ROW,

@@ -1,0 +1,50 @@
+//! The state of a tiered replica, for the metrics and the tier report.
+
+use headwater_remote::{Activity, RemoteError, ReplicaStatus};
+use headwater_storage::partition::Partition;
+
+use crate::broker::Broker;
+
+/// The kinds of problems, as metric labels and in the tier report.
+pub(crate) const PROBLEM_KINDS: [&str; 6] = ["copy", "delete", "read", "retention", "gap", "disabled"];
+/// A store's error can contain a whole HTTP response.
+const MAX_CAUSE_CHARS: usize = 400;
+
+pub(crate) struct TierState {
+    /// `None` until the broker has read the replica's remote log metadata.
+    pub(crate) remote: Option<ReplicaStatus>,
+    /// The kind and the cause of each problem.
+    pub(crate) problems: Vec<(&'static str, String)>,
+}
+
+impl TierState {
+    /// `None` if the replica's topic is not tiered.
+    pub(crate) fn of(broker: &Broker, partition: &Partition) -> Option<Self> {
+        if !partition.settings().tier.is_enabled {
+            return None;
+        }
+        let Some(manager) = &broker.remote else {
+            let cause = "remote.log.storage.system.enable is false".to_owned();
+            return Some(Self { remote: None, problems: vec![("disabled", cause)] });
+        };
+        let status = manager.status(partition).unwrap_or_default();
+        let problems =
+            status.problems.iter().map(|(activity, error)| (kind(*activity, error), cause(error))).collect();
+        Some(Self { problems, remote: status.tiered_end.is_some().then_some(status) })
+    }
+}
+
+fn kind(activity: Activity, error: &RemoteError) -> &'static str {
+    match activity {
+        _ if matches!(error, RemoteError::Gap(_)) => "gap",
+        Activity::Copy => "copy",
+        Activity::Delete => "delete",
+        Activity::Read => "read",
+        Activity::Retention => "retention",
+    }
+}
+
+/// The error as one line of limited length.
+fn cause(error: &RemoteError) -> String {
+    error.to_string().chars().take(MAX_CAUSE_CHARS).map(|it| if it.is_control() { ' ' } else { it }).collect()
+}
