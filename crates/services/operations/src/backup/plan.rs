@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_client::admin::{AclBinding, AclResourceType, PatternType};
 use headwater_health::words::things;
 use serde::Serialize;
@@ -243,7 +244,9 @@ fn retention_note(topic: &Topic, is_exact: bool) -> Option<String> {
 fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'a Topic>> {
     let until_ms = options.until_ms.unwrap_or(i64::MAX);
     let mut chosen = BTreeMap::<&str, &Topic>::new();
-    for topic in &manifest.topics {
+    // Earlier releases backed up the remote log metadata of Apache Kafka, which is valid only in its own cluster.
+    let restorable = || manifest.topics.iter().filter(|topic| topic.name != METADATA_TOPIC);
+    for topic in restorable() {
         if chosen.get(topic.name.as_str()).is_none_or(|old| was_replaced(old, topic, until_ms)) {
             chosen.insert(&topic.name, topic);
         }
@@ -256,10 +259,8 @@ fn select<'a>(manifest: &'a Manifest, options: &RestoreOptions) -> Result<Vec<&'
     }
     let mut named = BTreeMap::new();
     for name in &options.topics {
-        let topic = chosen
-            .get(name.as_str())
-            .copied()
-            .or_else(|| manifest.topics.iter().find(|it| it.selector() == *name));
+        let topic =
+            chosen.get(name.as_str()).copied().or_else(|| restorable().find(|it| it.selector() == *name));
         let topic = topic.ok_or_else(|| Error::Refused(format!("The backup has no topic {name}.")))?;
         if named.insert(&topic.name, topic).is_some_and(|other| other.selector() != topic.selector()) {
             return Err(Error::Refused(format!("Only one version of {} can be restored.", topic.name)));
@@ -279,6 +280,14 @@ fn was_replaced(old: &Topic, new: &Topic, until_ms: i64) -> bool {
 mod tests {
     use super::super::manifest::RecordFile;
     use super::*;
+
+    #[test]
+    fn remote_log_metadata_is_not_restored() {
+        let topics = [METADATA_TOPIC, "t"].map(|name| Topic { name: name.to_owned(), ..Topic::default() });
+        let manifest = Manifest { topics: topics.into(), ..Manifest::default() };
+        let selected = select(&manifest, &RestoreOptions::default()).expect("no topic is named");
+        assert_eq!(Vec::from_iter(selected.iter().map(|it| it.name.as_str())), ["t"]);
+    }
 
     #[test]
     fn the_time_chooses_among_topics_of_one_name_and_deleted_topics_need_their_name() {

@@ -366,6 +366,9 @@ impl<'a> Restore<'a> {
         let partitions: Vec<_> =
             topics.iter().flat_map(|it| partitions_of(&it.name, it.partitions.len())).collect();
         let targets = self.targets(topics, &partitions).await?;
+        for topic in selection.unfinished() {
+            settings::enable_tiering(&self.admin, topic).await?;
+        }
         let mut marks = Vec::new();
         for topic in topics {
             for name in partitions_of(&topic.name, topic.partitions.len()) {

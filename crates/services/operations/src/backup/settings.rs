@@ -6,7 +6,7 @@ use headwater_client::admin::{AlterConfig, AlterOperation, ConfigResource, NewTo
 use super::manifest::{Settings, Topic};
 use crate::error::{Error, Result};
 use crate::exact::{MARK, is_copy_setting};
-use crate::inventory::TopicSettings;
+use crate::inventory::{REMOTE_STORAGE, TopicSettings};
 
 /// Under these settings a broker changes, refuses and deletes no record.
 pub(crate) const WHILE_FILLED: [(&str, &str); 7] = [
@@ -79,7 +79,28 @@ async fn defaults(admin: &Admin) -> Result<Settings> {
     Ok(validated.flatten().filter_map(|it| Some((it.name, it.value?))).collect())
 }
 
-/// Afterwards the topic has exactly these settings, and those that describe it as a copy.
+/// Enables a saved topic's tiering before it is filled, because its records may not fit on the disks. If the cluster refuses that,
+/// [`restore`] reports the omission.
+pub(super) async fn enable_tiering(admin: &Admin, topic: &Topic) -> Result<()> {
+    if !topic.settings.get(REMOTE_STORAGE).is_some_and(|it| it.eq_ignore_ascii_case("true")) {
+        return Ok(());
+    }
+    let saved = topic
+        .settings
+        .iter()
+        .filter(|(name, _)| *name == REMOTE_STORAGE || name.starts_with("local.retention."));
+    let changes = saved.map(|(name, value)| set(name, value)).collect();
+    let resource = ConfigResource::new(ResourceType::Topic, &topic.name);
+    match admin.incremental_alter_configs(vec![(resource, changes)], false).await.pop() {
+        Some((_, Err(error))) if error.retriable() => {
+            Err(Error::about(format!("the settings of {}", topic.name), &error))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Afterwards the topic has exactly these settings, and those that describe it as a copy. A tiered topic stays tiered, because
+/// disabling that deletes its remote records.
 pub(crate) async fn replace<'s>(
     admin: &Admin,
     topic: &str,
@@ -88,11 +109,18 @@ pub(crate) async fn replace<'s>(
     let mut changes: Vec<_> = settings.into_iter().map(|(name, value)| set(name, value)).collect();
     let present =
         TopicSettings::of(admin, &[topic.to_owned()], None).await?.remove(topic).unwrap_or_default();
+    let enables_tiering = |it: &AlterConfig| {
+        it.name == REMOTE_STORAGE && it.value.as_ref().is_some_and(|it| it.eq_ignore_ascii_case("true"))
+    };
+    let keeps_tiering = present.is_tiered() && !changes.iter().any(enables_tiering);
     // A broker may not know yet of the settings that the topic has while it is filled.
     for name in present.overridden.into_iter().chain(WHILE_FILLED.map(|(name, _)| name.to_owned())) {
         if !is_copy_setting(&name) && changes.iter().all(|change| change.name != name) {
             changes.push(AlterConfig { name, operation: AlterOperation::Delete, value: None });
         }
+    }
+    if keeps_tiering {
+        changes.retain(|it| !it.name.starts_with("remote.") && !it.name.starts_with("local.retention."));
     }
     let resource = ConfigResource::new(ResourceType::Topic, topic);
     match admin.incremental_alter_configs(vec![(resource, changes)], false).await.pop() {

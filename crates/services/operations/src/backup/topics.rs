@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::select_all;
+use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_client::admin::{ConfigResource, ResourceType, TopicDescription};
 use headwater_client::{Admin, ErrorCode};
 use headwater_redrive::LEDGER_TOPIC;
@@ -102,8 +103,10 @@ async fn add_protected(admin: &Admin, names: &mut BTreeSet<String>) -> Result<Ve
 
 impl Run<'_> {
     fn is_wanted(&self, name: &String) -> bool {
-        // The topics of coordinators belong to their cluster: they name its producer ids, topic ids and offsets.
-        (self.only.is_empty() || self.only.contains(name)) && !name.starts_with("__headwater")
+        // The topics of coordinators and of tiered storage belong to their cluster: they name its producer ids, topic ids and offsets.
+        (self.only.is_empty() || self.only.contains(name))
+            && !name.starts_with("__headwater")
+            && name != METADATA_TOPIC
     }
 
     pub(super) async fn list_topics(&self) -> Result<Listing> {
