@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Mutex;
+use std::time::Duration;
 
 use headwater_base::{AclOperation, Resource};
-use headwater_client::admin::{IsolationLevel, OffsetSpec};
 use headwater_client::messages::list_groups_response::ListedGroup;
 use headwater_client::{Admin, TopicPartition, Uuid};
 use headwater_runtime::sync::lock;
@@ -12,10 +12,13 @@ use headwater_runtime::sync::lock;
 use crate::api::ApiError;
 use crate::error::Result;
 use crate::kafka::{Kafka, TopicMetadata, concurrently, name_of, offset_in, only, partition, within_timeout};
+use crate::log_bounds::LogBounds;
 use crate::records::{Chunk, Source};
 
 /// The most unread records that one measurement looks up. Later ones look up the others.
 const MAX_LOOKUPS: usize = 256;
+/// The most lookups in remote storage in one measurement. They run concurrently, so an outage delays it by one fetch wait.
+const MAX_REMOTE_LOOKUPS: usize = 8;
 const LOOKUP_BYTES: usize = 4 << 10;
 /// A lookup gives up after this many fetches that had only markers and aborted records.
 const MAX_LOOKUP_FETCHES: usize = 4;
@@ -213,7 +216,7 @@ type Key = (Uuid, i32, i64);
 
 /// The first committed record at or after an offset. It does not change, so a stuck group costs no further fetch.
 #[derive(Default)]
-pub(crate) struct NextRecords(Mutex<HashMap<Key, NextRecord>>);
+pub(crate) struct NextRecords(Mutex<HashMap<Key, Lookup>>);
 
 impl NextRecords {
     /// Fills in the lag of all partitions. Lag in time needs `READ` on the topic.
@@ -224,29 +227,33 @@ impl NextRecords {
             return Ok(());
         }
         let topics = kafka.metadata(Some(names.into_iter().collect())).await?.topics;
-        let all = IsolationLevel::ReadUncommitted;
-        let (starts, ends) = tokio::join!(
-            kafka.offsets(&topics, OffsetSpec::Earliest, all),
-            kafka.offsets(&topics, OffsetSpec::Latest, all)
-        );
+        let bounds = LogBounds::of(kafka, &topics).await;
         let by_name: HashMap<_, &TopicMetadata> =
             topics.iter().map(|topic| (name_of(topic), topic)).collect();
         let mut lookups = BTreeMap::<Key, (Source, i64, Vec<&mut Position>)>::new();
+        let mut remote_lookups = 0;
         for (partition, position) in groups.iter_mut().flat_map(|group| &mut group.partitions) {
-            position.end = offset_in(&ends, partition);
+            position.end = offset_in(&bounds.ends, partition);
             let Some((committed, end)) = position.committed.zip(position.end) else { continue };
-            let first = committed.max(offset_in(&starts, partition).unwrap_or(0));
+            let first = committed.max(offset_in(&bounds.starts, partition).unwrap_or(0));
             position.lag = position.lag.or(Some((end - first).max(0)));
             let topic = by_name[&*partition.topic];
             if first >= end || position.lag == Some(0) || kafka.require(topic, AclOperation::Read).is_err() {
                 continue;
             }
             let key = (topic.topic_id, partition.partition.0, first);
-            position.next = lock(&self.0).get(&key).copied();
-            if position.next.is_none() {
-                let source = Source::new(kafka, topic, key.1)?;
-                lookups.entry(key).or_insert((source, end, Vec::new())).2.push(position);
+            if lock(&self.0).get(&key).is_some_and(|found| found.apply(position)) {
+                continue;
             }
+            if bounds.remote_end(partition).is_some_and(|remote_end| first < remote_end) {
+                if remote_lookups == MAX_REMOTE_LOOKUPS {
+                    continue;
+                }
+                remote_lookups += 1;
+            }
+            let mut source = Source::new(kafka, topic, key.1)?;
+            source.download_timeout = Duration::ZERO;
+            lookups.entry(key).or_insert((source, end, Vec::new())).2.push(position);
         }
         // Look up lags of at most two offsets first, because they may be only transaction markers; then the largest lags.
         let mut lookups: Vec<_> = lookups.into_iter().collect();
@@ -261,10 +268,8 @@ impl NextRecords {
         }
         for ((key, (_, _, positions)), found) in lookups.into_iter().zip(found) {
             for position in positions {
-                match found {
-                    Lookup::Record(next) => position.next = Some(*cache.entry(key).or_insert(next)),
-                    Lookup::NothingToRead => position.lag = Some(0),
-                    Lookup::Unknown => {}
+                if found.apply(position) {
+                    cache.insert(key, found);
                 }
             }
         }
@@ -275,9 +280,21 @@ impl NextRecords {
 #[derive(Clone, Copy)]
 enum Lookup {
     Record(NextRecord),
-    /// Only transaction markers and aborted records remain.
-    NothingToRead,
+    /// Only transaction markers and aborted records remain before this end offset.
+    NothingToRead(i64),
     Unknown,
+}
+
+impl Lookup {
+    /// Completes the position. Returns false if the result is unknown or outdated.
+    fn apply(self, position: &mut Position) -> bool {
+        match self {
+            Self::Record(next) => position.next = Some(next),
+            Self::NothingToRead(end) if position.end == Some(end) => position.lag = Some(0),
+            _ => return false,
+        }
+        true
+    }
 }
 
 async fn look_up(source: Source, mut offset: i64, end: i64) -> Lookup {
@@ -290,7 +307,7 @@ async fn look_up(source: Source, mut offset: i64, end: i64) -> Lookup {
         }
         offset = span.offsets.end;
         if offset >= end {
-            return Lookup::NothingToRead;
+            return Lookup::NothingToRead(end);
         }
     }
     Lookup::Unknown

@@ -29,6 +29,7 @@ mod files;
 mod history;
 mod kafka;
 mod lag;
+mod log_bounds;
 mod metrics;
 mod records;
 mod registry;

@@ -57,6 +57,20 @@ pub(crate) async fn ranges(admin: &SharedAdmin, topic: &str) -> Result<Vec<Range
         .collect())
 }
 
+/// The parts of one topic's ranges that are on the leaders' disks; `None` if nothing else is in them.
+pub(crate) async fn local_parts(admin: &SharedAdmin, ranges: &[Range]) -> Option<Vec<Range>> {
+    let partitions: Vec<_> = ranges.iter().map(|range| range.partition.clone()).collect();
+    // Brokers before Apache Kafka 3.5 refuse this lookup, and have no tiered storage.
+    let starts =
+        list(admin, &partitions, OffsetSpec::EarliestLocal, IsolationLevel::ReadCommitted).await.ok()?;
+    let pairs = || ranges.iter().zip(&starts);
+    pairs().any(|(range, start)| *start > range.start).then(|| {
+        pairs()
+            .map(|(range, start)| Range { start: range.start.max(*start).min(range.end), ..range.clone() })
+            .collect()
+    })
+}
+
 /// The committed records of a stream or table. Those that a table's topic had before its query are not part of it.
 pub(crate) async fn of_source(call: &Call, state: &State, source: &Source) -> Result<Vec<Range>> {
     let admin = call.caller.clients().admin()?;

@@ -777,7 +777,11 @@ buckets?: number, };
 /**
  * Records over time, estimated from offsets. Bucket `i` begins at `from + i * bucket_ms`. An empty topic has no counts.
  */
-export type Timeline = { from: number, bucket_ms: number, counts: Array<number>, };
+export type Timeline = { from: number, bucket_ms: number, counts: Array<number>,
+/**
+ * True if older records are in remote storage, which the timeline does not cover.
+ */
+local_only?: boolean, };
 
 export type SchemaQuery = {
 /**
@@ -941,7 +945,18 @@ export type Topic = { name: string, id: string, internal: boolean, stats: TopicS
 /**
  * The operations on the topic that the caller lacks, of `READ`, `WRITE`, `DELETE`, `ALTER`, `DESCRIBE_CONFIGS` and `ALTER_CONFIGS`.
  */
-denied: Array<MissingAcl>, };
+denied: Array<MissingAcl>,
+/**
+ * Present if the topic is tiered and the caller may describe the cluster.
+ */
+tiers?: TopicTiers, };
+
+export type TopicTiers = { partitions: Array<PartitionTiers>, problems: Array<string>, };
+
+/**
+ * The leader's figures, or `null` where they are not known.
+ */
+export type PartitionTiers = { partition: number, local_start_offset: Int64 | null, remote_bytes: number | null, copy_lag_bytes: number | null, };
 
 export type Partition = { partition: number, leader: number | null, replicas: Array<number>, isr: Array<number>, start_offset: Int64 | null, end_offset: Int64 | null, size_bytes: number | null, error: ApiError | null, };
 

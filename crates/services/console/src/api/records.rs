@@ -377,4 +377,8 @@ pub struct Timeline {
     pub from: i64,
     pub bucket_ms: i64,
     pub counts: Vec<i64>,
+    /// True if older records are in remote storage, which the timeline does not cover.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub local_only: Option<bool>,
 }

@@ -81,6 +81,27 @@ pub struct Topic {
     pub partitions: Vec<Partition>,
     /// The operations on the topic that the caller lacks, of `READ`, `WRITE`, `DELETE`, `ALTER`, `DESCRIBE_CONFIGS` and `ALTER_CONFIGS`.
     pub denied: Vec<MissingAcl>,
+    /// Present if the topic is tiered and the caller may describe the cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub tiers: Option<TopicTiers>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct TopicTiers {
+    pub partitions: Vec<PartitionTiers>,
+    pub problems: Vec<String>,
+}
+
+/// The leader's figures, or `null` where they are not known.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub struct PartitionTiers {
+    pub partition: i32,
+    pub local_start_offset: Option<Int64>,
+    pub remote_bytes: Option<u64>,
+    pub copy_lag_bytes: Option<u64>,
 }
 
 #[derive(Clone, Debug, Serialize)]

@@ -26,7 +26,8 @@ fn the_typescript_types_are_current() {
         Format, ScanEvent, Progress, EndReason, TailEvent, Row, TransactionOutcome, Preview, Field, FieldKind,
         HeaderPreview, SchemaRef, Content, Header, RecordDetail, Batch, KeyHistory, KeyVersion, TimelineQuery,
         Timeline, SchemaQuery, SchemaOutline, SchemaField, TopicSchemas, SubjectVersion, Session, SessionDetails, SignIn, Cluster, Names,
-        SavedSearch, SavedSearchId, TopicName, TopicStatsRequest, TopicStats, Reader, Topic, Partition,
+        SavedSearch, SavedSearchId, TopicName, TopicStatsRequest, TopicStats, Reader, Topic, TopicTiers,
+        PartitionTiers, Partition,
         CreateTopic, AddPartitions, EmptyTopic, TopicGroup, Producer, OpenTransaction,
     ];
     let header =

@@ -3,6 +3,7 @@
 use std::collections::{HashSet, VecDeque};
 use std::ops::Range;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use headwater_base::{AclOperation, Resource};
 use headwater_client::messages::fetch_request::{FetchPartition, FetchRequest, FetchTopic};
@@ -17,6 +18,9 @@ use crate::kafka::{Kafka, TopicMetadata, name_of};
 
 /// The most bytes that one batch may decompress to.
 const MAX_BATCH_BYTES: usize = 64 << 20;
+/// How long a fetch is repeated while the broker downloads its records from remote storage.
+const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(10);
+const RETRY_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A partition to fetch from.
 #[derive(Clone)]
@@ -28,6 +32,10 @@ pub(crate) struct Source {
     leader: i32,
     /// The last stable offset. Records from this offset on may belong to open transactions.
     pub(crate) last_stable_offset: i64,
+    /// The first offset on the leader's disk, or 0 if it was not looked up.
+    pub(crate) local_start_offset: i64,
+    /// How long [`Source::fetch`] repeats a request whose records exist but were not returned.
+    pub(crate) download_timeout: Duration,
 }
 
 impl Source {
@@ -44,6 +52,8 @@ impl Source {
             partition,
             leader,
             last_stable_offset: i64::MAX,
+            local_start_offset: 0,
+            download_timeout: DOWNLOAD_TIMEOUT,
         })
     }
 
@@ -61,6 +71,24 @@ impl Source {
         }
         // Only `read_committed` lists the aborted transactions, and it stops at the last stable offset.
         let is_stable = offset < self.last_stable_offset;
+        let started = Instant::now();
+        loop {
+            let data = self.request(offset, max_bytes, is_stable).await?;
+            let end = if is_stable { data.last_stable_offset } else { data.high_watermark };
+            if offset >= end || !data.records.bytes().unwrap_or_default().is_empty() {
+                return chunk.append(&data, is_stable, &keep);
+            }
+            if started.elapsed() >= self.download_timeout {
+                let message = format!(
+                    "The broker returned no records at offset {offset}. Remote storage may be unavailable."
+                );
+                return Err(ApiError::new(crate::api::ErrorKind::Unavailable, message));
+            }
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        }
+    }
+
+    async fn request(&self, offset: i64, max_bytes: usize, is_stable: bool) -> Result<PartitionData> {
         let max_bytes = i32::try_from(max_bytes).unwrap_or(i32::MAX);
         let partition = FetchPartition {
             partition: self.partition,
@@ -90,7 +118,7 @@ impl Source {
         };
         ApiError::check(data.error_code)
             .map_err(|error| self.kafka.explain(error, AclOperation::Read, Resource::Topic(&self.topic)))?;
-        chunk.append(&data, is_stable, &keep)
+        Ok(data)
     }
 
     /// The record at exactly this offset, committed or not.

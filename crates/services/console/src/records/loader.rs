@@ -77,6 +77,9 @@ impl Loader {
 
     async fn load_backward(&mut self) -> Result<Chunk> {
         let Range { start: floor, end } = self.unread;
+        // Finish the local log first, because the scan may end before it needs remote storage.
+        let local_start = self.source.local_start_offset;
+        let floor = if end > local_start { floor.max(local_start) } else { floor };
         let mut start = end.saturating_sub(self.window).max(floor);
         let (mut chunk, mut next, mut fetched_bytes) = (Chunk::default(), start, 0);
         while next < end {

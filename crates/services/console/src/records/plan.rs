@@ -156,7 +156,9 @@ impl Plan {
         };
         let at = |time: Option<i64>| time.map(|time| OffsetSpec::Timestamp(time.max(0)));
         let all = IsolationLevel::ReadUncommitted;
-        let (earliest, stable, latest, from, to) = tokio::join!(
+        let is_backward = matches!(self.direction, Direction::Backward);
+        let (local, earliest, stable, latest, from, to) = tokio::join!(
+            list(is_backward.then_some(OffsetSpec::EarliestLocal), all),
             list(Some(OffsetSpec::Earliest), all),
             list(Some(OffsetSpec::Latest), IsolationLevel::ReadCommitted),
             list((query.uncommitted == Some(true)).then_some(OffsetSpec::Latest), all),
@@ -173,6 +175,7 @@ impl Plan {
                 continue;
             }
             let mut source = Source::new(kafka, topic, index)?;
+            source.local_start_offset = offset_in(&local, &key).unwrap_or(0);
             source.last_stable_offset = offset_in(&stable, &key).unwrap_or(0);
             let end = offset_in(&latest, &key).unwrap_or(source.last_stable_offset);
             let start = offset_in(if query.from.is_some() { &from } else { &earliest }, &key)
@@ -193,6 +196,13 @@ impl Plan {
                 let spec = OffsetSpec::Timestamp(time.max(0));
                 let found =
                     kafka.offsets(std::slice::from_ref(topic), spec, IsolationLevel::ReadUncommitted).await;
+                // A failed lookup must not look like a time after the last record.
+                self.partitions.retain(|it| {
+                    let index = it.source.partition;
+                    let error = found.get(&partition(name_of(topic), index)).and_then(|it| it.as_ref().err());
+                    self.failures.extend(error.map(|error| (index, error.clone())));
+                    error.is_none()
+                });
                 (
                     found.keys().filter_map(|key| Some((key.partition.0, offset_in(&found, key)?))).collect(),
                     i64::MAX,

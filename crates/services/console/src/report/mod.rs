@@ -13,10 +13,11 @@ use crate::error::Result;
 use crate::kafka::Kafka;
 
 /// The internal topics that no service of the host owns.
-const OTHER_OWNERS: [(&str, &str); 5] = [
+const OTHER_OWNERS: [(&str, &str); 6] = [
     ("__consumer_offsets", "group coordinator"),
     ("__transaction_state", "transaction coordinator"),
     ("__share_group_state", "share coordinator"),
+    (headwater_base::config::remote::METADATA_TOPIC, "tiered storage"),
     ("__headwater_audit", "audit log"),
     (headwater_redrive::LEDGER_TOPIC, "redrive"),
 ];

@@ -7,6 +7,7 @@ use axum::extract::Path;
 use headwater_base::{AclOperation, Resource};
 use headwater_client::admin::{ConfigResource, IsolationLevel, OffsetSpec, ResourceType};
 use headwater_client::{Admin, TopicPartition};
+use headwater_health::TierReport;
 
 use crate::api::*;
 use crate::console::Call;
@@ -14,6 +15,7 @@ use crate::error::Result;
 use crate::history::Scope;
 use crate::kafka::{Offsets, TopicMetadata, is_internal, name_of, offset_in, partition_sizes, partitions_of};
 use crate::lag;
+use crate::log_bounds::LogBounds;
 
 const MAX_TOPICS: usize = 1_000;
 
@@ -31,20 +33,16 @@ struct Figures {
 impl Figures {
     async fn of(call: &Call, topics: &[TopicMetadata]) -> Self {
         let kafka = &call.kafka;
-        let list = |spec| kafka.offsets(topics, spec, IsolationLevel::ReadUncommitted);
-        let mut leaders: Vec<_> = topics
-            .iter()
-            .flat_map(|it| &it.partitions)
-            .map(|it| it.leader_id)
-            .filter(|id| *id >= 0)
-            .collect();
-        leaders.sort_unstable();
-        leaders.dedup();
-        let (starts, ends, newest, directories, settings, readers) = tokio::join!(
-            list(OffsetSpec::Earliest),
-            list(OffsetSpec::Latest),
-            list(OffsetSpec::MaxTimestamp),
-            kafka.log_directories(leaders, Some(topics.iter().flat_map(partitions_of).collect())),
+        let offsets = async {
+            let bounds = LogBounds::of(kafka, topics).await;
+            let local: Vec<_> = topics.iter().map(|topic| bounds.local_partitions(topic)).collect();
+            let newest =
+                kafka.offsets(&local, OffsetSpec::MaxTimestamp, IsolationLevel::ReadUncommitted).await;
+            (bounds.starts, bounds.ends, newest)
+        };
+        let ((starts, ends, newest), directories, settings, readers) = tokio::join!(
+            offsets,
+            kafka.log_directories(leaders(topics), Some(topics.iter().flat_map(partitions_of).collect())),
             settings(call, topics),
             readers(call, topics),
         );
@@ -83,6 +81,37 @@ impl Figures {
             readers,
         }
     }
+}
+
+fn leaders(topics: &[TopicMetadata]) -> Vec<i32> {
+    let mut leaders: Vec<_> =
+        topics.iter().flat_map(|it| &it.partitions).map(|it| it.leader_id).filter(|id| *id >= 0).collect();
+    leaders.sort_unstable();
+    leaders.dedup();
+    leaders
+}
+
+/// What the leaders report about a tiered topic.
+async fn tiers(call: &Call, topic: &TopicMetadata) -> Option<TopicTiers> {
+    let requested = partitions_of(topic).chain([TierReport::request_marker()]).collect();
+    let mut report = TierReport::default();
+    for (broker, sections) in
+        call.kafka.log_directories(leaders(std::slice::from_ref(topic)), Some(requested)).await
+    {
+        report.add(broker, &sections.unwrap_or_default());
+    }
+    let partitions = topic.partitions.iter().zip(partitions_of(topic)).map(|(it, key)| {
+        let leader = report.replicas.get(&(key, it.leader_id)).copied().unwrap_or_default();
+        PartitionTiers {
+            partition: it.partition_index,
+            local_start_offset: leader.local_start_offset.map(Int64),
+            remote_bytes: leader.sizes.remote_bytes,
+            copy_lag_bytes: leader.sizes.copy_lag_bytes,
+        }
+    });
+    let problems = report.problems.iter().map(|it| format!("{}; {}", it.summary(), it.example));
+    (!report.replicas.is_empty())
+        .then(|| TopicTiers { partitions: partitions.collect(), problems: problems.collect() })
 }
 
 async fn settings(call: &Call, topics: &[TopicMetadata]) -> Result<HashMap<String, HashMap<String, String>>> {
@@ -137,7 +166,8 @@ pub(super) async fn many(
 pub(super) async fn one(call: Call, Path(name): Path<String>) -> Result<Json<Topic>> {
     use AclOperation::{Alter, AlterConfigs, Delete, DescribeConfigs, Read, Write};
     let topic = call.kafka.topic(&name).await?;
-    let figures = Figures::of(&call, std::slice::from_ref(&topic)).await;
+    let (figures, tiers) =
+        tokio::join!(Figures::of(&call, std::slice::from_ref(&topic)), tiers(&call, &topic));
     let partitions = topic.partitions.iter().zip(partitions_of(&topic)).map(|(it, key)| Partition {
         partition: it.partition_index,
         leader: (it.leader_id >= 0).then_some(it.leader_id),
@@ -155,6 +185,7 @@ pub(super) async fn one(call: Call, Path(name): Path<String>) -> Result<Json<Top
         stats: figures.stats(&call, &topic),
         partitions: partitions.collect(),
         denied: call.kafka.denied(topic.topic_authorized_operations, &wanted, Resource::Topic(&name)),
+        tiers,
         name,
     }))
 }

@@ -47,6 +47,20 @@ impl Push {
         for input in &select.inputs {
             let mut ranges = offsets::of_source(call, state, &input.source).await?;
             match (input.source.kind, reset) {
+                // Records outside the bounds still advance the time of joins and closing windows.
+                (SourceKind::Stream, Some("earliest"))
+                    if select.inputs.len() == 1 && !select.closes_windows() =>
+                {
+                    let needed =
+                        offsets::narrowed(&call.caller.clients().admin()?, ranges.clone(), &input.bounds)
+                            .await?;
+                    for range in &mut ranges {
+                        range.start = needed
+                            .iter()
+                            .find(|it| it.partition == range.partition)
+                            .map_or(range.end, |it| it.start);
+                    }
+                }
                 (_, Some("earliest")) => {}
                 (SourceKind::Table, _) if select.inputs.len() > 1 => {
                     preloaded.extend_from_slice(&ranges);

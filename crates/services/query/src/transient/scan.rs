@@ -341,7 +341,8 @@ impl Scan {
     }
 }
 
-/// The newest records of a topic, or its oldest if the last offsets have only tombstones and transaction markers.
+/// The newest records of a topic, or its oldest if the last offsets have only tombstones and transaction markers. Remote storage is read only
+/// if the local logs yield no record.
 pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec<RawRecord>> {
     call.require(AclOperation::Read, topic).await?;
     let mut whole = offsets::ranges(&call.caller.clients().admin()?, topic).await?;
@@ -353,7 +354,8 @@ pub(crate) async fn sample(call: &Call, topic: &str, count: usize) -> Result<Vec
         .map(|range| Range { start: range.start.max(range.end - each), ..range.clone() })
         .collect();
     let mut sampled = Vec::new();
-    for ranges in [ends, whole] {
+    let local_ends = offsets::local_parts(&call.caller.clients().admin()?, &ends).await;
+    for ranges in local_ends.into_iter().chain([ends, whole]) {
         let (mut scan, mut bytes) = (Scan::open(call, ranges, false).await?, 0);
         while sampled.len() < count
             && bytes < MAX_BUFFERED_BYTES
