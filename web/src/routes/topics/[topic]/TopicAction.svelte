@@ -39,13 +39,18 @@
     frame.cluster.refresh()
     await goto(`${base}/topics`)
   }
+
+  const size = $derived.by(() => {
+    if (details.tiers) return '(also from remote storage)'
+    return stats.size_bytes === null ? '' : `(${bytes(stats.size_bytes)})`
+  })
 </script>
 
 {#snippet consequence()}
   {const readers = $derived(stats.readers.map(reader => groupLabel(frame.platform, reader.group)))}
   <p>
     This deletes <b>{stats.records === null ? 'all records' : plural(stats.records, 'record')}</b>
-    {stats.size_bytes === null ? '' : `(${bytes(stats.size_bytes)})`} in {plural(partitions, 'partition')}, and cannot be undone.
+    {size} in {plural(partitions, 'partition')}, and cannot be undone.
     {#if readers.length}<b>{plural(readers.length, 'group reads', 'groups read')} it:</b>
       <Text text={readers.slice(0, 5).join(', ')} />{readers.length > 5 ? ', …' : '.'}{:else if !isInternal}No group reads it.{/if}
   </p>

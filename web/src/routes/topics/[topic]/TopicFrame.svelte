@@ -16,9 +16,11 @@
   import Empty from '$lib/ui/Empty.svelte'
   import Menu, { type MenuItem } from '$lib/ui/Menu.svelte'
   import PageHead from '$lib/ui/PageHead.svelte'
+  import Text from '$lib/ui/Text.svelte'
   import { setTopic } from './context'
   import ImportFile from './produce/ImportFile.svelte'
   import Produce from './produce/Produce.svelte'
+  import { tierTotal } from './tiers'
   import TopicAction from './TopicAction.svelte'
 
   const props: { name: string; children: Snippet } = $props()
@@ -42,6 +44,7 @@
   const produce = (what: string) => forbidden('WRITE') || setParameters({ produce: what }, true)
   useShortcuts({ p: () => produce('new') })
 
+  const tiers = $derived(details.data?.tiers)
   const facts = $derived.by(() => {
     if (!details.data || missing) return []
     const { records, size_bytes, rate: perSecond, compacted, retention_ms } = details.data.stats
@@ -53,7 +56,8 @@
       owner && `owned by ${describeSubject(owner)}`,
       plural(details.data.partitions.length, 'partition'),
       records !== null && plural(records, compacted ? 'offset' : 'record'),
-      size_bytes !== null && bytes(size_bytes),
+      size_bytes !== null && `${tiers ? 'local ' : ''}${bytes(size_bytes)}`,
+      tiers && `remote ${tierTotal(tiers, 'remote_bytes')}`,
       !!perSecond && rate(perSecond),
       kept,
     ]
@@ -124,6 +128,9 @@
     </div>
   </Empty>
 {:else}
+  {#each tiers?.problems ?? [] as problem, index (index)}
+    <p class="problem" role="status"><b class="bad">Tiered storage:</b> <Text text={problem} /></p>
+  {/each}
   {@render props.children()}
   {#if parameter('produce') === 'file'}
     <ImportFile onclose={() => setParameters({ produce: null })} />
@@ -132,3 +139,12 @@
   {/if}
   {#if action && details.data}<TopicAction {action} details={details.data} onclose={() => (action = undefined)} />{/if}
 {/if}
+
+<style>
+  .problem {
+    flex: none;
+    padding: 8px 16px;
+    border-bottom: 1px solid var(--line);
+    overflow-wrap: anywhere;
+  }
+</style>

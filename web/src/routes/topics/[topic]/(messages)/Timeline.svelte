@@ -24,6 +24,7 @@
 
   function tick(share: number): string {
     const [time, span] = [timeOf(share * counts.length), timeOf(counts.length) - timeOf(0)]
+    if (timeline?.local_only && share === 0.25) return '(local records only)'
     if (share === 1 && span > 600_000 && Math.abs(Date.now() - time) < span / 50) return 'now'
     if (span < 5000) return share === 0.5 ? `${day(time)} ${clock(time)}` : ''
     if (span > 4 * 86_400_000) return day(time)
@@ -95,6 +96,8 @@
         </span>
       {/if}
     </div>
+  {:else if timeline?.local_only}
+    <p class="note">The timeline does not cover records in remote storage.</p>
   {/if}
 </div>
 

@@ -3,16 +3,18 @@
   import { Action, REFRESH_MS, Resource } from '$lib/api/resource.svelte'
   import type { Partition } from '$lib/api/types'
   import { useFrame } from '$lib/frame/context'
-  import { largest, plural, sum } from '$lib/text/numbers'
+  import { bytes, largest, plural, sum } from '$lib/text/numbers'
   import ActionButton from '$lib/ui/ActionButton.svelte'
   import Amount from '$lib/ui/Amount.svelte'
   import ErrorNote from '$lib/ui/ErrorNote.svelte'
   import Load from '$lib/ui/Load.svelte'
   import Meter from '$lib/ui/Meter.svelte'
   import Replicas from '$lib/ui/Replicas.svelte'
+  import Stats from '$lib/ui/Stats.svelte'
   import Table, { type Column } from '$lib/ui/Table.svelte'
   import Text from '$lib/ui/Text.svelte'
   import { useTopic } from '../context'
+  import { tierTotal } from '../tiers'
   import Reassign from './Reassign.svelte'
 
   /** A partition with this many times the average is called out, unless the topic is too small to tell. */
@@ -43,16 +45,24 @@
     ]
   })
 
-  const columns: Column<Partition>[] = [
+  const tiers = $derived(topic.details.data?.tiers)
+  const localBytes = $derived(topic.details.data?.stats.size_bytes ?? null)
+  const tiersOf = ({ partition }: Partition) => tiers?.partitions[partition]
+  const tierColumns: Column<Partition>[] = [
+    { title: 'Remote', width: 92, wide: true, right: true, sort: partition => tiersOf(partition)?.remote_bytes },
+    { title: 'Copy lag', width: 92, wide: true, right: true, sort: partition => tiersOf(partition)?.copy_lag_bytes },
+  ]
+  const columns: Column<Partition>[] = $derived([
     { title: 'Partition', width: 84, sort: partition => partition.partition },
     { title: 'Records', width: 84, right: true, sort: records },
     { title: 'Share', untitled: true, wide: true },
-    { title: 'Size', width: 92, wide: true, right: true, sort: partition => partition.size_bytes },
+    { title: tiers ? 'Local' : 'Size', width: 92, wide: true, right: true, sort: partition => partition.size_bytes },
+    ...(tiers ? tierColumns : []),
     { title: 'Start offset', width: 130, right: true, wide: true },
     { title: 'End offset', width: 130, right: true, wide: true },
     { title: 'Leader', width: 72, right: true, sort: partition => partition.leader },
     { title: 'Replicas' },
-  ]
+  ])
 </script>
 
 <div class="scroll">
@@ -73,10 +83,20 @@
         />
       {/if}
     </div>
+    {#if tiers}
+      <Stats
+        stats={[
+          ['Local', localBytes === null ? 'unknown' : bytes(localBytes)],
+          ['Remote', tierTotal(tiers, 'remote_bytes')],
+          ['Copy lag', tierTotal(tiers, 'copy_lag_bytes')],
+        ]}
+      />
+    {/if}
     {#if cancelling.error}<ErrorNote what="Could not cancel the reassignment" error={cancelling.error} />{/if}
     {#if parameter('reassign')}<Reassign {partitions} onclose={() => setParameters({ reassign: null }).then(refresh)} />{/if}
     <Table label="Partitions" {columns} rows={partitions} key={partition => partition.partition}>
       {#snippet row(partition)}
+        {const localStart = $derived(tiersOf(partition)?.local_start_offset)}
         <td>
           <a
             href="{topicAddress(topic.name)}?partitions={partition.partition}"
@@ -93,7 +113,13 @@
             />{/if}
         </td>
         <td class="right wide"><Amount value={partition.size_bytes} unit="bytes" /></td>
-        <td class="right wide mono muted">{partition.start_offset}</td>
+        {#if tiers}
+          <td class="right wide"><Amount value={tiersOf(partition)?.remote_bytes} unit="bytes" /></td>
+          <td class="right wide"><Amount value={tiersOf(partition)?.copy_lag_bytes} unit="bytes" /></td>
+        {/if}
+        <td class="right wide mono muted" title={localStart && `The local log starts at offset ${localStart}`}>
+          {partition.start_offset}
+        </td>
         <td class="right wide mono">{partition.end_offset}</td>
         <td class="right">
           {#if partition.leader === null}<span class="bad">none</span>{:else}<a href={brokerAddress(partition.leader)}>
