@@ -45,6 +45,27 @@ groups:
         expr: increase(headwater_log_directory_committed_truncations_total[1h]) > 0
         labels: {severity: critical}
         annotations: {summary: "a follower on {{ $labels.instance }} truncated committed records and set them aside"}
+      - alert: HeadwaterRemoteRecordsUnreadable
+        expr: headwater_tiered_problems{kind=~"read|gap|disabled"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $value }} replicas on {{ $labels.instance }} cannot serve their remote records ({{ $labels.kind }})"}
+      - alert: HeadwaterTieredStorageFailing
+        expr: headwater_tiered_problems{kind!~"read|gap|disabled"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "tiered storage fails for {{ $value }} replicas on {{ $labels.instance }} ({{ $labels.kind }})"}
+      - alert: HeadwaterRemoteLogsUnknown
+        expr: headwater_tiered_unknown_replicas > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has not read the remote log metadata of {{ $value }} replicas"}
+      # Exclude topics that delay or disable their copies with remote.copy.lag.* or remote.log.copy.disable.
+      - alert: HeadwaterRemoteCopyLag
+        expr: kafka_server_brokertopicmetrics_remotecopylagsegments{topic!=""} > 10
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "{{ $value }} segments of {{ $labels.topic }} on {{ $labels.instance }} are not in remote storage yet"}
       - alert: HeadwaterConsumerGroupBehind
         expr: max by (consumergroup, topic) (kafka_consumergroup_lag_seconds) > 300
         for: 5m
