@@ -128,7 +128,7 @@ pub(super) const ROWS: &[Row] = &[
     // State stores on disk are fjall.
     Row {
         folder: "crates/services/streams",
-        ours: &["records", "topology", "runtime", "client", "serdes"],
+        ours: &["base", "records", "topology", "runtime", "client", "serdes"],
         others: &["fjall", "thiserror", "tokio", "tracing"],
     },
     Row {
@@ -434,6 +434,7 @@ pub(super) const ROWS: &[Row] = &[
             "rcgen",
             "serde",
             "serde_json",
+            "similar",
             "thiserror",
             "tracing",
             "tracing-subscriber",

@@ -10,7 +10,7 @@ use axum::routing::get;
 use axum::{Json, Router};
 use headwater_base::AclOperation;
 use headwater_runtime::metrics::text::{Format, Kind, Text};
-use serde_json::json;
+use serde::Serialize;
 
 use super::routes::{HEALTH, INDEX, METRICS, Mount, PLATFORM};
 use crate::caller::{Caller, Resource};
@@ -25,6 +25,26 @@ const AUTHORIZATION_TIMEOUT: Duration = Duration::from_secs(5);
 /// The host's routes as a service, so that the same guards and limits apply to them.
 pub(crate) static HOST: Service = Service::new("host", "", start);
 
+#[derive(Clone, Serialize)]
+struct Index {
+    services: Vec<IndexEntry>,
+    version: &'static str,
+}
+
+#[derive(Clone, Serialize)]
+struct IndexEntry {
+    name: &'static str,
+    path: String,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Health {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failed_tasks: Option<usize>,
+    status: &'static str,
+}
+
 fn start(context: Context) -> Router {
     let common = Arc::clone(&context.common);
     let platform = async move |caller: Caller| context.report_for(&caller).await.map(Json);
@@ -36,9 +56,10 @@ fn start(context: Context) -> Router {
 }
 
 pub(crate) fn mount(config: &Config, context: Context) -> Arc<Mount> {
-    let entry = |service: &Service| json!({"name": service.name, "path": config.prefix(service)});
+    let entry =
+        |service: &Service| IndexEntry { name: service.name, path: config.prefix(service).to_owned() };
     let services: Vec<_> = config.services.iter().map(|(service, _)| entry(service)).collect();
-    let index = Json(json!({"version": env!("CARGO_PKG_VERSION"), "services": services}));
+    let index = Json(Index { services, version: env!("CARGO_PKG_VERSION") });
     let clients = context.clients.clone();
     let index = get(async move || index);
     Mount::new(&HOST, (HOST.start)(context).route("/", index.clone()).route(INDEX, index), clients)
@@ -47,10 +68,11 @@ pub(crate) fn mount(config: &Config, context: Context) -> Arc<Mount> {
 /// The health endpoint needs no credentials, so it does not name failed tasks; the log and the metrics do.
 async fn health(State(common): State<Arc<Common>>) -> impl IntoResponse {
     match common.tasks.failed().len() {
-        0 => (StatusCode::OK, Json(json!({"status": "healthy"}))),
-        failed => {
-            (StatusCode::SERVICE_UNAVAILABLE, Json(json!({"status": "unhealthy", "failedTasks": failed})))
-        }
+        0 => (StatusCode::OK, Json(Health { failed_tasks: None, status: "healthy" })),
+        failed => (
+            StatusCode::SERVICE_UNAVAILABLE,
+            Json(Health { failed_tasks: Some(failed), status: "unhealthy" }),
+        ),
     }
 }
 

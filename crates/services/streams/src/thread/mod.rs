@@ -15,6 +15,7 @@ mod worker;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_base::backoff::Delays;
 use headwater_runtime::sync::{Either, select2};
 
 use crate::error::Result;
@@ -38,7 +39,7 @@ impl Drop for AbortOnDrop {
 /// Runs until the instance stops, or until an error that a retry cannot fix.
 pub(crate) async fn run(instance: &Arc<Instance>, index: usize) -> Result<()> {
     let (runtime, link) = (&instance.runtime, &instance.threads[index]);
-    let mut backoff = MIN_BACKOFF;
+    let mut delays = Delays::new(MIN_BACKOFF, MAX_BACKOFF);
     loop {
         let began = runtime.now();
         let outcome = run_session(instance, index).await;
@@ -55,8 +56,7 @@ pub(crate) async fn run(instance: &Arc<Instance>, index: usize) -> Result<()> {
             outcome => return outcome,
         }
         link.update_member(Member::tasks_dropped);
-        backoff =
-            if runtime.now() - began > MAX_BACKOFF { MIN_BACKOFF } else { MAX_BACKOFF.min(backoff * 2) };
+        let backoff = delays.after_run(runtime.now() - began);
         select2(instance.stopping(), runtime.sleep(backoff)).await;
     }
 }

@@ -1,9 +1,12 @@
 //! Formats schemas and compatibility results for a terminal.
 
-use headwater_serdes::SchemaType;
+use std::time::{Duration, Instant};
 
-/// Above this many pairs of lines, a diff replaces the whole changed region.
-const MAX_COMPARED_PAIRS: usize = 16_000_000;
+use headwater_serdes::SchemaType;
+use similar::{Algorithm, ChangeTag, capture_diff_slices_deadline};
+
+/// After this time, a diff replaces the remaining changed regions as a whole.
+const DIFF_TIME: Duration = Duration::from_secs(2);
 const CONTEXT_LINES: usize = 3;
 
 /// Pretty-prints a stored schema. The order of members and the digits of numbers are preserved.
@@ -58,36 +61,20 @@ pub fn diff(old: &str, new: &str) -> String {
     out
 }
 
-/// Marks each line as unchanged, removed or added, using the longest common subsequence.
+/// Marks each line as unchanged, removed or added.
 fn marked_lines<'a>(old: &[&'a str], new: &[&'a str]) -> Vec<(char, &'a str)> {
-    let head = old.iter().zip(new).take_while(|(a, b)| a == b).count();
-    let tail = old[head..].iter().rev().zip(new[head..].iter().rev()).take_while(|(a, b)| a == b).count();
-    let (removed, added) = (&old[head..old.len() - tail], &new[head..new.len() - tail]);
-    let mut lines: Vec<_> = old[..head].iter().map(|line| (' ', *line)).collect();
-    let (mut i, mut j) = (0, 0);
-    if removed.len() * added.len() <= MAX_COMPARED_PAIRS {
-        let mut common = vec![vec![0_u16; added.len() + 1]; removed.len() + 1];
-        for (i, j) in (0..removed.len()).rev().flat_map(|i| (0..added.len()).rev().map(move |j| (i, j))) {
-            common[i][j] = if removed[i] == added[j] {
-                common[i + 1][j + 1] + 1
-            } else {
-                common[i + 1][j].max(common[i][j + 1])
-            };
-        }
-        while i < removed.len() && j < added.len() {
-            let line = match removed[i] == added[j] {
-                true => (' ', removed[i]),
-                false if common[i + 1][j] >= common[i][j + 1] => ('-', removed[i]),
-                false => ('+', added[j]),
-            };
-            (i, j) = (i + usize::from(line.0 != '+'), j + usize::from(line.0 != '-'));
-            lines.push(line);
-        }
-    }
-    for (mark, rest) in [('-', &removed[i..]), ('+', &added[j..]), (' ', &old[old.len() - tail..])] {
-        lines.extend(rest.iter().map(|line| (mark, *line)));
-    }
-    lines
+    let operations =
+        capture_diff_slices_deadline(Algorithm::Myers, old, new, Some(Instant::now() + DIFF_TIME));
+    let mark = |tag| match tag {
+        ChangeTag::Equal => ' ',
+        ChangeTag::Delete => '-',
+        ChangeTag::Insert => '+',
+    };
+    operations
+        .iter()
+        .flat_map(|it| it.iter_changes(old, new))
+        .map(|change| (mark(change.tag()), change.value()))
+        .collect()
 }
 
 /// A line for each of a registry's `messages`, which only resemble JSON. The old schema's text is left out.
