@@ -1,5 +1,6 @@
 //! Maps the offsets of one replica's log to remote segments.
 
+use std::cmp::Reverse;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -86,7 +87,7 @@ impl RemoteLog {
 }
 
 /// The leader epochs that a log lacks before its first known one, newest first. Where unclean elections left several histories in
-/// remote storage, the one with the highest epoch is the log's.
+/// remote storage, a segment that has a known epoch decides. Without one, the highest epoch that reaches the known offsets is chosen.
 #[must_use]
 pub fn earlier_epochs(
     segments: &PartitionSegments,
@@ -96,14 +97,18 @@ pub fn earlier_epochs(
     let after_all = EpochEntry { epoch: LeaderEpoch(i32::MAX), start_offset: log.end };
     let (mut first, mut earlier) = (known.first().copied().unwrap_or(after_all), Vec::new());
     while first.start_offset > log.start {
-        let ranges = segments.finished().flat_map(|segment| segment.epoch_ranges());
-        let before = ranges.filter(|(epoch, it)| {
-            *epoch <= first.epoch && it.start < first.start_offset && it.end > log.start
+        let candidates = segments.finished().flat_map(|segment| {
+            let has_first = segment.epoch_ranges().any(|(epoch, _)| epoch == first.epoch);
+            segment.epoch_ranges().map(move |(epoch, offsets)| (has_first, epoch, offsets))
         });
-        let Some((epoch, offsets)) = before.max_by_key(|(epoch, it)| (*epoch, std::cmp::Reverse(it.start)))
-        else {
-            break;
-        };
+        let best = candidates
+            .filter(|(_, epoch, it)| {
+                *epoch <= first.epoch && it.start < first.start_offset && it.end > log.start
+            })
+            .max_by_key(|(has_first, epoch, it)| {
+                (*has_first, *has_first || it.end >= first.start_offset, *epoch, Reverse(it.start))
+            });
+        let Some((_, epoch, offsets)) = best else { break };
         first = EpochEntry { epoch, start_offset: offsets.start.max(log.start) };
         earlier.push(first);
     }

@@ -28,6 +28,7 @@ mod tasks;
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use headwater_base::{ErrorCode, TopicIdPartition};
 use headwater_log::{LogPrefix, ReadMode};
@@ -122,15 +123,16 @@ impl RemoteLogManager {
     /// Searches both tiers of a partition that this broker leads.
     ///
     /// # Errors
-    /// REQUEST_TIMED_OUT after `remote.list.offsets.request.timeout.ms`, and KAFKA_STORAGE_ERROR if the store fails.
+    /// REQUEST_TIMED_OUT after `timeout`, by default `remote.list.offsets.request.timeout.ms`. KAFKA_STORAGE_ERROR if the store fails.
     pub fn search<'a>(
         &'a self,
         partition: &'a Partition,
         query: TimeQuery,
+        timeout: Option<Duration>,
     ) -> LocalBoxFuture<'a, Result<TimestampMatch, ErrorCode>> {
         Box::pin(async move {
             let replica = self.replica(partition).ok_or(ErrorCode::KafkaStorageError)?;
-            let timeout = self.context.values().list_offsets_timeout;
+            let timeout = timeout.unwrap_or(self.context.values().list_offsets_timeout);
             let found = self.context.runtime.timeout(timeout, self.reader.search(&replica, query)).await;
             found.unwrap_or(Err(ErrorCode::RequestTimedOut))
         })

@@ -104,6 +104,12 @@ async fn delete_objects(
     Ok(())
 }
 
+/// Discards the uploaded parts of a failed copy.
+pub(crate) async fn abort_upload(context: &Context, failed: &RemoteSegment) -> Result<(), RemoteError> {
+    let key = object_key(failed, ObjectKind::Log);
+    context.request(&key, |store| store.abort_uploads(&key)).await
+}
+
 /// One attempt to upload a segment.
 pub(crate) struct Upload<'a> {
     pub(crate) context: &'a Context,
@@ -115,8 +121,8 @@ pub(crate) struct Upload<'a> {
 
 impl Upload<'_> {
     /// Writes the objects, and compares each with its source by reading it back. That does not depend on the store's checksums.
-    pub(crate) async fn run(&self, is_retry: bool) -> Result<(), RemoteError> {
-        self.put_log(is_retry).await?;
+    pub(crate) async fn run(&self) -> Result<(), RemoteError> {
+        self.put_log().await?;
         self.verify_log().await?;
         let objects = encode_objects(self.segment, &self.source.indexes);
         for (kind, bytes) in
@@ -134,14 +140,11 @@ impl Upload<'_> {
         self.context.request(&key, |store| store.put(&key, bytes)).await
     }
 
-    async fn put_log(&self, is_retry: bool) -> Result<(), RemoteError> {
+    async fn put_log(&self) -> Result<(), RemoteError> {
         let (context, key, len) =
             (self.context, object_key(self.segment, ObjectKind::Log), self.source.slice.len);
         if len <= PART_BYTES {
             return self.put(ObjectKind::Log, self.read_part(0).await?).await;
-        }
-        if is_retry {
-            context.request(&key, |store| store.abort_uploads(&key)).await?;
         }
         let (upload, mut tags) = (context.request(&key, |store| store.start_upload(&key)).await?, Vec::new());
         for start in (0..len).step_by(PART_BYTES as usize) {

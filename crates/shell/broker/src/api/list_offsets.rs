@@ -91,6 +91,7 @@ async fn look_up_tiered(
 ) -> BTreeMap<TopicIdPartition, Tiered> {
     let (mut results, mut searches) = (BTreeMap::new(), Vec::new());
     let Some(remote) = &broker.remote else { return results };
+    let timeout = u64::try_from(request.timeout_ms).ok().filter(|ms| *ms > 0).map(Duration::from_millis);
     for topic in request.topics.iter().filter(|topic| !denied.contains(&topic.name)) {
         for wanted in &topic.partitions {
             let partition = broker.partition(&topic.name, wanted.partition_index).ok();
@@ -110,7 +111,7 @@ async fn look_up_tiered(
             // A duplicate partition gets an error, so it is searched only once.
             if results.insert(partition.id, Tiered::Searched(Ok(None))).is_none() {
                 searches.push(async move {
-                    (partition.id, Tiered::Searched(remote.search(&partition, query).await))
+                    (partition.id, Tiered::Searched(remote.search(&partition, query, timeout).await))
                 });
             }
         }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, planted};
-use headwater_runtime::LineLimit;
 use headwater_remote::TimeQuery;
+use headwater_runtime::LineLimit;
 use headwater_share::state::{InitializeState, ReadState, ReadStateSummary, StoredState, WriteState};
 use headwater_share::{SharePartition, StateWrite, client_error};
 
@@ -188,7 +188,7 @@ async fn resolve_start(partition: &LeaderSharePartition, reset: OffsetReset) -> 
             let (log, since_ms) =
                 (Arc::clone(&partition.log), partition.now().wall_ms.saturating_sub(ms).max(0));
             let found = match partition.context.remote.as_ref().filter(|_| log.settings().tier.is_enabled) {
-                Some(remote) => remote.search(&log, TimeQuery::From(since_ms)).await?,
+                Some(remote) => remote.search(&log, TimeQuery::From(since_ms), None).await?,
                 None => partition.context.cold_reads.run(move || log.offset_for_timestamp(since_ms)).await?,
             };
             Ok(found.map_or(offsets.high_watermark, |(found, _)| found.offset.min(offsets.high_watermark)))

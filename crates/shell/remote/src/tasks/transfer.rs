@@ -135,6 +135,12 @@ impl Transfers<'_> {
         }
         let Some(from) = self.next_copy(tiers).await? else { return Ok(false) };
         let _permit = context.transfers.acquire(1).await;
+        if let Some(failed) = self.unfinished.as_ref().filter(|it| !it.is_verified) {
+            // Discard the parts first: if the store is still unavailable, the segment is then not read from disk again.
+            segments::abort_upload(context, &failed.segment)
+                .await
+                .inspect_err(|_| context.counters.copy_errors.add_shared(1))?;
+        }
         let (partition, local) = (Arc::clone(&self.replica.partition), tiers.local.clone());
         let Some(source) = context.copy_threads.run(move || partition.export(&local, from)).await? else {
             return Ok(false);
@@ -194,7 +200,7 @@ impl Transfers<'_> {
             context.metadata.append(segment.partition, &records::copy_started(segment)).await?;
         }
         if !copy.is_verified {
-            Upload { context, segment, source, is_wanted: &|| self.may_copy(local) }.run(is_retry).await?;
+            Upload { context, segment, source, is_wanted: &|| self.may_copy(local) }.run().await?;
             context.counters.copy_bytes.add_shared(segment.bytes);
             copy.is_verified = true;
         }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use headwater_base::config::remote::METADATA_TOPIC;
+use headwater_base::config::remote::{METADATA_TOPIC, is_system_topic};
 use headwater_metadata::{Changes, ConfigResource, Image, ResourceType};
 
 use super::Replicas;
@@ -43,6 +43,12 @@ impl Replicas {
         if topic == METADATA_TOPIC {
             // Local segments are deleted because of these records, so they must survive a power loss.
             overrides.insert("headwater.acks.all".to_owned(), "disk".to_owned());
+            // Apache Kafka creates the topic without this setting, and the node's default must not truncate it.
+            overrides.entry("retention.bytes".to_owned()).or_insert_with(|| "-1".to_owned());
+        }
+        if is_system_topic(topic) {
+            // Apache Kafka's controller accepts this setting for internal topics, and its brokers ignore it.
+            overrides.remove("remote.storage.enable");
         }
         let node = self.storage.config();
         PartitionSettings {
