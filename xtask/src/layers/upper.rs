@@ -82,7 +82,7 @@ pub(super) const ROWS: &[Row] = &[
     // A backup has record batches, and a manifest in JSON with their SHA-256 sums.
     Row {
         folder: "crates/services/operations",
-        ours: &["base", "protocol", "records", "tls", "client", "health", "redrive"],
+        ours: &["base", "protocol", "records", "tier", "tls", "client", "health", "redrive"],
         others: &["base64", "data-encoding", "futures-util", "ring", "serde", "serde_json", "thiserror"],
     },
     Row {
@@ -224,6 +224,11 @@ pub(super) const ROWS: &[Row] = &[
             "tokio",
             "tracing",
         ],
+    },
+    Row {
+        folder: "crates/connectors/remote-s3",
+        ours: &["connect-data", "runtime", "remote", "connector-api", "http-client", "aws"],
+        others: &["futures-util", "object_store", "tokio", "tracing"],
     },
     Row {
         folder: "crates/connectors/connector-mysql",
@@ -403,6 +408,9 @@ pub(super) const ROWS: &[Row] = &[
             "schema",
             "subjects",
             "runtime",
+            "tier",
+            "remote",
+            "remote-s3",
             "tls",
             "broker",
             "client",

@@ -23,6 +23,7 @@ mod data_directory;
 mod failure;
 mod launch;
 mod nodes;
+mod object_store;
 mod remote;
 mod schema_file;
 mod services;

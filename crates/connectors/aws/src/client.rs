@@ -89,14 +89,25 @@ impl Aws {
 
     /// Signs and sends a POST to an encoded path, and returns the response whatever its status is.
     pub async fn post(&self, path: &str, headers: HeaderMap, body: Vec<u8>) -> Result<Response> {
-        let url = parse_url(&format!("{}{path}", self.endpoint))?;
+        self.send(Method::POST, &format!("{}{path}", self.endpoint), headers, body).await
+    }
+
+    /// Signs and sends a request to a URL of the service, and returns the response whatever its status is.
+    pub async fn send(
+        &self,
+        method: Method,
+        url: &str,
+        headers: HeaderMap,
+        body: Vec<u8>,
+    ) -> Result<Response> {
+        let url = parse_url(url)?;
         let credential = self
             .credentials
             .get_credential()
             .await
             .map_err(|error| connect_error(&error).with_source(error))?;
         let mut request = HttpRequest::new(body.into());
-        *request.method_mut() = Method::POST;
+        *request.method_mut() = method.clone();
         *request.uri_mut() = url.as_str().parse().map_err(|_| ConnectError::config("The URL is invalid"))?;
         *request.headers_mut() = headers;
         let signed =
@@ -106,6 +117,6 @@ impl Aws {
         })?;
         let (head, body) = request.into_parts();
         let body = body.as_bytes().cloned().expect("the body was made from a vector");
-        self.client.send(self.client.request(Method::POST, url).headers(head.headers).body(body)).await
+        self.client.send(self.client.request(method, url).headers(head.headers).body(body)).await
     }
 }

@@ -1,4 +1,4 @@
-//! What the S3, Lambda and mirror connectors share: AWS's sources of credentials, regions and endpoints, and request signing.
+//! What the S3, Lambda and mirror connectors and tiered storage share: AWS's sources of credentials, regions and endpoints, and request signing.
 //!
 //! A connector embeds an [`AwsConfig`] in its settings and builds an [`Aws`] from it. That signs single requests, or configures
 //! `object_store`, whose signer and token providers this crate uses. All requests go through `headwater-http-client`.
@@ -21,7 +21,7 @@ mod transport;
 pub use client::Aws;
 pub use msk::MskSigner;
 pub use service::{AwsConfig, Service};
-pub use transport::{ErrorCode, connect_error};
+pub use transport::{ErrorCode, connect_error, element, refusal};
 
 #[cfg(test)]
 mod tests;

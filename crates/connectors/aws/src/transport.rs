@@ -63,7 +63,7 @@ impl HttpService for Transport {
 pub struct ErrorCode(pub String);
 
 /// The error of a response with an XML body.
-pub(crate) fn refusal(status: StatusCode, document: &str, hint: &str) -> ConnectError {
+pub fn refusal(status: StatusCode, document: &str, hint: &str) -> ConnectError {
     let code = element(document, "Code");
     let first_line = element(document, "Message").lines().next().unwrap_or_default();
     let message: String = format!("{code}: {first_line}").chars().take(MAX_MESSAGE_CHARS).collect();
@@ -74,7 +74,7 @@ pub(crate) fn refusal(status: StatusCode, document: &str, hint: &str) -> Connect
 }
 
 /// The text of an element of an XML document; empty if there is none.
-pub(crate) fn element<'a>(document: &'a str, name: &str) -> &'a str {
+pub fn element<'a>(document: &'a str, name: &str) -> &'a str {
     let rest = document.split_once(&format!("<{name}>")).map_or("", |(_, rest)| rest);
     rest.split('<').next().unwrap_or_default()
 }

@@ -7,6 +7,7 @@
 //! - [`doctor`] looks for settings and usage that will cause trouble.
 //! - [`backup`] copies a running cluster to a directory, and restores it.
 //! - [`mirror`] copies another cluster with its offsets, and switches over.
+//! - [`remote_metadata`] reads and repairs the metadata of tiered storage.
 //! - [`exact`] writes the copies of a restore or a mirror.
 //!
 //! Each reads the cluster into plain data, such as an [`Inventory`], and decides by pure functions. Whatever changes a cluster can be
@@ -24,6 +25,7 @@ pub mod loss;
 pub mod mirror;
 mod partition_log;
 pub mod placement;
+pub mod remote_metadata;
 pub mod stop_check;
 
 pub use error::{Error, Result};

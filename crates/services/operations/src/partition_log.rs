@@ -209,7 +209,7 @@ impl PartitionLog<'_> {
         if epoch_end < offset { Err(truncated(offset)) } else { Ok(()) }
     }
 
-    async fn call_leader<R: Request, T>(
+    pub(crate) async fn call_leader<R: Request, T>(
         &self,
         request: &R,
         read: impl Fn(R::Response) -> headwater_client::Result<T>,

@@ -7,7 +7,7 @@ const HEADINGS: &[(&str, &[&str])] = &[
     ("Work with data", &["topics", "produce", "consume", "groups", "schemas", "sql", "redrive"]),
     ("Connect other systems", &["connectors", "mirror", "outbox"]),
     ("Control access", &["users", "acls", "why"]),
-    ("Operate a cluster", &["status", "doctor", "cluster", "backup", "restore", "storage"]),
+    ("Operate a cluster", &["status", "doctor", "cluster", "backup", "restore", "tiered", "storage"]),
     ("Other", &["tools", "completion"]),
 ];
 

@@ -34,6 +34,7 @@ mod start;
 mod status;
 mod stop;
 mod storage;
+mod tiered;
 mod time;
 pub mod tools;
 mod topics;
@@ -145,6 +146,8 @@ pub enum Command {
     Backup(backup::BackupArguments),
     /// Verify a backup and show what it would restore; --execute restores it.
     Restore(backup::RestoreArguments),
+    /// Verify the objects of tiered storage, or repair their metadata.
+    Tiered(tiered::TieredArguments),
     /// Explain a failure, such as a denied request.
     Why(why::WhyArguments),
     /// Print a shell completion script.
@@ -207,6 +210,7 @@ impl Command {
             Command::Doctor(arguments) => doctor::run(arguments),
             Command::Backup(arguments) => backup::run_backup(arguments),
             Command::Restore(arguments) => backup::run_restore(arguments),
+            Command::Tiered(arguments) => tiered::run(arguments),
             Command::Why(arguments) => why::run(arguments),
             Command::Tools(arguments) => tools::administer(&arguments.command),
         }
@@ -225,6 +229,7 @@ impl Command {
             | Command::Doctor(_)
             | Command::Backup(_)
             | Command::Restore(_)
+            | Command::Tiered(_)
             | Command::Topics(_)
             | Command::Redrive(_)
             | Command::Groups(_)

@@ -110,7 +110,8 @@ async fn serve(runtime: Runtime, config: NodeConfig, ready: &Ready<'_>) -> Resul
     let started = runtime.now();
     let mut signal = pin!(runtime.shutdown_signal());
     let record_validator = crate::services::record_validator(&config);
-    let options = node::StartOptions { ipv6_loopback: ready.ipv6_loopback, record_validator };
+    let object_store = crate::object_store::open(&runtime, &config)?;
+    let options = node::StartOptions { ipv6_loopback: ready.ipv6_loopback, record_validator, object_store };
     let waiting = waiting::log_cause(&runtime, config.metadata_log_dir.clone().into());
     let mut node = match select3(signal.as_mut(), node::start_with(&runtime, config, options), waiting).await
     {

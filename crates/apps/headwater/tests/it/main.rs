@@ -54,6 +54,7 @@ mod secured;
 mod services;
 mod status;
 mod storage;
+mod tiered_command;
 mod tiered_start;
 mod transactions;
 mod typed_tools;

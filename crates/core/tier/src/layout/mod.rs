@@ -62,3 +62,13 @@ pub fn object_key(segment: &RemoteSegment, kind: ObjectKind) -> String {
     let (topic_id, index) = (partition.topic_id, partition.partition.0);
     format!("{topic}-{topic_id}/{index}/{:020}-{id}{}", offsets.start.0, kind.suffix())
 }
+
+/// The topic name in an object's key; `None` if the key is not that of a segment's object.
+#[must_use]
+pub fn topic_of_key(key: &str) -> Option<&str> {
+    const ID_CHARS: usize = 22;
+    let (directory, rest) = key.split_once('/')?;
+    let is_segment =
+        rest.matches('/').count() == 1 && ObjectKind::ALL.iter().any(|kind| rest.ends_with(kind.suffix()));
+    directory.get(..directory.len().checked_sub(ID_CHARS)?)?.strip_suffix('-').filter(|_| is_segment)
+}

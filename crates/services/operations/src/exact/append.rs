@@ -13,7 +13,7 @@ use crate::partition_log::{
     PartitionLog, REQUEST_TIMEOUT, RETRY_INTERVAL, RETRY_TIMEOUT, check_code, no_data,
 };
 
-pub(super) fn request(name: &TopicPartition, topic_id: Uuid, bytes: Vec<u8>) -> ProduceRequest {
+pub(crate) fn request(name: &TopicPartition, topic_id: Uuid, bytes: Vec<u8>) -> ProduceRequest {
     let partition_data =
         vec![PartitionProduceData { index: name.partition.0, records: Records::Bytes(bytes) }];
     ProduceRequest {
@@ -24,7 +24,7 @@ pub(super) fn request(name: &TopicPartition, topic_id: Uuid, bytes: Vec<u8>) -> 
     }
 }
 
-pub(super) fn outcome(response: ProduceResponse) -> headwater_client::Result<()> {
+pub(crate) fn outcome(response: ProduceResponse) -> headwater_client::Result<()> {
     let partition =
         response.responses.into_iter().flat_map(|it| it.partition_responses).next().ok_or_else(no_data)?;
     check_code(partition.error_code, partition.error_message)

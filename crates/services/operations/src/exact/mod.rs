@@ -3,7 +3,7 @@
 //! A copy is [marked](mark), filled with [`PartitionLog::append_copied`], and [promoted](promote). Its log end offsets are the only
 //! record of the progress, so a writer that is killed continues without a duplicate.
 
-mod append;
+pub(crate) mod append;
 pub(crate) mod digest;
 
 use std::collections::BTreeMap;

@@ -11,13 +11,11 @@ use std::sync::Arc;
 
 use headwater_runtime::{DirEntry, Disk, DiskFile, IoPool, OpenMode, Runtime};
 
-use super::{ObjectStore, StoreError, StoreFuture};
+use super::{MAX_WHOLE_BYTES, ObjectStore, StoreError, StoreFuture};
 
 const THREADS: usize = 4;
 /// Limits the memory of abandoned writes while the file system hangs.
 const QUEUE: usize = 4;
-/// The limit for reading an object without a range, which only manifests and indexes need.
-const MAX_WHOLE_BYTES: u64 = 256 << 20;
 /// A concurrent deletion can remove a new directory while it is empty.
 const CREATE_ATTEMPTS: usize = 8;
 const TEMPORARY_SUFFIX: &str = ".part";

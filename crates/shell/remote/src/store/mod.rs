@@ -8,6 +8,9 @@ use std::ops::Range;
 pub use directory::DirectoryStore;
 use headwater_runtime::LocalBoxFuture;
 
+/// The limit for reading an object without a range, which only manifests and indexes need.
+pub const MAX_WHOLE_BYTES: u64 = 256 << 20;
+
 /// Why a request failed. A failed write or deletion may still take effect.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {

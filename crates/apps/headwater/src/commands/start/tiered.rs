@@ -28,6 +28,10 @@ pub fn store(directory: &Path, location: Option<&str>) -> Result<(), Failure> {
     match location {
         // An unchanged file is not rewritten, so that a node can start on a full disk.
         Some(location) if read(directory)?.as_deref() != Some(location) => {
+            // Only the first start creates the store's directory. If it is missing later, its file system is probably not mounted.
+            if Path::new(location).is_absolute() {
+                std::fs::create_dir_all(location).map_err(|error| Failure::about(location, error))?;
+            }
             files::put(directory, FILE, PUBLIC, &properties::write([(LOCATION, location)]))
         }
         _ => Ok(()),

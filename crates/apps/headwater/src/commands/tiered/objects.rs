@@ -1,0 +1,113 @@
+//! Lists the store, and checks the objects of one segment.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_remote::{ObjectStore, StoreError};
+use headwater_runtime::Runtime;
+use headwater_tier::RemoteSegment;
+use headwater_tier::layout::{Manifest, ObjectKind, object_key, topic_of_key};
+use headwater_tier::window::WindowIndex;
+use serde_json::{Value, json};
+
+use crate::failure::Failure;
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+const WINDOW_BYTES: u64 = 8 << 20;
+
+/// The size of each object.
+pub type Listing = BTreeMap<String, u64>;
+
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{subject}: {message}.")]
+pub struct Problem {
+    kind: &'static str,
+    /// An object's key, or a partition.
+    subject: String,
+    message: String,
+}
+
+impl Problem {
+    pub fn new(kind: &'static str, subject: &dyn Display, message: &dyn Display) -> Self {
+        Self { kind, subject: subject.to_string(), message: message.to_string() }
+    }
+
+    pub fn damaged(key: &str, cause: &dyn Display) -> Self {
+        Self::new("damaged_object", &key, cause)
+    }
+
+    fn missing(key: &str) -> Self {
+        Self::new("missing_object", &key, &"the object is missing")
+    }
+
+    pub fn to_json(&self) -> Value {
+        json!({"kind": self.kind, "subject": self.subject, "message": self.message})
+    }
+}
+
+#[derive(Clone)]
+pub struct Objects {
+    pub runtime: Runtime,
+    pub store: Arc<dyn ObjectStore>,
+}
+
+impl Objects {
+    /// The objects of segments. Other objects, such as those of a cluster with a longer prefix, are omitted.
+    pub async fn list(&self, topic: Option<&str>) -> Result<Listing, Failure> {
+        let listed = self.store.list(topic.unwrap_or_default()).await;
+        let mut listing = Listing::new();
+        for (key, size) in listed.map_err(|error| Failure::about("cannot list the store", error))? {
+            if topic_of_key(&key).is_some_and(|name| topic.is_none_or(|topic| topic == name)) {
+                listing.insert(key, size);
+            }
+        }
+        Ok(listing)
+    }
+
+    pub async fn get(&self, key: &str, range: Option<Range<u64>>) -> Result<Vec<u8>, Problem> {
+        let response = self.runtime.timeout(REQUEST_TIMEOUT, self.store.get(key, range)).await;
+        response.unwrap_or(Err(StoreError::TimedOut)).map_err(|error| match error {
+            StoreError::NotFound => Problem::missing(key),
+            error => Problem::new("unreadable_object", &key, &error),
+        })
+    }
+
+    /// Compares the sizes of a segment's objects with its manifest. With `deep`, also decodes them as a broker does.
+    pub async fn check(&self, segment: &RemoteSegment, listing: &Listing, deep: bool) -> Result<(), Problem> {
+        let [log_key, indexes_key, manifest_key] = ObjectKind::ALL.map(|kind| object_key(segment, kind));
+        let manifest = Manifest::parse(&self.get(&manifest_key, None).await?);
+        let manifest = manifest.map_err(|error| Problem::damaged(&manifest_key, &error))?;
+        let stored_range =
+            |range| manifest.stored_range(range).map_err(|error| Problem::damaged(&manifest_key, &error));
+        for (key, expected) in
+            [(&log_key, stored_range(0..segment.bytes)?.end), (&indexes_key, manifest.indexes_bytes())]
+        {
+            let size = *listing.get(key).ok_or_else(|| Problem::missing(key))?;
+            if size != expected {
+                return Err(Problem::new(
+                    "wrong_size",
+                    key,
+                    &format!("it has {size} bytes instead of {expected}"),
+                ));
+            }
+        }
+        if !deep {
+            return Ok(());
+        }
+        let indexes = manifest.decode_indexes(&self.get(&indexes_key, None).await?);
+        let indexes = indexes.map_err(|error| Problem::damaged(&indexes_key, &error))?;
+        let index = WindowIndex::new(segment, &indexes, WINDOW_BYTES)
+            .map_err(|error| Problem::damaged(&indexes_key, &error))?;
+        for window in (0..index.window_count()).filter(|window| !index.range(*window).is_empty()) {
+            let stored = self.get(&log_key, Some(stored_range(index.range(window))?)).await?;
+            let bytes = manifest
+                .decode_range(index.range(window), stored)
+                .map_err(|error| Problem::damaged(&log_key, &error))?;
+            index.verify(window, bytes).map_err(|error| Problem::damaged(&log_key, &error))?;
+        }
+        Ok(())
+    }
+}

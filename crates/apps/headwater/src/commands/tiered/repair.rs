@@ -1,0 +1,112 @@
+//! `headwater tiered sweep` and `rebuild`. Both only append to the metadata topic, and can be repeated.
+
+use headwater_base::NodeId;
+use headwater_health::words::{size, things};
+use headwater_operations::Observer;
+use headwater_tier::layout::{ObjectKind, described_segment, object_key};
+use headwater_tier::{RemoteSegment, SegmentState, records};
+use serde_json::{Value, json};
+
+use super::cluster::{Cluster, partition_name};
+use super::objects::{Listing, Objects, Problem};
+use crate::failure::Failure;
+
+/// The broker id in the records that a command writes.
+const NO_BROKER: NodeId = NodeId(-1);
+
+pub async fn sweep(
+    cluster: &mut Cluster<'_>,
+    execute: bool,
+    observer: &mut dyn Observer,
+) -> Result<Value, Failure> {
+    cluster.refresh().await?;
+    let mut partitions = Vec::new();
+    for (first, segments) in cluster.abandoned() {
+        let (topic, id) = (&first.topic, first.partition);
+        let (count, bytes) =
+            (segments.iter().count() as u64, segments.iter().map(|(it, _)| it.bytes).sum::<u64>());
+        let (index, topic_id) = (id.partition.0, id.topic_id.to_string());
+        observer.say(&format!(
+            "{topic}-{index} (topic id {topic_id}): {}, {}",
+            things(count, "segment"),
+            size(bytes as f64)
+        ));
+        partitions.push(json!({"topic": topic, "topic_id": topic_id, "partition": index, "segments": count, "bytes": bytes}));
+        if execute {
+            let record = records::partition_deleted(topic, id, NO_BROKER, cluster.runtime.wall_clock_ms());
+            cluster.metadata.append(id, &[record]).await?;
+        }
+    }
+    observer.say(match (partitions.is_empty(), execute) {
+        (true, _) => "No deleted topic has segments that need to be marked for deletion.",
+        (false, true) => {
+            "These segments are marked for deletion. Headwater's brokers now delete their objects."
+        }
+        (false, false) => {
+            "Nothing was changed. If no other cluster uses these segments, add --execute to delete them."
+        }
+    });
+    Ok(json!({"partitions": partitions, "executed": execute}))
+}
+
+pub async fn rebuild(
+    cluster: &mut Cluster<'_>,
+    objects: &Objects,
+    execute: bool,
+    observer: &mut dyn Observer,
+) -> Result<Value, Failure> {
+    // The metadata is read second, so that it has every listed segment that a broker is still copying.
+    let mut unknown = objects.list(cluster.topic).await?;
+    cluster.refresh().await?;
+    cluster.remove_known(&mut unknown);
+    let (mut added, mut skipped, mut problems) = (0_u64, 0_u64, Vec::new());
+    for key in unknown.keys().filter(|key| key.ends_with(ObjectKind::Manifest.suffix())) {
+        match read_segment(objects, key, &unknown).await {
+            Ok(segment) if cluster.has_topic_of(&segment) => {
+                let name = partition_name(&segment.topic, segment.partition.partition.0);
+                observer.say(&format!(
+                    "{name}: offsets {} to {}",
+                    segment.offsets.start.0,
+                    segment.offsets.end.0 - 1
+                ));
+                if execute {
+                    let now_ms = cluster.runtime.wall_clock_ms();
+                    let finished =
+                        records::state_changed(&segment, SegmentState::CopyFinished, NO_BROKER, now_ms);
+                    cluster
+                        .metadata
+                        .append(segment.partition, &[records::copy_started(&segment), finished])
+                        .await?;
+                }
+                added += 1;
+            }
+            Ok(_) => skipped += 1,
+            Err(problem) => {
+                observer.say(&problem.to_string());
+                problems.push(problem.to_json());
+            }
+        }
+    }
+    if skipped > 0 {
+        observer
+            .say(&format!("Skipped {} whose topic id is not in this cluster.", things(skipped, "segment")));
+    }
+    observer.say(&match (added, execute) {
+        (0, _) => "There is no segment to add.".to_owned(),
+        (_, true) => format!("Added {} to the metadata.", things(added, "segment")),
+        (_, false) => {
+            format!("Nothing was changed. --execute adds {} to the metadata.", things(added, "segment"))
+        }
+    });
+    Ok(json!({"segments": added, "skipped": skipped, "problems": problems, "executed": execute}))
+}
+
+/// The segment that a manifest describes, if its objects are complete.
+async fn read_segment(objects: &Objects, key: &str, listing: &Listing) -> Result<RemoteSegment, Problem> {
+    let segment = described_segment(&objects.get(key, None).await?)
+        .filter(|it| object_key(it, ObjectKind::Manifest) == key);
+    let segment =
+        segment.ok_or_else(|| Problem::damaged(key, &"it is not a readable manifest of this segment"))?;
+    objects.check(&segment, listing, false).await?;
+    Ok(segment)
+}

@@ -1,0 +1,150 @@
+//! `headwater tiered verify`. Brokers copy and delete meanwhile, so a difference counts only if a second reading confirms it.
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_base::TopicIdPartition;
+use headwater_health::words::{size, things};
+use headwater_operations::Observer;
+use headwater_tier::{RemoteSegment, SegmentState};
+use serde_json::{Value, json};
+
+use super::cluster::{Cluster, partition_name};
+use super::objects::{Listing, Objects, Problem};
+use crate::failure::Failure;
+
+const CONCURRENT_SEGMENTS: usize = 8;
+/// The time that brokers get to record a topic's deletion, or to elect a leader.
+const CONFIRMATION_DELAY: Duration = Duration::from_secs(2);
+
+pub async fn run(
+    cluster: &mut Cluster<'_>,
+    objects: &Objects,
+    deep: bool,
+    observer: &mut dyn Observer,
+) -> Result<Value, Failure> {
+    cluster.refresh().await?;
+    let listing = Rc::new(objects.list(cluster.topic).await?);
+    if let Some(topic) = cluster.topic
+        && cluster.topics.is_empty()
+        && listing.is_empty()
+        && cluster.partitions().next().is_none()
+    {
+        return Err(Failure(format!("There is no topic {topic}. `headwater topics` lists them.")));
+    }
+    let segments: Vec<_> =
+        cluster.partitions().flat_map(|(_, segments)| segments.finished()).cloned().collect();
+    let failed = check_segments(objects, &segments, &listing, deep, observer).await?;
+    let suspected = check_partitions(cluster);
+    if !suspected.is_empty() {
+        cluster.runtime.sleep(CONFIRMATION_DELAY).await;
+    }
+
+    cluster.refresh().await?;
+    let mut problems = check_partitions(cluster);
+    problems.retain(|(id, _)| suspected.iter().any(|(suspect, _)| suspect == id));
+    let mut problems: Vec<_> = problems.into_iter().map(|(_, problem)| problem).collect();
+    for (segment, problem) in failed {
+        if cluster.metadata.catalog.partition(segment.partition).state_of(segment.id)
+            == Some(SegmentState::CopyFinished)
+        {
+            problems.push(problem);
+        }
+    }
+    let mut unknown = Rc::unwrap_or_clone(listing);
+    cluster.remove_known(&mut unknown);
+    if !unknown.is_empty() {
+        // The metadata forgets a segment only after its objects were deleted.
+        for key in objects.list(cluster.topic).await?.keys().filter(|key| unknown.contains_key(*key)) {
+            problems.push(Problem::new("unknown_object", key, &"the object has no metadata"));
+        }
+    }
+
+    problems.iter().for_each(|problem| observer.say(&problem.to_string()));
+    let bytes: u64 = segments.iter().map(|segment| segment.bytes).sum();
+    let result = match problems.len() {
+        0 => "the store and the metadata agree".to_owned(),
+        count => things(count as u64, "problem"),
+    };
+    observer.say(&format!(
+        "Checked {} ({}): {result}.",
+        things(segments.len() as u64, "remote segment"),
+        size(bytes as f64)
+    ));
+    let problems: Vec<_> = problems.iter().map(Problem::to_json).collect();
+    Ok(json!({"segments": segments.len(), "bytes": bytes, "deep": deep, "problems": problems}))
+}
+
+async fn check_segments<'a>(
+    objects: &Objects,
+    segments: &'a [Arc<RemoteSegment>],
+    listing: &Rc<Listing>,
+    deep: bool,
+    observer: &mut dyn Observer,
+) -> Result<Vec<(&'a Arc<RemoteSegment>, Problem)>, Failure> {
+    let (runtime, mut failed, mut done) = (&objects.runtime, Vec::new(), 0);
+    for group in segments.chunks(CONCURRENT_SEGMENTS) {
+        let mut checks = Vec::new();
+        for segment in group {
+            let (objects, segment, listing) = (objects.clone(), Arc::clone(segment), Rc::clone(listing));
+            checks.push(
+                runtime.spawn_local("verify-segment", async move {
+                    objects.check(&segment, &listing, deep).await
+                }),
+            );
+        }
+        for (segment, check) in group.iter().zip(checks) {
+            let result =
+                check.await.map_err(|_| Failure("The check of a segment was cancelled.".to_owned()))?;
+            failed.extend(result.err().map(|problem| (segment, problem)));
+            done += 1;
+            observer.progress("segments", done, segments.len() as u64);
+        }
+    }
+    Ok(failed)
+}
+
+/// Compares the metadata with the cluster's topics and offsets.
+fn check_partitions(cluster: &Cluster<'_>) -> Vec<(TopicIdPartition, Problem)> {
+    let mut problems = Vec::new();
+    for (topic, partition) in
+        cluster.topics.iter().flat_map(|topic| topic.partitions.iter().map(move |it| (topic, it)))
+    {
+        let name = partition_name(&topic.name, partition.index);
+        let id = TopicIdPartition { topic_id: topic.id, partition: name.partition };
+        let segments = cluster.metadata.catalog.partition(id);
+        let Some(needed) = cluster.remote_only(&name) else {
+            if segments.iter().next().is_some() {
+                problems.push((
+                    id,
+                    Problem::new("offline", &name, &"it has no leader, so its offsets were not checked"),
+                ));
+            }
+            continue;
+        };
+        let mut next = needed.start;
+        let remote = segments.finished().map(|it| (it.offsets.start.0.min(needed.end), it.offsets.end.0));
+        for (start, end) in remote.chain([(needed.end, needed.end)]) {
+            if next < start {
+                let message = format!(
+                    "offsets {next} to {} are neither on the leader nor in a remote segment",
+                    start - 1
+                );
+                problems.push((id, Problem::new("gap", &name, &message)));
+            }
+            next = next.max(end);
+        }
+    }
+    for (first, _) in cluster.abandoned() {
+        let TopicIdPartition { topic_id, partition } = first.partition;
+        let message = format!(
+            "it has remote segments, but no topic has the id {topic_id}. See `headwater tiered sweep`"
+        );
+        problems.push((
+            first.partition,
+            Problem::new("unknown_topic", &partition_name(&first.topic, partition.0), &message),
+        ));
+    }
+    problems
+}

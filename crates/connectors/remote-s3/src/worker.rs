@@ -1,0 +1,51 @@
+//! A thread that runs requests, isolated from the broker's cores and from its panic policy.
+
+use std::io;
+use std::pin::pin;
+
+use futures_util::future::{BoxFuture, Either, select};
+use headwater_remote::store::{StoreError, StoreFuture};
+use headwater_runtime::{Runtime, exempt};
+use tokio::runtime::{Builder, Handle};
+use tokio::sync::oneshot;
+
+/// The threads for DNS lookups.
+const MAX_BLOCKING_THREADS: usize = 4;
+
+pub(crate) struct Worker {
+    executor: Handle,
+    /// Dropping it ends the thread.
+    _stop: oneshot::Sender<()>,
+}
+
+impl Worker {
+    pub(crate) fn start(runtime: &Runtime) -> io::Result<Self> {
+        // A thread of an I/O pool has batch scheduling, so it does not preempt a network thread when it wakes up.
+        let thread = runtime.io_pool("remote-s3", 1, 1)?;
+        let executor =
+            Builder::new_current_thread().enable_all().max_blocking_threads(MAX_BLOCKING_THREADS).build()?;
+        let (stop, stopped) = oneshot::channel();
+        let worker = Self { executor: executor.handle().clone(), _stop: stop };
+        // The exemption also covers the tasks that the HTTP client spawns. Tokio catches the panic of each task.
+        thread.submit_now(Box::new(move || drop(exempt(move || executor.block_on(stopped)))));
+        Ok(worker)
+    }
+
+    pub(crate) fn run<T: Send + 'static>(
+        &self,
+        request: BoxFuture<'static, Result<T, StoreError>>,
+    ) -> StoreFuture<T> {
+        let (mut sender, response) = oneshot::channel();
+        let task: BoxFuture<'static, ()> = Box::pin(async move {
+            let result = match select(pin!(sender.closed()), request).await {
+                Either::Left(_) => return,
+                Either::Right((result, _)) => result,
+            };
+            drop(sender.send(result));
+        });
+        self.executor.spawn(task);
+        Box::pin(async move {
+            response.await.unwrap_or_else(|_| Err(StoreError::Failed("the S3 client panicked".to_owned())))
+        })
+    }
+}
