@@ -1,7 +1,7 @@
 """A broker of each kind shares one tiered directory. Each starts a replica from the other's remote segments, and then leads it."""
 from pathlib import Path
 
-from topic import Topic, broker_settings
+from topic import RECORDS_PER_SEGMENT, Topic, broker_settings
 
 from harness.cluster import BOTH, Cluster, Node
 from harness.results import Checks
@@ -11,6 +11,13 @@ from harness.tiered import directory_store
 def move(topic: Topic, source: Node, target: Node) -> None:
     topic.create(source.id)
     topic.write(3)
+    if target.kind == "headwater":
+        topic.move_with_producers(target)
+        return
+    # A follower of Kafka 4.4.0 starts with an empty producer snapshot, also from Kafka's own segments. So no aborted transaction
+    # may span its local start offset.
+    with topic.transaction("short", commits=True) as send:
+        send(RECORDS_PER_SEGMENT)
     topic.move_to(target)
 
 
@@ -27,5 +34,5 @@ def run(checks: Checks, cluster: Cluster, kind: str) -> None:
     checks.check("both brokers start", cluster.start, kafka, ours)
     for source, target in ((kafka, ours), (ours, kafka)):
         topic = Topic(cluster, f"from{source.id}")
-        checks.check(f"{target} starts a replica from the remote segments of {source}, with all producers", move, topic, source, target)
+        checks.check(f"{target} starts a replica from the remote segments of {source}", move, topic, source, target)
         checks.check(f"{target} continues to tier it, and serves every record", lead, topic)

@@ -83,7 +83,7 @@ class Scenario:
         node = self.cluster.add(4, "headwater", "broker", self.settings)
         self.cluster.start(node)
         self.small.configure("min.insync.replicas=1")
-        self.small.move_to(node)
+        self.small.move_with_producers(node)
         self.small.compare()
 
     def verify(self, code: int, *options: str) -> str:
