@@ -5,14 +5,15 @@ use crate::membership::{User, says};
 const START: &str = "start --background --services off --override remote.log.manager.task.interval.ms=100 \
     --override rlmm.config.remote.log.metadata.topic.num.partitions=1";
 const METADATA: &str = "__remote_log_metadata";
+const SERVER: &str = "--bootstrap-server HOST:9092";
 
 /// Creates the topic `t` with one record that is only in remote storage.
 fn create_tiered_topic(user: &User) {
     user.ok(
-        "kafka-topics --create --topic t --config remote.storage.enable=true --config local.retention.ms=1",
+        &format!("kafka-topics {SERVER} --create --topic t --config remote.storage.enable=true --config local.retention.ms=1"),
     );
     user.produce("t", "old");
-    user.until("kafka-get-offsets --topic t --time earliest-local", "t:0:1");
+    user.until(&format!("kafka-get-offsets {SERVER} --topic t --time earliest-local"), "t:0:1");
 }
 
 #[test]
@@ -26,21 +27,24 @@ fn the_location_is_stored_and_the_metadata_topic_is_protected() {
     let deletion =
         format!(r#"{{"version":1,"partitions":[{{"topic":"{METADATA}","partition":0,"offset":1}}]}}"#);
     std::fs::write(user.folder.path().join("deletion"), deletion).unwrap();
-    user.until("kafka-delete-records --offset-json-file deletion", "InvalidTopicException");
+    user.until(
+        &format!("kafka-delete-records {SERVER} --offset-json-file deletion"),
+        "InvalidTopicException",
+    );
     for (command, reason) in [
         ("kafka-topics --delete", "lists the remote segments"),
         ("kafka-topics --alter --partitions 2", "Cannot add partitions"),
         ("kafka-configs --alter --add-config retention.ms=1", "shorten its retention"),
         ("kafka-configs --alter --add-config remote.storage.enable=true", "cannot use remote log storage"),
     ] {
-        user.refused(&format!("{command} --topic {METADATA}"), reason);
+        user.refused(&format!("{command} {SERVER} --topic {METADATA}"), reason);
     }
     user.refused(
-        "kafka-configs --alter --topic t --delete-config remote.storage.enable",
+        &format!("kafka-configs {SERVER} --alter --topic t --delete-config remote.storage.enable"),
         "without deleting remote data",
     );
     says(
-        &user.ok("kafka-configs --describe --all --broker 1"),
+        &user.ok(&format!("kafka-configs {SERVER} --describe --all --broker 1")),
         &["rsm.config.storage.root=null sensitive=true"],
     );
     user.ok("stop");
@@ -68,7 +72,7 @@ fn joining_nodes_inherit_the_location_and_replicate_the_metadata_topic() {
     user.ok(&format!("{join} --data two --listen HOST:9093"));
     user.ok(&format!("{join} --data three --listen HOST:9094"));
     let described =
-        user.until(&format!("kafka-topics --describe --topic {METADATA}"), "min.insync.replicas=2");
+        user.until(&format!("kafka-topics {SERVER} --describe --topic {METADATA}"), "min.insync.replicas=2");
     says(&described, &["ReplicationFactor: 3"]);
     user.ok("stop 9092");
     says(&user.ok("consume t"), &["old"]);
