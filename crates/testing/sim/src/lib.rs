@@ -27,6 +27,7 @@ pub mod scenario;
 pub mod seeds;
 pub mod server;
 pub mod shares;
+pub mod store;
 mod story;
 pub mod workload;
 

@@ -1,4 +1,4 @@
-//! `cargo run -p headwater-sim -- [--clusters | --shares] --seeds N --from S`: runs seeds and reports the failures.
+//! `cargo run -p headwater-sim -- [--clusters [--tiered] | --shares] --seeds N --from S`: runs seeds and reports the failures.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -13,6 +13,9 @@ struct Arguments {
     /// Whole clusters instead of single nodes.
     #[arg(long)]
     clusters: bool,
+    /// Adds tiered topics and an object store with faults to each cluster.
+    #[arg(long, requires = "clusters")]
+    tiered: bool,
     /// Clusters with a share group.
     #[arg(long, conflicts_with = "clusters")]
     shares: bool,
@@ -25,8 +28,9 @@ struct Arguments {
 }
 
 fn main() -> ExitCode {
-    let Arguments { clusters, shares, seeds, from } = Arguments::parse();
+    let Arguments { clusters, tiered, shares, seeds, from } = Arguments::parse();
     let (kind, play): (&str, fn(u64) -> Report) = match (clusters, shares) {
+        (true, _) if tiered => (" --clusters --tiered", |seed| cluster::run_tiered(seed, |_| {})),
         (true, _) => (" --clusters", cluster::run),
         (_, true) => (" --shares", |seed| cluster::run_shares(seed, |_, _| {})),
         _ => ("", |seed| run(seed, Planted::Nothing)),
@@ -39,6 +43,10 @@ fn main() -> ExitCode {
     });
     say(&sums.line());
     say(&format!("{} passed, {} failed", sums.seeds - sums.failed.len() as u64, sums.failed.len()));
+    if tiered && sums.counts.remote_read_bytes == 0 {
+        say("FAIL: no record was read from remote storage");
+        return ExitCode::FAILURE;
+    }
     if sums.failed.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 

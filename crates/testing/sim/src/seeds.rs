@@ -17,6 +17,8 @@ pub struct Totals {
     pub seeds: u64,
     /// The number of seeds run twice.
     pub twice: u64,
+    /// The number of seeds in which records were read from remote storage.
+    pub with_remote_reads: u64,
     /// Seeds with violations.
     pub failed: Vec<u64>,
     /// All counts together.
@@ -53,8 +55,15 @@ impl Totals {
                 counts.unprotected
             ),
         };
+        let of_tiers = match (counts.store_faults, counts.remote_read_bytes) {
+            (0, 0) => String::new(),
+            (faults, bytes) => format!(
+                "; {faults} store faults, {bytes} bytes read from remote storage in {} seeds, {} follower restarts from remote storage",
+                self.with_remote_reads, counts.remote_restarts
+            ),
+        };
         format!(
-            "{} seeds ({} twice), {} failed; {} starts, {} power losses, {} kills, {} clean stops, {} disk faults{of_clusters}; {} \
+            "{} seeds ({} twice), {} failed; {} starts, {} power losses, {} kills, {} clean stops, {} disk faults{of_clusters}{of_tiers}; {} \
              records acknowledged, {} read, {} lost without a durability guarantee; {} assignments, {} offsets committed, {} transactions; in I/O jobs: {} overlaps with another job, {} writes to a file being synced, {} crashes, {} contended locks; {:.1} s, {:.0} seeds a minute",
             self.seeds,
             self.twice,
@@ -133,6 +142,7 @@ pub fn run_many(
         let (report, twice) = run_checked(seed, &play);
         sums.seeds += 1;
         sums.twice += u64::from(twice);
+        sums.with_remote_reads += u64::from(report.counts.remote_read_bytes > 0);
         sums.counts.add(&report.counts);
         if !report.violations.is_empty() {
             sums.failed.push(seed);

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use headwater_base::config::node::NodeConfig;
 use headwater_base::{NodeId, Uuid};
 use headwater_broker::broker::Broker;
-use headwater_broker::node;
+use headwater_broker::node::{self, StartOptions};
 use headwater_controller::Bootstrap;
 use headwater_log::disk::{Disk, MemDisk, OpenMode};
 use headwater_metadata::MetadataVersion;
@@ -18,6 +18,8 @@ use headwater_raft::{Endpoint, METADATA_DIR, ReplicaKey, VoterNode, VoterSet};
 use headwater_runtime::sim::{Node, Sim};
 use headwater_runtime::sync::{Either, select2};
 use headwater_runtime::{Runtime, Signal};
+
+use crate::store::SimStore;
 
 const CLUSTER_ID: &str = "c2ltdWxhdGVkLWNsdXN0ZQ";
 const CLIENT_PORT: u16 = 9092;
@@ -93,6 +95,7 @@ pub struct Server {
     node: Node,
     config: NodeConfig,
     roots: Vec<String>,
+    store: Option<SimStore>,
     phase: Rc<RefCell<Phase>>,
     broker: Rc<RefCell<Option<Arc<Broker>>>>,
 }
@@ -117,6 +120,7 @@ impl Server {
             node,
             config,
             roots,
+            store: None,
             phase: Rc::new(RefCell::new(Phase::Off)),
             broker: Rc::default(),
         };
@@ -124,6 +128,12 @@ impl Server {
             format_disk(disk, roles, id, index as u64, shape.transaction_version);
         }
         server
+    }
+
+    /// Sets the object store for tiered storage.
+    #[must_use]
+    pub fn with_store(self, store: Option<SimStore>) -> Self {
+        Self { store, ..self }
     }
 
     /// Replaces all disks of a stopped node with freshly formatted ones. Each `number` yields different directory ids.
@@ -194,13 +204,15 @@ impl Server {
     {
         let (phase, config) = (self.phase.clone(), self.config.clone());
         *phase.borrow_mut() = Phase::Starting;
-        let shared = self.broker.clone();
+        let (shared, store) = (self.broker.clone(), self.store.clone());
         let disturb = move |runtime, broker: Arc<Broker>| {
             shared.replace(Some(broker.clone()));
             disturb(runtime, broker)
         };
         self.sim.start(self.node, move |runtime| async move {
-            let ended = live(&runtime, config, &phase, disturb).await;
+            let object_store = store.map(|store| store.client(&runtime));
+            let options = StartOptions { object_store, ..StartOptions::default() };
+            let ended = live(&runtime, config, options, &phase, disturb).await;
             *phase.borrow_mut() = ended;
         });
     }
@@ -229,13 +241,15 @@ impl Server {
 async fn live<F>(
     runtime: &Runtime,
     config: NodeConfig,
+    options: StartOptions,
     phase: &RefCell<Phase>,
     disturb: impl FnOnce(Runtime, Arc<Broker>) -> F,
 ) -> Phase
 where
     F: Future<Output = ()> + 'static,
 {
-    let mut node = match select2(runtime.shutdown_signal(), node::start(runtime, config)).await {
+    let mut node = match select2(runtime.shutdown_signal(), node::start_with(runtime, config, options)).await
+    {
         Either::First(_) => return Phase::Failed("stopped while starting".to_owned()),
         Either::Second(Ok(node)) => node,
         Either::Second(Err(error)) => return Phase::Failed(error.to_string()),

@@ -438,6 +438,16 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "tiered-clusters",
+        what: "seeds of simulated clusters with tiered storage",
+        build: &[SIMULATION],
+        parts: Parts::Counted {
+            total: 1_000,
+            count: 200,
+            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --from $from --seeds $count",
+        },
+    },
+    Area {
         name: "shares",
         what: "seeds of a share group in a simulated cluster",
         build: &[SIMULATION],

@@ -160,7 +160,8 @@ impl Clients {
         }
         for partition in 0..topic.partitions {
             let mut plan = consumer_plan(&mut random);
-            (plan.think, plan.rewind_one_in) = (Duration::from_millis(50), 100);
+            let rewind_one_in = if new.configs.contains_key("remote.storage.enable") { 25 } else { 100 };
+            (plan.think, plan.rewind_one_in) = (Duration::from_millis(50), rewind_one_in);
             self.spawn(
                 "a consumer",
                 Consumer::new(client.clone(), plan, switch.clone(), topics).only(partition).run(),

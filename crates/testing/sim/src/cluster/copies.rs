@@ -7,7 +7,7 @@ use headwater_log::disk::Disk;
 use headwater_metadata::Partition as Registration;
 use headwater_records::batches;
 
-use super::ledger::segments;
+use super::ledger::{first_segment, segments};
 use super::world::World;
 use crate::history::PartitionId;
 use crate::server::Server;
@@ -81,13 +81,18 @@ impl World {
         self.has_lost_copies = true;
     }
 
-    /// Whether a node has every committed record of a partition, undamaged and on a disk that can be read.
+    /// Whether a node has every committed record of a partition, undamaged and on a disk that can be read or in remote storage.
     pub(super) fn has_copy(&self, partition: &Assigned, node: NodeId) -> bool {
         if self.damaged.get(&partition.id).is_some_and(|damage| damage.node == node) {
             return false;
         }
         let Some(last) = self.replicas.last_committed(partition.id) else { return true };
         let disks = self.server(node).disks();
+        if self.replicas.is_tiered(partition.id)
+            && disks.iter().any(|disk| first_segment(disk, &partition.folder) >= Some(last.end))
+        {
+            return true;
+        }
         let mut found = disks.iter().flat_map(|disk| segments(disk, &partition.folder).unwrap_or_default());
         found.any(|segment| {
             batches(&segment)

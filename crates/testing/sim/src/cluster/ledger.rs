@@ -5,6 +5,7 @@ use std::io;
 
 use headwater_base::{LeaderEpoch, NodeId, Offset, ProducerId};
 use headwater_log::disk::{Disk, MemDisk, read_whole};
+use headwater_log::names::parse_file_name;
 use headwater_records::BatchHeader;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -12,10 +13,14 @@ pub(super) struct Batch {
     base: Offset,
     pub end: Offset,
     epoch: LeaderEpoch,
-    producer: ProducerId,
-    last_sequence: i32,
+    pub producer: ProducerId,
+    pub last_sequence: i32,
     /// None where compaction may rewrite the batch.
     crc: Option<u32>,
+    /// 0 where compaction may rewrite the batch.
+    pub bytes: u64,
+    /// 0 where compaction may rewrite the batch.
+    pub max_timestamp: i64,
 }
 
 impl Batch {
@@ -34,6 +39,11 @@ impl CommittedBatches {
     /// The batch with the highest offsets.
     pub(super) fn last(&self) -> Option<Batch> {
         self.batches.values().next_back().map(|(batch, _)| *batch)
+    }
+
+    /// The batches that start at or after `offset`.
+    pub(super) fn since(&self, offset: Offset) -> impl Iterator<Item = &Batch> {
+        self.batches.range(offset..).map(|(_, (batch, _))| batch)
     }
 
     /// The producer id and last sequence of the recorded batch that contains `offset`.
@@ -56,6 +66,8 @@ impl CommittedBatches {
             producer: header.producer_id,
             last_sequence: header.last_sequence(),
             crc: (!compacted).then_some(header.crc),
+            bytes: if compacted { 0 } else { header.size() as u64 },
+            max_timestamp: if compacted { 0 } else { header.max_timestamp },
         };
         match self.batches.range(..batch.end).next_back() {
             Some((_, (known, _))) if *known == batch => Ok(()),
@@ -68,6 +80,12 @@ impl CommittedBatches {
             }
         }
     }
+}
+
+/// The base offset of the first segment in a directory.
+pub(super) fn first_segment(disk: &MemDisk, folder: &str) -> Option<Offset> {
+    let files = disk.list(folder).ok()?;
+    Some(parse_file_name(&files.iter().find(|file| file.name.ends_with(".log"))?.name)?.0)
 }
 
 /// The bytes of all segments in a directory.

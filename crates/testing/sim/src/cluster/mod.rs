@@ -19,7 +19,8 @@
 //! | `replicas.rs`, `markers.rs`, `quorum.rs` | the invariants of partitions, of their transactions, and of the metadata log |
 //! | `isr.rs`, `writable.rs`, `same_records.rs` | the invariants `joins_after_fetch`, `becomes_writable` and `in_sync_serve_same` |
 //! | `shares.rs` | separate seeds with a [share group](crate::shares) among the clients |
-//! | `whole.rs` | the state to which a cluster must converge after the faults end |
+//! | `tiered/` | the same seeds with tiered topics and a faulty [object store](crate::store) |
+//! | `convergence.rs` | the state to which a cluster must converge after the faults end |
 
 mod clients;
 mod convergence;
@@ -38,6 +39,7 @@ mod quorum;
 mod replicas;
 mod same_records;
 mod shares;
+mod tiered;
 mod world;
 mod writable;
 
@@ -55,6 +57,7 @@ use world::{Abort, World};
 pub use fault::Fault;
 pub use plan::Plan;
 pub use shares::run_shares;
+pub use tiered::run_tiered;
 
 /// Time for clients to create their topics before the first fault, and to work after the last.
 const WORK: Duration = Duration::from_millis(400);
@@ -101,7 +104,9 @@ async fn play(world: &mut World) -> Result<(), Abort> {
     world.wait_until_healthy().await?;
     let clients = Clients::start(&world.client, &world.plan, &world.servers, &mut world.random);
     world.pass(WORK).await?;
+    let store_outages = tiered::StoreOutages::begin(world);
     nemesis::inject_faults(world, &clients).await?;
+    drop(store_outages);
     clients.stop_reassigning();
     world.wait_until_healthy().await?;
     let outage = if world.random.chance(2) { nemesis::take_minority(world)? } else { None };
@@ -119,6 +124,7 @@ async fn play(world: &mut World) -> Result<(), Abort> {
 
 async fn read(world: &mut World, clients: &Clients) -> Result<(), Abort> {
     world.wait_until_healthy().await?;
+    tiered::remote_logs::check(world).await?;
     let reading = world.client.runtime.spawn_local("final reader", clients.read_all());
     world.until(|_| (!reading.is_finished()).then(|| "the final reader does not finish".to_owned())).await?;
     world.until(|world| convergence::differences(&world.servers)).await?;

@@ -11,6 +11,7 @@ use super::disks::RESERVE_BYTES;
 use super::fault::Fault;
 use crate::faults::{self, Swarm};
 use crate::server::{Roles, Shape};
+use crate::store::StoreFault;
 use crate::workload::topics::NewTopic;
 use crate::workload::transactions;
 
@@ -50,6 +51,8 @@ pub struct Plan {
     pub reassignments: bool,
     /// Clients delete records.
     pub deletions: bool,
+    /// The kinds of faults of the object store; `None` without tiered storage.
+    pub store_faults: Option<Vec<StoreFault>>,
 }
 
 impl Plan {
@@ -103,6 +106,7 @@ impl Plan {
             churn: random.chance(4),
             reassignments: random.chance(2),
             deletions: swarm.shrinks && random.chance(2) && !lies,
+            store_faults: None,
         }
     }
 

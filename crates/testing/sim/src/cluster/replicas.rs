@@ -13,7 +13,8 @@
 //! | `producers_match_log` | a replica's producer state matches the producer ids and sequences in the log |
 //! | `watermark_never_falls` | a replica's high watermark never decreases while the replica is open |
 //!
-//! A replica with a flipped bit is not read until the damaged batch is gone, and then from its beginning.
+//! A replica with a flipped bit is not read until the damaged batch is gone, and then from its beginning. Of a tiered replica only the
+//! local log is read here; `tiered/remote_logs.rs` compares the rest with the same ledger.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
@@ -27,7 +28,7 @@ use headwater_storage::partition::{FetchBound, Partition, ReadRequest, Role};
 
 use super::convergence::{Replicas, newest_image, replicas};
 use super::copies::Damage;
-use super::ledger::{Batch, CommittedBatches, segments};
+use super::ledger::{Batch, CommittedBatches, first_segment, segments};
 use super::markers::Markers;
 use crate::history::{History, PartitionId};
 use crate::invariants::{Violation, require};
@@ -50,6 +51,7 @@ struct ObservedPartition {
     start: Offset,
     /// The topic is in memory mode.
     is_in_memory: bool,
+    is_tiered: bool,
     /// The offset up to which each replica has been compared with the ledger. After a restart the replica is read again.
     compared: BTreeMap<NodeId, (Weak<Partition>, Offset)>,
     /// The partition epoch and the leader's high watermark at the last check, if the ISR was below its minimum size.
@@ -96,6 +98,14 @@ impl ReplicaWatch {
         self.partitions.get(&id).is_some_and(|known| known.is_in_memory)
     }
 
+    pub(super) fn is_tiered(&self, id: TopicIdPartition) -> bool {
+        self.partitions.get(&id).is_some_and(|known| known.is_tiered)
+    }
+
+    pub(super) fn ledger(&mut self, id: TopicIdPartition) -> &mut CommittedBatches {
+        &mut self.partitions.entry(id).or_default().ledger
+    }
+
     /// The number of leader changes across all partitions.
     pub(super) fn failovers(&self) -> u64 {
         let successions =
@@ -114,6 +124,7 @@ impl ObservedPartition {
         let watermark = standing.high_watermark;
         (self.start, self.is_in_memory) =
             (self.start.max(standing.log_start_offset), !replica.settings().acks_on_disk());
+        self.is_tiered = replica.settings().tier.is_enabled;
         let highest = self.committed.entry(epoch).or_default();
         *highest = watermark.max(*highest);
         if replica.leads() {
@@ -140,7 +151,8 @@ impl ObservedPartition {
             .filter(|(known, _)| known.ptr_eq(&same))
             .map_or(Offset::ZERO, |(_, end)| *end);
         require("watermark_never_falls", watermark >= before, || format!("from {before} to {watermark}"))?;
-        let reached = self.compare(node, replica, before.max(standing.log_start_offset), watermark)?;
+        let start = tiered_local_start(replica).unwrap_or(standing.log_start_offset);
+        let reached = self.compare(node, replica, before.max(start), watermark)?;
         self.compared.insert(node, (same, reached.min(watermark)));
         if reached > before {
             self.compare_producers(replica, watermark)?;
@@ -224,6 +236,11 @@ impl ObservedPartition {
         }
         Ok(from)
     }
+}
+
+/// The local start offset, if the replica is tiered and online.
+pub(super) fn tiered_local_start(replica: &Partition) -> Option<Offset> {
+    if replica.settings().tier.is_enabled { replica.view().map(|view| view.local_start) } else { None }
 }
 
 /// Reads as a consumer would; `None` while the log is being truncated or closed.
@@ -330,7 +347,10 @@ pub(super) fn look_at_disks(
                     .map_while(Result::ok)
                     .any(|it| it.next_offset() == committed && it.verify_crc().is_ok())
             });
-            require("committed_is_on_disk", is_there, || {
+            // A tiered log that has deleted the batch must still continue after it.
+            let is_remote = settings.tier.is_enabled
+                && disks.iter().any(|disk| first_segment(disk, &name) >= Some(committed));
+            require("committed_is_on_disk", is_there || is_remote, || {
                 format!("{name}: {committed} is committed, and node {node} would lose it")
             })?;
         }

@@ -1,6 +1,6 @@
 //! The invariant `in_sync_serve_same`: in an idle cluster, all replicas of a partition serve the same records.
 //!
-//! Replicas compact and delete at different times. So records are compared from the highest log start offset on, and of a compacted
+//! Replicas compact and delete at different times. So records are compared from the highest local start offset on, and of a compacted
 //! topic only the last one of each key. Keys that transactions wrote are left out there: an aborted record may be gone on one replica.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +11,7 @@ use headwater_records::{Scratch, batches, crc32c};
 use headwater_storage::partition::Partition;
 
 use super::convergence::replicas;
-use super::replicas::read;
+use super::replicas::{read, tiered_local_start};
 use crate::invariants::{Violation, require};
 use crate::server::Server;
 
@@ -30,7 +30,11 @@ struct ServedRecord {
 /// Compares the replicas of each partition. They must have the same high watermark.
 pub(super) fn compare(servers: &[Server]) -> Result<(), Violation> {
     for replicas in replicas(servers).values() {
-        let start = replicas.values().map(|it| it.extent().0).max().unwrap_or(Offset::ZERO);
+        let start = replicas
+            .values()
+            .map(|it| tiered_local_start(it).unwrap_or_else(|| it.extent().0))
+            .max()
+            .unwrap_or(Offset::ZERO);
         let mut logs = Vec::new();
         for (node, replica) in replicas {
             let unreadable = |why| format!("{} on node {node}: {why}", replica.name);

@@ -19,12 +19,14 @@ use super::nemesis::LIED_ABOUT;
 use super::plan::Plan;
 use super::quorum::{QuorumWatch, has_rejoined};
 use super::replicas::{ReplicaWatch, look_at_disks};
+use super::tiered::watch::{self, TierWatch};
 use super::{convergence, disks, operator};
 use crate::client::Client;
 use crate::history::{Counts, History};
 use crate::invariants::{Violation, require};
 use crate::routes::Routes;
 use crate::server::{Phase, Server};
+use crate::store::SimStore;
 
 /// The interval between checks of all replicas.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -78,6 +80,8 @@ pub(super) struct World {
     /// The newest metadata that any node has had.
     pub image: Option<Arc<Image>>,
     pub replicas: ReplicaWatch,
+    pub store: Option<SimStore>,
+    pub tiers: TierWatch,
     isr: IsrWatch,
     quorum: QuorumWatch,
 }
@@ -87,8 +91,11 @@ impl World {
     pub(super) fn new(seed: u64, plan: Plan, mut random: Random) -> Self {
         let sim = Sim::with_config(seed, plan.ground.clone());
         let ids: BTreeSet<i32> = plan.roles.voters.iter().chain(&plan.roles.brokers).copied().collect();
-        let servers: Vec<Server> =
-            ids.into_iter().map(|id| Server::member(&sim, &plan.shape, &plan.roles, id)).collect();
+        let store = plan.store_faults.as_ref().map(|_| SimStore::new(&sim, seed));
+        let servers: Vec<Server> = ids
+            .into_iter()
+            .map(|id| Server::member(&sim, &plan.shape, &plan.roles, id).with_store(store.clone()))
+            .collect();
         for server in &servers {
             sim.set_clock_drift(server.node(), random.below(2 * DRIFT_PPM) as i32 - DRIFT_PPM as i32);
         }
@@ -105,7 +112,11 @@ impl World {
             runtime: sim.start(clients, |_| async {}),
             address: routes.any(0),
             routes: Some(Rc::new(routes)),
-            history: Rc::new(RefCell::new(History { replicated: true, ..History::default() })),
+            history: Rc::new(RefCell::new(History {
+                replicated: true,
+                tiered: store.is_some(),
+                ..History::default()
+            })),
         };
         Self {
             sim,
@@ -124,6 +135,8 @@ impl World {
             rejoining: None,
             forgetful: None,
             image: None,
+            store,
+            tiers: TierWatch::default(),
             isr: IsrWatch::default(),
             replicas: ReplicaWatch::default(),
             quorum: QuorumWatch::default(),
@@ -215,6 +228,9 @@ impl World {
         self.quorum.look(&self.servers)?;
         let open = convergence::replicas(&self.servers);
         self.replicas.look(&self.servers, &open, &self.damaged, &self.client.history.borrow())?;
+        if self.store.is_some() {
+            watch::look(self, &open)?;
+        }
         let Some(image) = &self.image else { return Ok(()) };
         let may_delay = self.outages.iter().any(|(_, fault)| fault.delays_requests());
         Ok(self.isr.look((self.sim.elapsed(), may_delay), image, &self.servers, &open)?)
@@ -299,6 +315,7 @@ impl World {
     /// Ends all processes, to break the reference cycle between their tasks and the simulation.
     pub(super) fn end(&self) {
         self.client.history.borrow_mut().counts.failovers = self.replicas.failovers();
+        self.count(|counts| counts.store_faults = self.store.as_ref().map_or(0, SimStore::injected));
         self.servers.iter().for_each(Server::kill);
         self.sim.kill(self.clients);
     }

@@ -1,12 +1,19 @@
 //! The invariant `becomes_writable`: during faults, a partition with a healthy in-sync or eligible replica accepts `acks=all` writes
-//! again, provided that the quorum has a majority and `min.insync.replicas` replicas are healthy.
+//! again, provided that the quorum has a majority and `min.insync.replicas` replicas are healthy. A follower that must restart from
+//! remote storage counts only while its partition of `__remote_log_metadata` meets the same conditions.
 
 use std::time::Duration;
 
-use headwater_base::{NodeId, PartitionIndex};
+use headwater_base::config::remote::METADATA_TOPIC;
+use headwater_base::{NodeId, PartitionIndex, TopicIdPartition};
+use headwater_metadata::Partition;
+use headwater_tier::records::metadata_partition;
 
 use super::clients::{Clients, Probe};
+use super::convergence::replicas;
 use super::fault::Fault;
+use super::replicas::tiered_local_start;
+use super::tiered::METADATA_MIN_ISR;
 use super::world::{Abort, World};
 
 /// Roughly how long a node may accept records before it checks its free space again.
@@ -39,13 +46,35 @@ fn has_quorum(world: &World) -> bool {
     2 * voters.iter().filter(votes).count() > voters.len()
 }
 
+fn can_commit(world: &World, state: &Partition, needed: usize) -> bool {
+    let healthy = |nodes: &[NodeId]| nodes.iter().filter(|node| is_healthy(world, **node)).count();
+    let can_lead = healthy(&state.isr) > 0 || healthy(&state.eligible_leader_replicas) > 0;
+    can_lead && healthy(&state.replicas) >= needed
+}
+
+/// The number of healthy followers that end before the leader's local log; `None` unless the remote log metadata is unavailable.
+fn blocked_followers(world: &World, id: TopicIdPartition) -> Option<usize> {
+    let metadata = world.image.as_ref()?.topics.by_name(METADATA_TOPIC)?;
+    if can_commit(
+        world,
+        metadata.partition(metadata_partition(id, metadata.partition_count()))?,
+        METADATA_MIN_ISR,
+    ) {
+        return None;
+    }
+    let mut open = replicas(&world.servers).remove(&id)?;
+    open.retain(|node, _| is_healthy(world, *node));
+    let local_start = tiered_local_start(open.values().find(|it| it.leads())?)?;
+    Some(open.values().filter(|it| it.extent().1 < local_start).count())
+}
+
 /// Describes the partition if it is required to be writable.
 fn must_take(world: &World, probe: &Probe) -> Option<String> {
     let (topic, index) = (world.image.as_ref()?.topics.by_id(probe.place.topic)?, probe.place.partition);
     let state = topic.partition(PartitionIndex(index))?;
     let damaged = world.damaged.keys().any(|id| id.topic_id == topic.id && id.partition.0 == index);
-    let healthy = |nodes: &[NodeId]| nodes.iter().filter(|node| is_healthy(world, **node)).count();
-    let can_lead = healthy(&state.isr) > 0 || healthy(&state.eligible_leader_replicas) > 0;
-    (has_quorum(world) && !damaged && can_lead && healthy(&state.replicas) >= probe.min_insync_replicas)
+    let id = TopicIdPartition { topic_id: topic.id, partition: PartitionIndex(index) };
+    let needed = probe.min_insync_replicas + blocked_followers(world, id).unwrap_or(0);
+    (has_quorum(world) && !damaged && can_commit(world, state, needed))
         .then(|| format!("{}-{index} accepts no record during {:?}: {state:?}", topic.name, world.outages))
 }

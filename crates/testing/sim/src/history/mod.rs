@@ -260,6 +260,12 @@ pub struct Counts {
     pub unclean_elections: u64,
     /// Seeds that ended early, because the faults together exceeded what replication protects against.
     pub unprotected: u64,
+    /// Requests to the object store that got a fault.
+    pub store_faults: u64,
+    /// The size of the records that brokers downloaded for clients.
+    pub remote_read_bytes: u64,
+    /// Times that a follower skipped records that are in remote storage.
+    pub remote_restarts: u64,
     /// How often I/O jobs overlapped with other jobs, writes and crashes.
     pub meetings: Meetings,
 }
@@ -292,6 +298,9 @@ impl Counts {
         self.rollbacks += other.rollbacks;
         self.unclean_elections += other.unclean_elections;
         self.unprotected += other.unprotected;
+        self.store_faults += other.store_faults;
+        self.remote_read_bytes += other.remote_read_bytes;
+        self.remote_restarts += other.remote_restarts;
         self.meetings.jobs_met += other.meetings.jobs_met;
         self.meetings.writes_in_syncs += other.meetings.writes_in_syncs;
         self.meetings.syncs_in_syncs += other.meetings.syncs_in_syncs;
@@ -328,6 +337,10 @@ pub struct History {
     pub damaged: bool,
     /// The run has several brokers and counts as one incarnation. Any failover may lose uncommitted records.
     pub replicated: bool,
+    /// The run uses tiered storage.
+    pub tiered: bool,
+    /// Fetch responses that omitted records, in a run with tiered storage.
+    pub skips: Vec<String>,
     /// Counters for the report.
     pub counts: Counts,
 }

@@ -46,6 +46,8 @@ pub const INVARIANTS: &[Invariant] = &[
         says: "the high watermark never decreases, even across restarts" },
     Invariant { name: "position_stays_valid", check: stable_reads::position_stays_valid,
         says: "a consumer's position at or after the log start offset is never out of range" },
+    Invariant { name: "no_consumer_skips", check: stable_reads::no_consumer_skips,
+        says: "with tiered storage, a Fetch response has consecutive records from the fetch offset on, unless the topic is compacted" },
     Invariant { name: "clean_stop_changes_nothing", check: stable_reads::clean_stop_changes_nothing,
         says: "a clean restart does not change the records that consumers read" },
     Invariant { name: "time_finds_first", check: responses::time_finds_first,

@@ -70,6 +70,10 @@ pub(super) fn position_stays_valid(history: &History) -> Vec<String> {
     violations
 }
 
+pub(super) fn no_consumer_skips(history: &History) -> Vec<String> {
+    history.skips.iter().take(5).cloned().collect()
+}
+
 pub(super) fn clean_stop_changes_nothing(history: &History) -> Vec<String> {
     let mut violations = Vec::new();
     for (place, partition) in kept(history) {

@@ -288,6 +288,12 @@ pub fn take(
                 )
             });
             history.unexplained.extend(fault);
+            if history.tiered && !history.is_compacted(place) {
+                let skip = seen.iter().zip(*position..).find(|(record, due)| record.offset != *due);
+                history.skips.extend(
+                    skip.map(|(it, due)| format!("{place}: got offset {} instead of {due}", it.offset)),
+                );
+            }
             *position = next.max(*position);
             let partition = history.partition(place);
             partition.high_watermarks.push((incarnation, data.high_watermark));

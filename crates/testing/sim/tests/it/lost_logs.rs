@@ -23,7 +23,7 @@ const MODE: &str = "headwater.acks.all";
 
 pub struct Cluster {
     pub three: ThreeNodes,
-    roles: Roles,
+    pub roles: Roles,
 }
 
 /// The parameters of a test cluster.
@@ -101,7 +101,7 @@ impl Cluster {
         self.three.sim.run_for(Duration::from_secs(1));
     }
 
-    fn elect_uncleanly(&self) {
+    pub fn elect_uncleanly(&self) {
         self.administer(async |admin| {
             let elected = admin.elect_leaders(ElectionType::Unclean, None).await.unwrap();
             assert!(!elected.is_empty() && elected.iter().all(|(_, outcome)| outcome.is_ok()));

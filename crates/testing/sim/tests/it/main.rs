@@ -39,3 +39,4 @@ mod share_groups;
 mod silent_nodes;
 mod support;
 mod three;
+mod tiered;

@@ -1,6 +1,7 @@
 //! Replication bugs planted in whole nodes. The simulation in `core/replica` covers bugs in the replication rules.
 
 use headwater_base::PlantedBug;
+use headwater_sim::Report;
 use headwater_sim::cluster::{self, Fault, Plan};
 use headwater_sim::seeds::run_caught;
 
@@ -24,15 +25,17 @@ fn finds(invariants: &[&str], bug: PlantedBug, fault: Fault, change: fn(&mut Pla
 
 /// Runs seeds until one of the invariants fails with the bug, and none without it.
 pub fn finds_in(invariants: &[&str], bug: PlantedBug, change: impl Fn(&mut Plan)) {
-    let play = |seed, planted| {
-        run_caught(seed, |seed| {
-            cluster::run_with(seed, |plan| {
-                change(plan);
-                plan.ground.planted = planted;
-            })
+    finds_with(invariants, bug, |seed, planted| {
+        cluster::run_with(seed, |plan| {
+            change(plan);
+            plan.ground.planted = planted;
         })
-        .violations
-    };
+    });
+}
+
+/// As [`finds_in`], for any kind of seed.
+pub fn finds_with(invariants: &[&str], bug: PlantedBug, run: impl Fn(u64, PlantedBug) -> Report) {
+    let play = |seed, planted| run_caught(seed, |seed| run(seed, planted)).violations;
     let found = (0..SEARCH).find(|seed| {
         play(*seed, bug).iter().any(|it| invariants.contains(&it.invariant))
             && play(*seed, PlantedBug::Nothing).is_empty()

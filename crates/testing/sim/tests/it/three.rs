@@ -15,6 +15,7 @@ use headwater_metadata::{Image, Partition};
 use headwater_runtime::Runtime;
 use headwater_runtime::sim::{Sim, SimConfig};
 use headwater_sim::server::{Phase, Roles, Server, Shape};
+use headwater_sim::store::SimStore;
 
 pub const TOPIC: &str = "t";
 pub const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -27,6 +28,8 @@ pub struct ThreeNodes {
     pub sim: Sim,
     pub nodes: Vec<Server>,
     pub clients: Runtime,
+    /// Used only by nodes with `remote.log.storage.system.enable`.
+    pub store: SimStore,
     /// Acknowledged records by partition.
     written: Rc<RefCell<[u64; 3]>>,
     /// The highest produce latency.
@@ -71,10 +74,13 @@ impl ThreeNodes {
             seed,
             SimConfig { slow_job_delay: POLL_INTERVAL, planted, ..SimConfig::default() },
         );
-        let nodes: Vec<Server> = (1..=3).map(|id| Server::member(&sim, &shape_of(id), roles, id)).collect();
+        let store = SimStore::new(&sim, seed);
+        let nodes: Vec<Server> = (1..=3)
+            .map(|id| Server::member(&sim, &shape_of(id), roles, id).with_store(Some(store.clone())))
+            .collect();
         nodes.iter().for_each(start);
         let clients = sim.start(sim.add_node("clients", 1), |_| async {});
-        Self { sim, nodes, clients, written: Rc::default(), longest_ms: Rc::default() }
+        Self { sim, nodes, clients, store, written: Rc::default(), longest_ms: Rc::default() }
     }
 
     /// Starts three nodes and produces continuously to a topic.

@@ -39,9 +39,11 @@ pub async fn last_committed(client: &Client, topic: &Topic) -> Result<(), Lost> 
                         last.records.entry((place, id)).or_default().push(offset);
                     }
                 }
-                _ => client.runtime.sleep(RETRY_PAUSE).await,
+                _ => {
+                    client.runtime.sleep(RETRY_PAUSE).await;
+                    tries += 1;
+                }
             }
-            tries += 1;
         }
         if position < end {
             let what = format!("{place} cannot be read from {position} on, and ends at {end}");

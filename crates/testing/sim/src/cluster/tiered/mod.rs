@@ -1,0 +1,112 @@
+//! Adds tiered topics and a faulty object store to a cluster seed. These choices have their own generator, so the seed keeps its
+//! nodes, clients and kinds of faults.
+
+pub(super) mod remote_logs;
+pub(super) mod watch;
+
+use std::time::Duration;
+
+use headwater_runtime::{Random, TaskHandle};
+
+use super::world::World;
+use super::{Fault, Plan, run_with};
+use crate::scenario::Report;
+use crate::store::{SimStore, StoreFault};
+use crate::workload::topics::NewTopic;
+
+/// `min.insync.replicas` of `__remote_log_metadata`.
+pub(super) const METADATA_MIN_ISR: usize = 2;
+/// The longest period with or without faults of the store.
+const PERIOD_MS: u64 = 2_500;
+
+/// Runs a cluster seed with tiered storage, after applying `change` to its plan.
+#[must_use]
+pub fn run_tiered(seed: u64, change: impl FnOnce(&mut Plan)) -> Report {
+    run_with(seed, |plan| {
+        extend_plan(plan, &mut Random::new(seed ^ 0x71_E2ED_5EED));
+        change(plan);
+    })
+}
+
+fn extend_plan(plan: &mut Plan, random: &mut Random) {
+    let mut faults: Vec<_> = StoreFault::ALL.into_iter().filter(|_| random.chance(2)).collect();
+    faults.push(random.pick(&StoreFault::ALL));
+    plan.store_faults = Some(faults);
+    let mut set =
+        |name: &str, value: &dyn ToString| plan.shape.overrides.insert(name.to_owned(), value.to_string());
+    set("remote.log.storage.system.enable", &true);
+    set("rlmm.config.remote.log.metadata.topic.num.partitions", &random.pick(&[1, 1, 2]));
+    set("rlmm.config.remote.log.metadata.topic.min.isr", &METADATA_MIN_ISR);
+    set("remote.log.manager.task.interval.ms", &random.between(300, 700));
+    set("remote.log.manager.copier.thread.pool.size", &random.pick(&[2, 10]));
+    set("follower.fetch.last.tiered.offset.enable", &random.chance(3));
+    set("headwater.remote.cache.bytes", &random.pick(&[48_000, 128_000]));
+    set("headwater.remote.request.timeout.ms", &500);
+    // The log whose syncs are ignored must stay in one segment.
+    let first = usize::from(plan.faults.contains(&Fault::LyingDisk));
+    if plan.topics.len() == first {
+        plan.topics.push(NewTopic { name: "steady1".to_owned(), partitions: 1, ..plan.topics[0].clone() });
+    }
+    let is_compacted = |topic: &NewTopic| topic.configs.contains_key("cleanup.policy");
+    if plan.topics[first..].iter().all(is_compacted) {
+        plan.topics[first].configs.remove("cleanup.policy");
+    }
+    let transactional = plan.transactions.iter_mut().map(|it| &mut it.topic);
+    for topic in plan.topics[first..].iter_mut().chain(transactional).filter(|topic| !is_compacted(topic)) {
+        enable_tiering(topic, random);
+    }
+}
+
+fn enable_tiering(NewTopic { configs, .. }: &mut NewTopic, random: &mut Random) {
+    // A small index would close a segment after every few batches.
+    configs.remove("segment.index.bytes");
+    // Records must outlive their local copy.
+    configs.entry("retention.ms".to_owned()).and_modify(|it| *it = random.between(2_000, 6_000).to_string());
+    configs
+        .entry("retention.bytes".to_owned())
+        .and_modify(|it| *it = random.between(20_000, 80_000).to_string());
+    configs.insert("remote.storage.enable".to_owned(), "true".to_owned());
+    let mut set = |name: &str, value: u64| configs.insert(name.to_owned(), value.to_string());
+    set("segment.ms", random.between(300, 1_200));
+    set("index.interval.bytes", random.between(100, 1_000));
+    set("file.delete.delay.ms", random.below(100));
+    if random.chance(2) {
+        set("local.retention.ms", random.between(200, 1_500));
+    } else {
+        set("local.retention.bytes", random.pick(&[1, 1, 15_000]));
+    }
+}
+
+/// Alternating periods with and without faults of the store, independent of the nodes' faults. They end on drop.
+pub(super) struct StoreOutages {
+    store: SimStore,
+    task: TaskHandle<()>,
+}
+
+impl StoreOutages {
+    /// `None` if the plan has no store.
+    pub(super) fn begin(world: &mut World) -> Option<Self> {
+        let (store, faults) = world.store.clone().zip(world.plan.store_faults.clone())?;
+        let (client, faulty, mut random) =
+            (world.client.clone(), store.clone(), Random::new(world.random.next_u64()));
+        let task = world.client.runtime.spawn_local("store outages", async move {
+            loop {
+                client.runtime.sleep(Duration::from_millis(random.below(PERIOD_MS))).await;
+                let one_in = random.pick(&[1, 4, 12]);
+                client.tell(format_args!("one in {one_in} requests to the store gets a fault"));
+                faulty.inject(&faults, one_in, "");
+                client.runtime.sleep(Duration::from_millis(random.below(PERIOD_MS))).await;
+                client.tell(format_args!("the store is healthy"));
+                faulty.heal();
+            }
+        });
+        Some(Self { store, task })
+    }
+}
+
+impl Drop for StoreOutages {
+    fn drop(&mut self) {
+        self.task.abort();
+        self.store.heal();
+    }
+}

@@ -1,0 +1,9 @@
+//! Tiered storage on simulated clusters.
+
+mod deletion;
+mod fixture;
+mod reads;
+mod replicas;
+mod seeds;
+mod shares;
+mod uploads;
