@@ -4,7 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::{Offset, Uuid};
-use headwater_log::ExportedSegment;
+use headwater_log::{ExportedSegment, SegmentIndexes};
+use headwater_records::crc32c;
 use headwater_storage::partition::LogView;
 use headwater_tier::policy::{self, Cleanup};
 use headwater_tier::{RemoteSegment, SegmentState, records};
@@ -23,8 +24,15 @@ struct UnfinishedCopy {
     segment: RemoteSegment,
     /// The [generation](LogView::generation) of the log that the segment was read from.
     generation: u64,
+    /// A retry must write the same bytes, because a write of a failed attempt may reach the store after it.
+    index_checksums: [u32; 5],
     /// The objects are verified and are not written again, because COPY_SEGMENT_FINISHED may already be committed.
     is_verified: bool,
+}
+
+fn index_checksums(source: &ExportedSegment) -> [u32; 5] {
+    let SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions } = &source.indexes;
+    [offsets, times, producer_snapshot, leader_epochs, transactions].map(|index| crc32c(index))
 }
 
 struct Transfers<'a> {
@@ -151,6 +159,7 @@ impl Transfers<'_> {
         let retried = self.unfinished.take().filter(|it| {
             (it.generation, &it.segment.offsets, it.segment.bytes)
                 == (tiers.local.generation, &source.offsets, source.slice.len)
+                && (it.is_verified || it.index_checksums == index_checksums(&source))
                 && tiers.segments.state_of(it.segment.id) == Some(SegmentState::CopyStarted)
         });
         let is_retry = retried.is_some();
@@ -182,7 +191,12 @@ impl Transfers<'_> {
             broker: self.context.storage.config().node_id,
             started_ms: runtime.wall_clock_ms(),
         };
-        UnfinishedCopy { segment, generation: local.generation, is_verified: false }
+        UnfinishedCopy {
+            segment,
+            generation: local.generation,
+            index_checksums: index_checksums(source),
+            is_verified: false,
+        }
     }
 
     async fn attempt(
