@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_base::{ErrorCode, LeaderEpoch, Offset, PartitionIndex, TopicIdPartition};
 use headwater_log::ReadMode;
@@ -15,8 +16,9 @@ use headwater_protocol::messages::create_topics_request::{
 };
 use headwater_records::{BatchBuilder, BatchOptions, Header};
 use headwater_remote::RemoteLogManager;
+use headwater_runtime::sync::select2;
 use headwater_share::DeadLetter;
-use headwater_storage::partition::{FetchBound, Partition, ReadRequest};
+use headwater_storage::partition::{FetchBound, ParkedFetch, Partition, ReadRequest};
 
 use super::batches::{Walk, WalkError};
 use super::settings::DeadLetterTopic;
@@ -28,9 +30,13 @@ const CONSENT: &str = "errors.deadletterqueue.group.enable";
 const BATCH_BYTES: usize = 256 * 1024;
 /// The approximate size of a dead-letter record's headers.
 const HEADER_BYTES: usize = 256;
+/// How often a read that waits for remote storage is repeated without a notification.
+const DOWNLOAD_RECHECK: Duration = Duration::from_millis(500);
 
 /// The key and the value of a record.
 type Content = (Option<Vec<u8>>, Option<Vec<u8>>);
+/// Some records from an offset on, and the offset up to which the log has no others.
+type Copies = (BTreeMap<Offset, Content>, Offset);
 
 struct DeadLetterRecord<'a> {
     offset: Offset,
@@ -62,12 +68,7 @@ pub(super) async fn write(
     for due in due {
         for offset in (due.first_offset.0..=due.last_offset.0).map(Offset) {
             if topic.copies_records && !covered.contains(&offset) {
-                let (log, remote) = (Arc::clone(&source.log), source.context.remote.clone());
-                (copies, covered.end) = source
-                    .context
-                    .cold_reads
-                    .run(move || read_records(remote.as_deref(), &log, offset))
-                    .await?;
+                (copies, covered.end) = await_records(source, offset).await?;
                 covered.start = offset;
             }
             let copy: Option<Content> = copies.remove(&offset);
@@ -145,12 +146,27 @@ async fn create(context: &ShareContext, name: &str) -> Result<(), String> {
     }
 }
 
-/// Some records from an offset on, and the offset up to which the log has no others. May wait for the disk.
+/// Reads records, and waits for their download. A failed write starts over, and might never find all its records cached at once.
+async fn await_records(source: &LeaderSharePartition, from: Offset) -> Result<Copies, String> {
+    let (context, parked) = (&source.context, Arc::new(ParkedFetch::default()));
+    loop {
+        let (log, remote, park) = (Arc::clone(&source.log), context.remote.clone(), Arc::clone(&parked));
+        if let Some(copies) =
+            context.cold_reads.run(move || read_records(remote.as_deref(), &log, from, &park)).await?
+        {
+            return Ok(copies);
+        }
+        select2(parked.progress.notified(), context.server.runtime.sleep(DOWNLOAD_RECHECK)).await;
+    }
+}
+
+/// Reads records; `None` while they are being downloaded. May wait for the disk.
 fn read_records(
     remote: Option<&RemoteLogManager>,
     log: &Arc<Partition>,
     from: Offset,
-) -> Result<(BTreeMap<Offset, Content>, Offset), String> {
+    park: &Arc<ParkedFetch>,
+) -> Result<Option<Copies>, String> {
     let request = ReadRequest {
         from,
         max_bytes: BATCH_BYTES as u64,
@@ -160,19 +176,20 @@ fn read_records(
         current_leader_epoch: LeaderEpoch::NONE,
         last_fetched_epoch: LeaderEpoch::NONE,
     };
-    let read =
-        RemoteLogManager::read(remote, log, ReadMode::MayWait, &request, None).expect("the read may wait");
+    let read = RemoteLogManager::read(remote, log, ReadMode::MayWait, &request, remote.and(Some(park)))
+        .expect("the read may wait");
+    if remote.is_some() {
+        log.unpark(park);
+    }
     let (mut records, mut end) = (BTreeMap::new(), Offset(from.0 + 1));
     let slice = match (read.error, read.slice) {
         (ErrorCode::None, Some(slice)) => slice,
-        _ if read.is_downloading => {
-            return Err("the record is being downloaded from remote storage".to_owned());
-        }
+        _ if read.is_downloading => return Ok(None),
         // A new leader does not know yet that the record is committed.
         (ErrorCode::None, None) if from >= read.high_watermark => {
             return Err("the high watermark is behind".to_owned());
         }
-        (ErrorCode::None | ErrorCode::OffsetOutOfRange, _) => return Ok((records, end)),
+        (ErrorCode::None | ErrorCode::OffsetOutOfRange, _) => return Ok(Some((records, end))),
         (error, _) => return Err(format!("cannot read the record: {}", error.name())),
     };
     let mut walk = Walk::new(&slice, None, log.settings().topic.max_message_bytes);
@@ -189,7 +206,7 @@ fn read_records(
     };
     match copy() {
         // A corrupt record gets a dead-letter record without its key and value.
-        Ok(()) | Err(WalkError::Corrupt(_)) => Ok((records, end)),
+        Ok(()) | Err(WalkError::Corrupt(_)) => Ok(Some((records, end))),
         Err(error) => Err(format!("cannot read the record: {error:?}")),
     }
 }
