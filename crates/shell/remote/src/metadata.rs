@@ -97,15 +97,15 @@ impl Metadata {
         Ok(lock(&shard.0.state).catalog.partition(partition))
     }
 
-    /// The partitions that one partition of the metadata topic marks as deleted, and that still have segments.
-    pub(crate) async fn deleted_partitions(
+    /// The partitions for which one partition of the metadata topic lists segments.
+    pub(crate) async fn partitions(
         &self,
         shard: TopicIdPartition,
     ) -> Result<Vec<Arc<PartitionSegments>>, RemoteError> {
         let shard = self.caught_up(shard, Duration::ZERO).await?;
         let state = lock(&shard.0.state);
         let partitions = state.catalog.partitions().map(|(_, segments)| segments);
-        Ok(partitions.filter(|it| it.is_deleted && it.iter().next().is_some()).cloned().collect())
+        Ok(partitions.filter(|it| it.iter().next().is_some()).cloned().collect())
     }
 
     /// Reads a partition of the metadata topic to its end. The catalog does not change while the returned permit is held.

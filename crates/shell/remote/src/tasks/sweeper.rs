@@ -1,8 +1,8 @@
 //! Deletes the remote segments of deleted topics.
 //!
 //! Each broker that sees the topic of one of its replicas disappear marks that partition in the metadata topic. The leader of the
-//! metadata partition then deletes the listed objects. An unknown topic id alone is never enough: this broker's cluster metadata may
-//! lag, or the records may have been copied from another cluster.
+//! metadata partition does so too, because all replicas may be down, and then deletes the listed objects. An unknown topic id alone is
+//! never enough: this broker's cluster metadata may lag, or the records may have been copied from another cluster.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -41,9 +41,13 @@ impl Sweeper<'_> {
             }
         };
         let sweep = async {
+            let mut previous = self.images.get();
             loop {
                 self.context.runtime.sleep(self.context.values().task_interval).await;
-                self.sweep().await;
+                let current = self.images.get();
+                if self.sweep(&previous).await {
+                    previous = current;
+                }
             }
         };
         select2(mark, sweep).await;
@@ -70,20 +74,31 @@ impl Sweeper<'_> {
         self.removed.borrow().is_empty()
     }
 
-    async fn sweep(&self) {
-        let Some(topic) = self.context.storage.partitions.topic(METADATA_TOPIC) else { return };
+    /// Returns whether it succeeded. `previous` is the cluster metadata from before the last successful sweep.
+    async fn sweep(&self, previous: &Image) -> bool {
+        let Some(topic) = self.context.storage.partitions.topic(METADATA_TOPIC) else { return true };
+        let mut has_succeeded = true;
         for shard in topic.partitions.iter().flatten().filter(|partition| partition.leads()) {
-            if let Err(error) = self.sweep_shard(shard.id).await
-                && let Some(unlogged) = self.context.warnings.admit(self.context.runtime.now())
-            {
+            let Err(error) = self.sweep_shard(shard.id, previous).await else { continue };
+            has_succeeded = false;
+            if let Some(unlogged) = self.context.warnings.admit(self.context.runtime.now()) {
                 tracing::warn!(%error, unlogged, "cannot delete the remote segments of deleted topics; retrying");
             }
         }
+        has_succeeded
     }
 
-    async fn sweep_shard(&self, shard: TopicIdPartition) -> Result<(), RemoteError> {
-        let partitions = self.context.metadata.deleted_partitions(shard).await?;
-        for (segment, state) in partitions.iter().flat_map(|partition| partition.iter()) {
+    async fn sweep_shard(&self, shard: TopicIdPartition, previous: &Image) -> Result<(), RemoteError> {
+        let partitions = self.context.metadata.partitions(shard).await?;
+        let current = self.images.get();
+        for (segment, _) in partitions.iter().filter(|it| !it.is_deleted).filter_map(|it| it.iter().next()) {
+            let has_topic = |image: &Image| image.topics.by_id(segment.partition.topic_id).is_some();
+            if has_topic(previous) && !has_topic(&current) {
+                self.removed.borrow_mut().push((segment.topic.clone(), segment.partition));
+                self.removal.notify_one();
+            }
+        }
+        for (segment, state) in partitions.iter().filter(|it| it.is_deleted).flat_map(|it| it.iter()) {
             let is_uploading = *state == SegmentState::CopyStarted
                 && segment.started_ms >= abandoned_before_ms(self.context);
             if !is_uploading && self.images.get().topics.by_id(segment.partition.topic_id).is_none() {

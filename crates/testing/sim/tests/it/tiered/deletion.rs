@@ -74,7 +74,6 @@ fn topic_deletion_spares_other_topics_and_a_new_topic_of_the_same_name() {
     tiered.create_tiered("other", &[2, 3]);
     tiered.produce("other", FILLED);
     tiered.three.store.inject(&[StoreFault::Error], 1, "");
-    tiered.stop(2);
     delete_topic(&tiered);
     tiered.create_tiered(TOPIC, &[1]);
     tiered.three.until(|_| tiered.client(TOPIC).address == tiered.node(1).address());
