@@ -40,3 +40,4 @@ mod share_groups;
 mod silent_nodes;
 mod support;
 mod three;
+mod tiered;
