@@ -60,20 +60,14 @@ fn verify_finds_damaged_short_missing_and_unknown_objects() {
 fn rebuild_restores_lost_metadata_and_a_missing_store_is_not_recreated() {
     let (user, store) = with_two_remote_segments();
     user.ok("stop");
+    fs::remove_file(user.folder.path().join("one/__remote_log_metadata-0/00000000000000000000.log")).unwrap();
     fs::rename(&store, store.with_file_name("unmounted")).unwrap();
     user.ok(START);
     user.refused("tiered verify store", "cannot list the store");
     fs::rename(store.with_file_name("unmounted"), &store).unwrap();
 
-    user.ok(&format!(
-        "kafka-configs {SERVER} --alter --topic __remote_log_metadata --add-config retention.ms=1"
-    ));
-    user.until(&format!("kafka-get-offsets {SERVER} --topic __remote_log_metadata --time earliest"), ":0:4");
-    user.ok(&format!(
-        "kafka-configs {SERVER} --alter --topic __remote_log_metadata --add-config retention.ms=-1"
-    ));
-    user.ok("stop");
-    user.ok(START);
+    user.status("no in-sync replica has offsets 0 to");
+    user.ok("cluster accept-loss __remote_log_metadata --execute");
     says(&user.ok("tiered rebuild store"), &["adds 2 segments"]);
     user.refused("tiered verify store", "orders-0: offsets 0 to 1 are neither");
     says(&user.ok("tiered rebuild store --execute"), &["Added 2 segments"]);
