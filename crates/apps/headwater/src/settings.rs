@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use headwater_base::config::node::NodeConfig;
-use headwater_base::config::remote::SYSTEM_ENABLE;
 use headwater_client::config::providers;
 use headwater_tools::files::parse_properties;
 
@@ -45,29 +44,6 @@ pub fn apply_overrides(texts: &mut BTreeMap<String, String>, overrides: &[String
             .filter(|(key, _)| !key.trim().is_empty())
             .ok_or_else(|| Failure(format!("--override {pair}: expected KEY=VALUE")))?;
         texts.insert(key.trim().to_owned(), value.to_owned());
-    }
-    Ok(())
-}
-
-/// Adds the settings of `--tiered-storage`. Explicit settings take precedence, but must not select another location.
-pub fn apply_tiered_storage(texts: &mut BTreeMap<String, String>, location: &str) -> Result<(), Failure> {
-    const FIXED: [&str; 5] = [
-        SYSTEM_ENABLE,
-        "rsm.config.storage.backend.class",
-        "rsm.config.storage.root",
-        "rsm.config.storage.s3.bucket.name",
-        "rsm.config.key.prefix",
-    ];
-    let added = crate::object_store::settings_for(location)
-        .map_err(|error| Failure::about("--tiered-storage", error))?;
-    for name in FIXED {
-        let expected = added.iter().find(|(it, _)| it == name).map_or("", |(_, value)| value.as_str());
-        if texts.get(name).is_some_and(|value| value.trim() != expected) {
-            return Err(Failure(format!("The setting {name} conflicts with --tiered-storage {location}.")));
-        }
-    }
-    for (name, value) in added {
-        texts.entry(name).or_insert(value);
     }
     Ok(())
 }

@@ -7,7 +7,8 @@ use headwater_base::config::{Definition, Value, node};
 use headwater_base::{NodeId, config};
 use headwater_quota::Windows;
 
-use crate::missing::CLIENT_QUOTAS;
+/// The name of client quotas in `headwater.not.enforced`: they are kept, and no client is throttled.
+pub const CLIENT_QUOTAS: &str = "client.quotas";
 
 /// Settings of the node that runs the controller.
 #[derive(Clone, Debug)]

@@ -10,16 +10,12 @@ use headwater_base::config::group;
 use headwater_base::{ErrorCode, NodeId};
 use headwater_metadata::{ConfigResource, ResourceType};
 
-use crate::error::ApiError;
+use crate::error::{ApiError, invalid_config};
 use crate::state::Controller;
 use crate::{tiered, topic_name};
 
 /// The longest value, in characters.
 const MAX_VALUE_LENGTH: usize = i16::MAX as usize;
-
-pub(crate) fn invalid_config(message: impl Into<String>) -> ApiError {
-    ApiError::new(ErrorCode::InvalidConfig, message)
-}
 
 const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 

@@ -6,8 +6,7 @@
 
 use headwater_metadata::{ConfigResource, ResourceType};
 
-use crate::config_rules::invalid_config;
-use crate::error::ApiError;
+use crate::error::{ApiError, invalid_config};
 use crate::state::Controller;
 
 const KEY: &str = "cordoned.log.dirs";

@@ -9,8 +9,7 @@ use headwater_metadata::{ConfigResource, ResourceType, TopicImage};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::clear_elr_record::ClearElrRecord;
 
-use crate::config_rules::invalid_config;
-use crate::error::ApiError;
+use crate::error::{ApiError, invalid_config};
 use crate::features::ELIGIBLE_LEADER_REPLICAS;
 use crate::incremental_alter_configs::records;
 use crate::state::Controller;

@@ -30,3 +30,7 @@ impl ApiError {
         Self { code, message: None }
     }
 }
+
+pub(crate) fn invalid_config(message: impl Into<String>) -> ApiError {
+    ApiError::new(ErrorCode::InvalidConfig, message)
+}

@@ -8,9 +8,8 @@ use headwater_metadata::{ConfigResource, ResourceType};
 use headwater_protocol::metadata::MetadataRecord;
 use headwater_protocol::metadata::config_record::ConfigRecord;
 
-use crate::config_rules::invalid_config;
 use crate::decision::{Decision, MAX_RECORDS_PER_USER_OP};
-use crate::error::ApiError;
+use crate::error::{ApiError, invalid_config};
 use crate::state::Controller;
 
 /// An operation on a setting (`AlterConfigOp.OpType`).

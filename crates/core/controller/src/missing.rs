@@ -16,12 +16,11 @@ use headwater_base::config::remote::SYSTEM_ENABLE;
 use headwater_metadata::{Image, MetadataVersion};
 use headwater_protocol::metadata::MetadataRecord;
 
+pub use crate::config::CLIENT_QUOTAS;
 use crate::config::ControllerConfig;
 use crate::features::{self, UnsupportedFeature};
 use crate::tiered;
 
-/// The name of client quotas in `headwater.not.enforced`: they are kept, and no client is throttled.
-pub const CLIENT_QUOTAS: &str = "client.quotas";
 const LOWER: &str = "headwater.lower.features";
 
 /// The missing capabilities that the operator accepts.

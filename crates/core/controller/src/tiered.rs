@@ -7,8 +7,7 @@ use headwater_base::ErrorCode;
 use headwater_base::config::remote::{self, METADATA_TOPIC};
 use headwater_metadata::{ConfigResource, Image, ResourceType};
 
-use crate::config_rules::invalid_config;
-use crate::error::ApiError;
+use crate::error::{ApiError, invalid_config};
 
 type Configs = BTreeMap<String, String>;
 

@@ -110,6 +110,7 @@ pub fn earlier_epochs(
             });
         let Some((_, epoch, offsets)) = best else { break };
         first = EpochEntry { epoch, start_offset: offsets.start.max(log.start) };
+        earlier.pop_if(|later: &mut EpochEntry| later.epoch == epoch);
         earlier.push(first);
     }
     earlier

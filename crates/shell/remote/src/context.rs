@@ -19,6 +19,7 @@ use crate::store::{ObjectStore, StoreError, StoreFuture};
 const COPY_THREADS: usize = 2;
 const READ_THREADS: usize = 4;
 const THREAD_QUEUE: usize = 1024;
+const CONCURRENT_CONFIRMATIONS: u64 = 8;
 
 /// Totals since the broker started.
 #[derive(Default)]
@@ -47,6 +48,8 @@ pub(crate) struct Context {
     pub(crate) read_threads: IoPool,
     /// Limits the concurrent uploads and deletions, and so the memory of the uploads' buffers.
     pub(crate) transfers: Permits,
+    /// Limits the concurrent checks that a copy exists.
+    pub(crate) confirmations: Permits,
     pub(crate) copy_throttle: Throttle,
     pub(crate) counters: Counters,
     pub(crate) warnings: LineLimit,
@@ -66,6 +69,7 @@ impl Context {
             copy_threads: runtime.io_pool("remote-copy", COPY_THREADS, THREAD_QUEUE)?,
             read_threads,
             transfers: Permits::new(storage.config().remote_log().concurrent_copies),
+            confirmations: Permits::new(CONCURRENT_CONFIRMATIONS),
             copy_throttle: Throttle::default(),
             counters: Counters::default(),
             warnings: LineLimit::new(),

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! copy    COPY_SEGMENT_STARTED committed → log, indexes, manifest → read back → COPY_SEGMENT_FINISHED committed
-//!           → each replica reads that record → local retention may delete its segment
+//!           → each replica reads that record and finds the manifest → local retention may delete its segment
 //! delete  log start offset advances → DELETE_SEGMENT_STARTED → objects → DELETE_SEGMENT_FINISHED
 //! read    offset below the local log → cached window: respond; else start its download, and wake the fetch afterwards
 //! ```

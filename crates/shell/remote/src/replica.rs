@@ -47,6 +47,8 @@ pub(crate) struct Tiers {
     pub(crate) segments: Arc<PartitionSegments>,
     /// The first local offset that is not in remote storage.
     pub(crate) tiered_end: Offset,
+    /// This broker has found the copies of the local records below this offset in its own store.
+    pub(crate) confirmed_end: Offset,
 }
 
 /// Fetches that wait for an event. A fetch that has completed is not kept alive.
@@ -70,6 +72,7 @@ impl Waiters {
 struct State {
     /// The remote log, and the [generation](LogView::generation) of the local log that it matches.
     remote: Option<(u64, Arc<RemoteLog>)>,
+    confirmed_end: Offset,
     waiters: Waiters,
     status: ReplicaStatus,
     /// Since when each [`Activity`] has been failing.
@@ -104,12 +107,19 @@ impl Replica {
         let remote = Arc::new(RemoteLog::new(&segments, &local.offsets, local.epochs.entries()));
         let tiered_end = remote.covered_end(local.local_start);
         let mut state = lock(&self.state);
+        state.confirmed_end = state.confirmed_end.clamp(local.local_start, tiered_end);
         state.status.tiered_end = Some(tiered_end);
         state.status.remote_bytes = remote.bytes_from(Offset::ZERO);
         state.status.remote_segments = remote.spans_from(Offset::ZERO).len() as u64;
         state.remote = Some((local.generation, Arc::clone(&remote)));
         state.waiters.wake();
-        Ok(Tiers { local, remote, segments, tiered_end })
+        Ok(Tiers { local, remote, segments, tiered_end, confirmed_end: state.confirmed_end })
+    }
+
+    /// Lets local retention delete the records below `offset`.
+    pub(crate) fn confirm(&self, offset: Offset) {
+        lock(&self.state).confirmed_end = offset;
+        self.retention_due.notify_one();
     }
 
     pub(crate) fn view(&self) -> Result<LogView, RemoteError> {

@@ -124,6 +124,28 @@ fn open_s3(_: &Runtime, _: &Settings, _: &str) -> Result<Arc<dyn ObjectStore>, F
     ))
 }
 
+/// Adds the settings of `--tiered-storage`. Explicit settings take precedence, but must not select another location.
+pub fn apply_location(texts: &mut BTreeMap<String, String>, location: &str) -> Result<(), Failure> {
+    const FIXED: [&str; 5] = [
+        SYSTEM_ENABLE,
+        "rsm.config.storage.backend.class",
+        "rsm.config.storage.root",
+        "rsm.config.storage.s3.bucket.name",
+        "rsm.config.key.prefix",
+    ];
+    let added = settings_for(location).map_err(|error| Failure::about("--tiered-storage", error))?;
+    for name in FIXED {
+        let expected = added.iter().find(|(it, _)| it == name).map_or("", |(_, value)| value.as_str());
+        if texts.get(name).is_some_and(|value| value.trim() != expected) {
+            return Err(Failure(format!("The setting {name} conflicts with --tiered-storage {location}.")));
+        }
+    }
+    for (name, value) in added {
+        texts.entry(name).or_insert(value);
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -268,27 +268,7 @@ impl ReplicaFetcher {
             }
         }
         let change = match self.machine.step(id, error, diverging, self.now_ms()) {
-            Step::Append => {
-                let records = match data.records {
-                    Records::InPlace { start, len } => start..start + len,
-                    _ => 0..0,
-                };
-                if !records.is_empty() {
-                    let (bytes, is_throttled) = (records.len() as u64, self.is_throttled(&partition));
-                    self.broker.copies.received.copied(bytes, is_throttled);
-                }
-                let leader = LeaderOffsets {
-                    high_watermark: Offset(data.high_watermark),
-                    log_start_offset: Offset(data.log_start_offset),
-                };
-                Change::Records {
-                    from: position.offset,
-                    purpose,
-                    answer: Arc::clone(answer),
-                    records,
-                    leader,
-                }
-            }
+            Step::Append => self.fetched_records(&partition, position.offset, &data, answer),
             Step::Truncate(diverging) => {
                 // This response's high watermark does not apply to a diverged log, and only a new session repeats it.
                 self.machine.given_up();
@@ -311,6 +291,29 @@ impl ReplicaFetcher {
             }
         };
         Some(PartitionChange { partition, epoch, change })
+    }
+
+    /// Counts the records that were fetched at `from` against the throttle, and returns the change that stores them.
+    fn fetched_records(
+        &self,
+        partition: &Partition,
+        from: Offset,
+        data: &PartitionData,
+        answer: &Arc<Answer>,
+    ) -> Change {
+        let records = match data.records {
+            Records::InPlace { start, len } => start..start + len,
+            _ => 0..0,
+        };
+        if !records.is_empty() {
+            self.broker.copies.received.copied(records.len() as u64, self.is_throttled(partition));
+        }
+        let leader = LeaderOffsets {
+            high_watermark: Offset(data.high_watermark),
+            log_start_offset: Offset(data.log_start_offset),
+        };
+        let purpose = self.purposes.get(&partition.id).copied();
+        Change::Records { from, purpose, answer: Arc::clone(answer), records, leader }
     }
 
     /// Handles OFFSET_MOVED_TO_TIERED_STORAGE. The partition is fetched again with a back-off until its remote state is downloaded.

@@ -1,4 +1,4 @@
-//! Applies total and local retention to a replica, based on the metadata topic alone.
+//! Applies total and local retention to a replica, without waiting for the store.
 
 use std::sync::Arc;
 
@@ -32,6 +32,9 @@ async fn check(context: &Context, replica: &Arc<Replica>) -> Result<(), RemoteEr
         return Ok(());
     }
     let tiers = replica.refresh(context, context.values().task_interval / SHARED_READ_DIVISOR).await?;
+    if tiers.confirmed_end < tiers.tiered_end {
+        replica.transfer_due.notify_one();
+    }
     let (remote, local_start) = (Arc::clone(&tiers.remote), tiers.local.local_start);
     let (shared, now_ms) = (Arc::clone(replica), context.runtime.wall_clock_ms());
     if let Some(retired) =
@@ -44,7 +47,8 @@ async fn check(context: &Context, replica: &Arc<Replica>) -> Result<(), RemoteEr
 }
 
 fn retain(replica: &Replica, tiers: &Tiers, now_ms: i64) -> Result<Option<Retired>, LogError> {
-    let (Tiers { local, remote, segments, tiered_end }, partition) = (tiers, &replica.partition);
+    let (Tiers { local, remote, segments, tiered_end, confirmed_end }, partition) =
+        (tiers, &replica.partition);
     let uncopied = partition.uncopied(*tiered_end, now_ms)?;
     replica.set_uncopied(uncopied);
     let mut start = policy::start_after_deletions(segments, remote, local.offsets.start..local.local_start);
@@ -60,5 +64,5 @@ fn retain(replica: &Replica, tiers: &Tiers, now_ms: i64) -> Result<Option<Retire
         );
     }
     partition.expire_remote_records(local, start)?;
-    partition.retain_locally(local, *tiered_end, now_ms)
+    partition.retain_locally(local, *tiered_end, *confirmed_end, now_ms)
 }

@@ -1,4 +1,4 @@
-//! A leader's uploads and deletions of remote segments.
+//! A leader's uploads and deletions of remote segments, and every replica's check that its store has the copies.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,6 +7,7 @@ use headwater_base::{Offset, Uuid};
 use headwater_log::{ExportedSegment, SegmentIndexes};
 use headwater_records::crc32c;
 use headwater_storage::partition::LogView;
+use headwater_tier::layout::ObjectKind;
 use headwater_tier::policy::{self, Cleanup};
 use headwater_tier::{RemoteSegment, SegmentState, records};
 
@@ -62,14 +63,36 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
 impl Transfers<'_> {
     /// Deletes some segments and copies one. Returns for each of the two whether there was anything to do.
     async fn round(&mut self) -> [Result<bool, RemoteError>; 2] {
-        if !self.replica.partition.leads() {
+        let max_age =
+            if self.replica.partition.leads() { Duration::ZERO } else { self.context.values().task_interval };
+        let tiers = match self.replica.refresh(self.context, max_age).await {
+            Ok(tiers) => tiers,
+            Err(error) => return [Ok(false), Err(error)],
+        };
+        let confirmed = self.confirm(&tiers).await;
+        if tiers.local.leader_epoch.is_none() {
             self.unfinished = None;
-            return [Ok(false), Ok(false)];
+            return [Ok(false), confirmed.map(|()| false)];
         }
-        match self.replica.refresh(self.context, Duration::ZERO).await {
-            Ok(tiers) => [self.delete(&tiers).await, self.copy(&tiers).await],
-            Err(error) => [Ok(false), Err(error)],
+        let (deleted, copied) = (self.delete(&tiers).await, self.copy(&tiers).await);
+        [deleted, if matches!(copied, Ok(false)) { confirmed.map(|()| false) } else { copied }]
+    }
+
+    /// Looks up the manifests of the copied local segments. Otherwise a broker with a wrong location, or with a directory that is
+    /// not shared, would delete records that it cannot read afterwards.
+    async fn confirm(&self, tiers: &Tiers) -> Result<(), RemoteError> {
+        let is_enabled = self.replica.partition.settings().tier.is_enabled;
+        for span in tiers
+            .remote
+            .spans_from(tiers.confirmed_end)
+            .iter()
+            .take_while(|it| is_enabled && it.offsets.end <= tiers.tiered_end)
+        {
+            let _permit = self.context.confirmations.acquire(1).await;
+            segments::get(self.context, &span.segment, ObjectKind::Manifest, None).await?;
+            self.replica.confirm(span.offsets.end);
         }
+        Ok(())
     }
 
     fn still_leads(&self, local: &LogView) -> bool {
@@ -172,8 +195,6 @@ impl Transfers<'_> {
         }
         tracing::info!(partition = %self.replica.partition.name, start_offset = %source.offsets.start, end_offset = %source.offsets.end,
             bytes = source.slice.len, segment = %copy.segment.id, "copied a segment to remote storage");
-        self.replica.refresh(context, Duration::ZERO).await?;
-        self.replica.retention_due.notify_one();
         Ok(true)
     }
 

@@ -93,8 +93,8 @@ impl Partition {
         directory.checkpoints.write_starts(&*directory.disk, [Arc::clone(self)])
     }
 
-    /// Applies local retention, given that all local records below `tiered_end` are in remote storage. On a full disk it deletes all
-    /// copied segments.
+    /// Applies local retention, given that all local records below `tiered_end` are in remote storage. It deletes only segments
+    /// below `deletable_end`, and on a full disk all of those.
     ///
     /// # Errors
     /// I/O errors.
@@ -102,10 +102,13 @@ impl Partition {
         self: &Arc<Self>,
         view: &LogView,
         tiered_end: Offset,
+        deletable_end: Offset,
         now_ms: i64,
     ) -> Result<Option<Retired>, LogError> {
         let _reshaping = self.reshaping();
-        let Some(start) = self.inspected(self.plan_local_retention(view, tiered_end, now_ms))? else {
+        let Some(start) =
+            self.inspected(self.plan_local_retention(view, tiered_end, deletable_end, now_ms))?
+        else {
             return Ok(None);
         };
         if self.state().log.recovery_point() < start {
@@ -137,6 +140,7 @@ impl Partition {
         &self,
         view: &LogView,
         tiered_end: Offset,
+        deletable_end: Offset,
         now_ms: i64,
     ) -> Result<Option<Offset>, LogError> {
         let is_full = self.is_out_of_space();
@@ -151,7 +155,7 @@ impl Partition {
         if state.is_only_replica() {
             state.log.split_missing(tiered_end)?;
         }
-        let limit = tiered_end.min(view.last_stable);
+        let limit = deletable_end.min(view.last_stable);
         let start = if is_full { limit } else { state.log.retained_from(limit, now_ms)? };
         Ok(Some(start).filter(|start| *start > state.log.local_start_offset()))
     }

@@ -54,7 +54,7 @@ pub fn run(arguments: &ServerArguments) -> Result<ExitCode, Failure> {
     let variable =
         std::env::var("HEADWATER_TIERED_STORAGE").ok().filter(|it| arguments.from_env && !it.is_empty());
     if let Some(location) = arguments.tiered_storage.as_ref().or(variable.as_ref()) {
-        settings::apply_tiered_storage(&mut texts, location)?;
+        crate::object_store::apply_location(&mut texts, location)?;
     }
     let config = settings::check(&texts)?;
     let services = settings::services(&texts)?.beside(&config, Demand::None)?;

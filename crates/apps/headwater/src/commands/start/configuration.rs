@@ -57,7 +57,7 @@ pub fn configuration(
         if Path::new(&location).starts_with(&directory) {
             return Err(Failure(format!("--tiered-storage {location} must be outside the data directory.")));
         }
-        settings::apply_tiered_storage(&mut texts, &location)?;
+        crate::object_store::apply_location(&mut texts, &location)?;
     }
     if secured.is_some() {
         secure::add_super_users(&mut texts);

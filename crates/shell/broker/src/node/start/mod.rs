@@ -76,13 +76,9 @@ pub async fn start_with(
     let storage = Storage::new(runtime.clone(), live.shared(), Arc::clone(&data));
     let groups = GroupCoordinators::new(runtime.clone(), Arc::clone(&live), Arc::clone(&storage.partitions));
     let links = Links::new(runtime, &config.links).map_err(NodeError::Certificate)?;
-    let transactions = TransactionCoordinators::new(
-        runtime.clone(),
-        Arc::clone(&live),
-        Arc::clone(&storage.partitions),
-        Arc::clone(&groups),
-        &links,
-    );
+    let table = Arc::clone(&storage.partitions);
+    let transactions =
+        TransactionCoordinators::new(runtime.clone(), Arc::clone(&live), table, Arc::clone(&groups), &links);
     let shares = ShareCoordinators::new(runtime.clone(), Arc::clone(&live), Arc::clone(&storage.partitions));
     let limits = limits::limits(runtime, &config).await?;
     let client_quotas = ClientQuotas::new(runtime, &config);
