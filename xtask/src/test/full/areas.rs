@@ -353,6 +353,12 @@ pub(super) const AREAS: &[Area] = &[
         },
     },
     Area {
+        name: "tiered-mixed",
+        what: "followers of Headwater and of Apache Kafka start from each other's remote segments",
+        build: &[RELEASE],
+        parts: Parts::Named { names: &["mixed"], run: "conformance/scenarios/tiered/run $part" },
+    },
+    Area {
         name: "operations",
         what: "balancing, a restart, the doctor, backup and restore on four brokers of either kind, under load from librdkafka",
         build: &[RELEASE],
@@ -435,6 +441,16 @@ pub(super) const AREAS: &[Area] = &[
             total: 2_000,
             count: 200,
             run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --from $from --seeds $count",
+        },
+    },
+    Area {
+        name: "tiered-clusters",
+        what: "seeds of simulated clusters with tiered storage",
+        build: &[SIMULATION],
+        parts: Parts::Counted {
+            total: 1_000,
+            count: 200,
+            run: "${CARGO_TARGET_DIR:-target}/checked/headwater-sim --clusters --tiered --from $from --seeds $count",
         },
     },
     Area {

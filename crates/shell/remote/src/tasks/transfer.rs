@@ -1,11 +1,13 @@
-//! A leader's uploads and deletions of remote segments.
+//! A leader's uploads and deletions of remote segments, and every replica's check that its store has the copies.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::{Offset, Uuid};
-use headwater_log::ExportedSegment;
+use headwater_log::{ExportedSegment, SegmentIndexes};
+use headwater_records::crc32c;
 use headwater_storage::partition::LogView;
+use headwater_tier::layout::ObjectKind;
 use headwater_tier::policy::{self, Cleanup};
 use headwater_tier::{RemoteSegment, SegmentState, records};
 
@@ -23,8 +25,15 @@ struct UnfinishedCopy {
     segment: RemoteSegment,
     /// The [generation](LogView::generation) of the log that the segment was read from.
     generation: u64,
+    /// A retry must write the same bytes, because a write of a failed attempt may reach the store after it.
+    index_checksums: [u32; 5],
     /// The objects are verified and are not written again, because COPY_SEGMENT_FINISHED may already be committed.
     is_verified: bool,
+}
+
+fn index_checksums(source: &ExportedSegment) -> [u32; 5] {
+    let SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions } = &source.indexes;
+    [offsets, times, producer_snapshot, leader_epochs, transactions].map(|index| crc32c(index))
 }
 
 struct Transfers<'a> {
@@ -54,14 +63,36 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
 impl Transfers<'_> {
     /// Deletes some segments and copies one. Returns for each of the two whether there was anything to do.
     async fn round(&mut self) -> [Result<bool, RemoteError>; 2] {
-        if !self.replica.partition.leads() {
+        let max_age =
+            if self.replica.partition.leads() { Duration::ZERO } else { self.context.values().task_interval };
+        let tiers = match self.replica.refresh(self.context, max_age).await {
+            Ok(tiers) => tiers,
+            Err(error) => return [Ok(false), Err(error)],
+        };
+        let confirmed = self.confirm(&tiers).await;
+        if tiers.local.leader_epoch.is_none() {
             self.unfinished = None;
-            return [Ok(false), Ok(false)];
+            return [Ok(false), confirmed.map(|()| false)];
         }
-        match self.replica.refresh(self.context, Duration::ZERO).await {
-            Ok(tiers) => [self.delete(&tiers).await, self.copy(&tiers).await],
-            Err(error) => [Ok(false), Err(error)],
+        let (deleted, copied) = (self.delete(&tiers).await, self.copy(&tiers).await);
+        [deleted, if matches!(copied, Ok(false)) { confirmed.map(|()| false) } else { copied }]
+    }
+
+    /// Looks up the manifests of the copied local segments. Otherwise a broker with a wrong location, or with a directory that is
+    /// not shared, would delete records that it cannot read afterwards.
+    async fn confirm(&self, tiers: &Tiers) -> Result<(), RemoteError> {
+        let is_enabled = self.replica.partition.settings().tier.is_enabled;
+        for span in tiers
+            .remote
+            .spans_from(tiers.confirmed_end)
+            .iter()
+            .take_while(|it| is_enabled && it.offsets.end <= tiers.tiered_end)
+        {
+            let _permit = self.context.confirmations.acquire(1).await;
+            segments::get(self.context, &span.segment, ObjectKind::Manifest, None).await?;
+            self.replica.confirm(span.offsets.end);
         }
+        Ok(())
     }
 
     fn still_leads(&self, local: &LogView) -> bool {
@@ -151,6 +182,7 @@ impl Transfers<'_> {
         let retried = self.unfinished.take().filter(|it| {
             (it.generation, &it.segment.offsets, it.segment.bytes)
                 == (tiers.local.generation, &source.offsets, source.slice.len)
+                && (it.is_verified || it.index_checksums == index_checksums(&source))
                 && tiers.segments.state_of(it.segment.id) == Some(SegmentState::CopyStarted)
         });
         let is_retry = retried.is_some();
@@ -163,8 +195,6 @@ impl Transfers<'_> {
         }
         tracing::info!(partition = %self.replica.partition.name, start_offset = %source.offsets.start, end_offset = %source.offsets.end,
             bytes = source.slice.len, segment = %copy.segment.id, "copied a segment to remote storage");
-        self.replica.refresh(context, Duration::ZERO).await?;
-        self.replica.retention_due.notify_one();
         Ok(true)
     }
 
@@ -182,7 +212,12 @@ impl Transfers<'_> {
             broker: self.context.storage.config().node_id,
             started_ms: runtime.wall_clock_ms(),
         };
-        UnfinishedCopy { segment, generation: local.generation, is_verified: false }
+        UnfinishedCopy {
+            segment,
+            generation: local.generation,
+            index_checksums: index_checksums(source),
+            is_verified: false,
+        }
     }
 
     async fn attempt(
