@@ -69,7 +69,8 @@ fn joining_nodes_inherit_the_location_and_replicate_the_metadata_topic() {
         &format!("{join} --data two --listen HOST:9093 --tiered-storage other"),
         "the remote segments",
     );
-    user.ok(&format!("{join} --data two --listen HOST:9093"));
+    let output = user.ok(&format!("{join} --data two --listen HOST:9093"));
+    assert!(!output.contains("has no effect"), "{output}");
     user.ok(&format!("{join} --data three --listen HOST:9094"));
     let described =
         user.until(&format!("kafka-topics {SERVER} --describe --topic {METADATA}"), "min.insync.replicas=2");

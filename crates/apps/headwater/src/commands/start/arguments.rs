@@ -6,7 +6,7 @@ use crate::data_directory::MOST_NODES;
 use crate::launch::first_topics::{self, FirstTopic};
 
 /// Arguments of `start`.
-#[derive(Debug, Default, clap::Args)]
+#[derive(Clone, Debug, Default, clap::Args)]
 pub struct StartArguments {
     /// The data directory. Default: `$XDG_DATA_HOME/headwater`, by default `~/.local/share/headwater`.
     #[arg(long, value_name = "DIR", conflicts_with = "ephemeral")]

@@ -66,6 +66,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
     let local_directory = local.as_ref().and_then(|node| node.data.first()).map(Path::new);
     let requested = arguments.tiered_storage.as_deref();
     let location = tiered::location(local_directory.unwrap_or(folder), requested)?;
+    let arguments = &StartArguments { tiered_storage: location.clone(), ..arguments.clone() };
     // Services listen on loopback by default, so only those of one machine can work together.
     let has_services = local.as_ref().is_some_and(|node| node.services.is_some());
     if let Some(directory) = local_directory.filter(|_| has_services) {
@@ -86,7 +87,7 @@ fn first(folder: &Path, server: &str, mut member: Member, arguments: &StartArgum
         // Validate everything before a node id is claimed.
         let config = configuration(folder, &member, arguments, secured.as_ref())?;
         check_listeners(&session, &view, &config.listeners.inter_broker).await?;
-        if location.is_none() && !config.remote_log().is_enabled {
+        if !config.remote_log().is_enabled {
             check_not_tiered(&session, &view).await?;
         }
         member.node_id = claim_id(&session, &view).await?;
