@@ -31,7 +31,7 @@ pub struct ServerArguments {
     /// Override a setting of the file; can be repeated.
     #[arg(long = "override", value_name = "KEY=VALUE")]
     pub overrides: Vec<String>,
-    /// Enable tiered storage in s3://BUCKET/PREFIX, or in a directory that all brokers share. With --from-env the default is `$HEADWATER_TIERED_STORAGE`.
+    /// Enable tiered storage in s3://BUCKET/PREFIX, or in an existing directory that all brokers share. With --from-env the default is `$HEADWATER_TIERED_STORAGE`.
     #[arg(long, value_name = "LOCATION")]
     pub tiered_storage: Option<String>,
     /// Write the port of the first listener into this file once the node is ready.
