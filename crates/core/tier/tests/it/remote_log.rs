@@ -89,3 +89,12 @@ fn lost_leader_epochs_are_restored_down_to_the_log_start_offset() {
     assert_eq!(earlier(&[]), epochs(&[(3, 14), (1, 4)]));
     assert!(earlier(&[(1, 4), (3, 14)]).is_empty());
 }
+
+#[test]
+fn the_epoch_of_a_diverged_segment_is_not_restored() {
+    // The leader of epoch 2 was elected uncleanly, and never had the records of epoch 1.
+    let segments = finished(&[segment(1, 0..20, &[(0, 0), (1, 5)]), segment(2, 5..15, &[(0, 5), (2, 10)])]);
+    let restored = earlier_epochs(&segments, &offsets(0..30), &epochs(&[(2, 15)]));
+    let epoch_at = |offset| restored.iter().find(|it| it.start_offset <= Offset(offset)).unwrap().epoch.0;
+    assert_eq!([0, 5, 9, 10].map(epoch_at), [0, 0, 0, 2]);
+}
