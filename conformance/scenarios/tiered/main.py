@@ -1,9 +1,11 @@
 """Runs one scenario: main.py WORK SCENARIO KIND"""
 import signal
 import sys
+from pathlib import Path
 
 import handover
 import mixed
+import readers
 import s3
 
 from harness.cluster import Cluster
@@ -16,6 +18,8 @@ def main(work: str, scenario: str, kind: str) -> None:
     try:
         if scenario == "s3":
             s3.run(checks, cluster)
+        elif scenario == "readers":
+            readers.run(checks, Path(work))
         else:
             {"handover": handover.run, "mixed": mixed.run}[scenario](checks, cluster, kind)
     except Failed:

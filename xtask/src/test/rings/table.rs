@@ -453,6 +453,7 @@ pub const SUITES: &[Suite] = &[
         run: "conformance/scenarios/handover/run standalone $([ $quick ] || echo static live)",
         ..BROKER
     },
+    Suite { name: "tiered-readers", run: "conformance/scenarios/tiered/run readers", ..RING },
     Suite { name: "tiered-s3", run: "conformance/scenarios/tiered/run s3", ..RING },
     Suite {
         name: "tiered-handover",
