@@ -130,6 +130,8 @@ def outage(node: LocalNode) -> None:
     must("reads from remote storage fail" in node.run("status", "--allow-damage"), "the health check lacks the warning")
     must("tiered-storage" in [it["check"] for it in node.console("findings")], "doctor lacks the problem")
     must(node.console("topics/idle")["tiers"]["problems"] and len(node.scan("limit=5")) == 5, "the topic page is wrong")
+    must(node.console("overview")["health"] == "critical", "the overview lacks the problem")
+    must(node.console("topics/events/timeline?buckets=7")["counts"], "the timeline is empty")
     moved.rename(node.store)
     eventually(lambda: node.run("status"), 30)
 

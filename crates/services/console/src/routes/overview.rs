@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::Query;
+use headwater_base::config::remote::METADATA_TOPIC;
 use headwater_base::{AclOperation, Resource};
 use headwater_client::Admin;
 use headwater_client::admin::{TransactionFilter, TransactionState};
 use headwater_health::words::{listed, things};
-use headwater_health::{Directory, LeaderlessCause, Severity};
+use headwater_health::{Directory, LeaderlessCause, Severity, TierReport};
 use headwater_host::platform::{self, Report, SubjectKind};
 
 use super::brokers::Snapshot;
@@ -163,9 +164,29 @@ async fn leaderless_problems(call: &Call, snapshot: &Snapshot) -> Result<Vec<Pro
     Ok(problems.collect())
 }
 
+async fn tier_problems(call: &Call, snapshot: &Snapshot) -> Vec<Problem> {
+    let brokers: Vec<i32> =
+        snapshot.directories.iter().filter(|(_, it)| it.is_ok()).map(|(id, _)| *id).collect();
+    let report = call.kafka.run(async move |admin: &Admin| TierReport::of(admin, &brokers).await).await;
+    let unknown = |cause: &str| {
+        problem(Health::Warning, "The state of tiered storage is unknown".to_owned(), cause, Link::Brokers)
+    };
+    let report = match report {
+        Ok(report) => report,
+        Err(error) => return vec![unknown(error.message.trim_end_matches('.'))],
+    };
+    let failures = report.problems.iter().map(|it| {
+        problem(Health::Critical, "Tiered storage is failing".to_owned(), it.summary(), Link::Brokers)
+    });
+    failures.chain(report.unknown().map(|it| unknown(&it.to_string()))).collect()
+}
+
 async fn problems(call: &Call, snapshot: &Snapshot, report: &Report) -> Result<Vec<Problem>> {
     let mut problems = leaderless_problems(call, snapshot).await?;
     problems.extend(node_problems(snapshot));
+    if snapshot.view.partitions.iter().any(|it| it.name.topic == METADATA_TOPIC) {
+        problems.extend(tier_problems(call, snapshot).await);
+    }
     problems.extend(reported_problems(report));
     let (states, longer_than_ms) = (vec![TransactionState::Ongoing], Some(LONG_TRANSACTION_MS));
     for it in transactions::describe(call, TransactionFilter { states, longer_than_ms, ..Default::default() })

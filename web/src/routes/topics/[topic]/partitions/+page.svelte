@@ -55,7 +55,7 @@
   const columns: Column<Partition>[] = $derived([
     { title: 'Partition', width: 84, sort: partition => partition.partition },
     { title: 'Records', width: 84, right: true, sort: records },
-    { title: 'Share', untitled: true, wide: true },
+    { title: 'Share', untitled: true, wide: true, width: tiers && 48 },
     { title: tiers ? 'Local' : 'Size', width: 92, wide: true, right: true, sort: partition => partition.size_bytes },
     ...(tiers ? tierColumns : []),
     { title: 'Start offset', width: 130, right: true, wide: true },
