@@ -46,9 +46,9 @@ pub use headwater_disk as disk;
 pub use headwater_disk::{Disk, DiskFile, MemDisk, OpenMode, ReadMode};
 pub use index::exported::SegmentIndexes;
 pub use log::{
-    Append, AppendContext, AppendError, Appended, DeletableSegment, ExportedSegment, Found, Inspection, Log,
-    LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair, Repaired, SyncPlan,
-    TimeSearch, Uncopied,
+    Append, AppendContext, AppendError, Appended, BatchSearch, DeletableSegment, ExportedSegment, Found,
+    Inspection, Log, LogPrefix, LogSlice, OpenContext, ReadPlan, Reason, RecoveryReport, Removal, Repair,
+    Repaired, SyncPlan, TimeSearch, Uncopied,
 };
 pub use producer::AbortedTransaction;
 pub use producer::check::{Origin, ProducerError};

@@ -2,10 +2,11 @@
 //!
 //! A snapshot has only each producer's last batch, and a replay skips damaged batches. In both cases a resent batch could be appended
 //! twice, or be rejected as out of order, after which its producer sends it again with a new epoch. So an append whose result
-//! depends on damaged batches fails with [`LogError::Damaged`], and the producer retries until another replica leads.
+//! depends on damaged batches fails with [`LogError::Damaged`], and the producer retries until another replica leads. One that
+//! depends on batches in remote storage fails with [`LogError::not_cached`] until its [`BatchSearch`] has finished.
 
-use headwater_base::Offset;
-use headwater_records::{BatchHeader, BatchView};
+use headwater_base::{Offset, ProducerEpoch, ProducerId};
+use headwater_records::{BatchHeader, BatchView, batches};
 
 use super::Log;
 use crate::disk::ReadMode;
@@ -14,8 +15,78 @@ use crate::producer::entry::{BATCHES_TO_RETAIN, BatchMetadata};
 
 /// How many bytes before a producer's last batch are searched for its earlier batches.
 const LOOK_BACK_BYTES: u64 = 64 << 20;
+/// The maximum number of searches that wait to be run. Further producers request theirs with a later retry.
+const MAX_PENDING_SEARCHES: usize = 64;
+
+/// A backward search for a producer's earlier batches that continues in remote storage.
+#[derive(Clone, Debug)]
+pub struct BatchSearch {
+    producer: (ProducerId, ProducerEpoch),
+    /// The producer's known batches, oldest first.
+    found: Vec<BatchMetadata>,
+    before: Offset,
+    bytes_left: u64,
+}
+
+impl BatchSearch {
+    /// The lowest offset that has been searched.
+    #[must_use]
+    pub fn before(&self) -> Offset {
+        self.before
+    }
+
+    /// Whether enough batches were found, or the search has reached its limit.
+    #[must_use]
+    pub fn is_finished(&self) -> bool {
+        self.found.len() >= BATCHES_TO_RETAIN || self.found[0].first_sequence() == 0 || self.bytes_left == 0
+    }
+
+    /// Searches the next earlier batches of the log, which must be verified. Offsets that were already searched are ignored.
+    pub fn scan(&mut self, bytes: &[u8]) {
+        let (end, mut found) = (self.before, Vec::new());
+        for batch in batches(bytes).map_while(Result::ok).take_while(|it| it.base_offset < end) {
+            self.skip_to(batch.base_offset);
+            if (batch.producer_id, batch.producer_epoch) == self.producer && !batch.is_control() {
+                found.push(BatchMetadata::of(batch.header()));
+            }
+        }
+        found.append(&mut self.found);
+        self.found = found;
+        self.bytes_left = self.bytes_left.saturating_sub(bytes.len() as u64);
+    }
+
+    /// Marks the offsets from `offset` on as searched.
+    pub fn skip_to(&mut self, offset: Offset) {
+        self.before = self.before.min(offset);
+    }
+}
 
 impl Log {
+    /// Takes the oldest search that an append has requested.
+    pub fn take_batch_search(&mut self) -> Option<BatchSearch> {
+        (!self.batch_searches.is_empty()).then(|| self.batch_searches.remove(0))
+    }
+
+    /// Completes a producer's entry with the result of its search, unless the entry has been replaced.
+    pub fn finish_batch_search(&mut self, search: &BatchSearch) {
+        let (id, epoch) = search.producer;
+        self.batch_searches.retain(|pending| pending.producer != search.producer);
+        let oldest =
+            self.producers.get(id).filter(|it| it.epoch == epoch).and_then(|it| it.batches().first());
+        if let Some(at) = search.found.iter().position(|batch| Some(batch) == oldest) {
+            self.producers.complete(id, &search.found[..at]);
+        }
+    }
+
+    /// The rest of a search that has found `local` on disk, if it continues in remote storage.
+    fn remote_search(&self, id: ProducerId, local: &[BatchMetadata]) -> Option<BatchSearch> {
+        let entry = self.producers.get(id).filter(|_| self.has_remote_prefix())?;
+        let found = [local, entry.batches()].concat();
+        let before = found.first()?.first_offset().min(self.local_start_offset());
+        let search = BatchSearch { producer: (id, entry.epoch), found, before, bytes_left: LOOK_BACK_BYTES };
+        Some(search).filter(|it| !it.is_finished())
+    }
+
     /// Records the damaged offsets that the producer state lacks after it was rebuilt.
     pub(super) fn note_unreplayed(&mut self) -> Result<(), LogError> {
         let mut skipped = self.damage();
@@ -81,6 +152,17 @@ impl Log {
         if let Err(damaged) = self.check_undamaged(searched_from, oldest.first_offset()) {
             // Leave the producer entry incomplete, so that the search is repeated after the damage is repaired.
             return found.into_iter().find(|it| it.has_sequences_of(header)).map(Some).ok_or(damaged);
+        }
+        if let Some(search) = self.remote_search(header.producer_id, &found) {
+            let original = found.into_iter().find(|it| it.has_sequences_of(header));
+            let pending = &mut self.batch_searches;
+            if original.is_none()
+                && pending.len() < MAX_PENDING_SEARCHES
+                && pending.iter().all(|it| it.producer != search.producer)
+            {
+                pending.push(search);
+            }
+            return original.map(Some).ok_or_else(|| LogError::not_cached(&self.dir));
         }
         Ok(self.producers.complete(header.producer_id, &found).and_then(|it| it.find_duplicate(header)))
     }

@@ -35,6 +35,7 @@ use crate::producer::ProducerState;
 use crate::segment::Segment;
 
 pub use append::{Append, AppendContext, AppendError, Appended};
+pub use duplicates::BatchSearch;
 pub use export::{ExportedSegment, Uncopied};
 pub use inspect::Inspection;
 pub use open::{OpenContext, RecoveryReport};
@@ -85,6 +86,8 @@ pub struct Log {
     may_be_damaged: bool,
     /// The offsets among which damaged batches were skipped when the producer state was rebuilt.
     unreplayed: Option<Range<Offset>>,
+    /// The searches in remote storage that appends have requested.
+    batch_searches: Vec<BatchSearch>,
     /// No other replica can restore the missing batches; see [`Log::accept_losses`].
     skips_missing: bool,
     poisoned: Option<String>,

@@ -203,6 +203,7 @@ impl Log {
             set_aside: Vec::new(),
             may_be_damaged: false,
             unreplayed: None,
+            batch_searches: Vec::new(),
             skips_missing: false,
             poisoned: None,
         }

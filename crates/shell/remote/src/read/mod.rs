@@ -1,6 +1,7 @@
 //! Reads remote segments through two caches, of indexes and of windows. A miss starts a download and returns at once.
 
 mod cache;
+mod duplicates;
 mod fetch;
 mod file;
 mod search;

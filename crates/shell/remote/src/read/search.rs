@@ -110,7 +110,7 @@ impl Reader {
     }
 
     /// Repeats a lookup until it is no longer pending.
-    async fn wait<T>(
+    pub(super) async fn wait<T>(
         &self,
         lookup: &impl Fn(&Arc<ParkedFetch>) -> Result<T, Miss>,
     ) -> Result<T, Arc<RemoteError>> {

@@ -1,4 +1,4 @@
-//! Runs two tasks for each tiered replica. Only `transfer` waits for the store, so `retention` continues during its outages.
+//! Runs the tasks of each tiered replica. `retention` never waits for the store, so it continues during its outages.
 
 mod retention;
 mod sweeper;
@@ -33,7 +33,7 @@ struct Running {
     replica: Arc<Replica>,
     /// The leader epoch and the settings at the last scan. A change wakes the tasks.
     seen: (LeaderEpoch, Arc<PartitionSettings>),
-    tasks: [TaskHandle<()>; 2],
+    tasks: [TaskHandle<()>; 3],
 }
 
 impl Drop for Running {
@@ -113,6 +113,8 @@ fn start_added(
         let tasks = [
             runtime.spawn_local("remote retention", retention),
             runtime.spawn_local("remote transfers", transfer),
+            runtime
+                .spawn_local("remote duplicates", Arc::clone(reader).search_duplicates(Arc::clone(&replica))),
         ];
         running.push(Running { replica, seen, tasks });
     }

@@ -534,6 +534,10 @@ impl Partition {
             AppendError::Log(LogError::Damaged(_) | LogError::Corrupt { .. }) => {
                 (ErrorCode::KafkaStorageError, error.to_string())
             }
+            AppendError::Log(failure) if failure.is_not_cached() => {
+                self.batch_search_due.notify_one();
+                (ErrorCode::KafkaStorageError, "searching remote storage for a duplicate".to_owned())
+            }
             AppendError::Log(failure) => {
                 if failure.is_no_space() {
                     self.directory().out_of_space(bytes as u64);

@@ -39,7 +39,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use arc_swap::ArcSwap;
 use headwater_base::{LeaderEpoch, Offset, TopicIdPartition, TopicPartition, planted};
 use headwater_log::Log;
-use headwater_runtime::sync::lock;
+use headwater_runtime::sync::{Notify, lock};
 
 use crate::committer::SyncState;
 use crate::log_directory::LogDirectory;
@@ -84,6 +84,8 @@ pub struct Partition {
     queue: Mutex<AppendQueue>,
     state: Mutex<State>,
     shared_counts: counts::SharedCounts,
+    /// Wakes [`Partition::next_batch_search`].
+    batch_search_due: Notify,
     /// Serializes syncs, because of two concurrent syncs of a file, the second would miss the first one's failure. Also held while the
     /// directory is renamed, because a sync writes files by path.
     syncing: Mutex<()>,
@@ -202,6 +204,7 @@ impl Partition {
             queue: Mutex::default(),
             state: Mutex::new(state),
             shared_counts: counts::SharedCounts::default(),
+            batch_search_due: Notify::new(),
             syncing: Mutex::default(),
             reshaping: Mutex::default(),
             cutting: Mutex::default(),

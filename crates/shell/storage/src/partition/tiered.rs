@@ -9,7 +9,7 @@ use std::sync::Arc;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::checkpoint::EpochEntry;
 use headwater_log::epochs::LeaderEpochs;
-use headwater_log::{AbortedTransaction, ExportedSegment, LogError, LogPrefix, Uncopied};
+use headwater_log::{AbortedTransaction, BatchSearch, ExportedSegment, LogError, LogPrefix, Uncopied};
 
 use super::{FetchBound, FollowError, Partition, Retired, Role, State};
 
@@ -70,6 +70,24 @@ impl Partition {
         let mut state = self.state();
         if state.matches(self, view) {
             state.log.restore_remote_epochs(earlier);
+        }
+    }
+
+    /// Waits until an append needs a producer's earlier batches from remote storage.
+    pub async fn next_batch_search(&self) -> BatchSearch {
+        loop {
+            if let Some(search) = self.state().log.take_batch_search() {
+                return search;
+            }
+            self.batch_search_due.notified().await;
+        }
+    }
+
+    /// Adds the batches that a search has found to the producer state.
+    pub fn finish_batch_search(&self, view: &LogView, search: &BatchSearch) {
+        let mut state = self.state();
+        if state.matches(self, view) {
+            state.log.finish_batch_search(search);
         }
     }
 

@@ -177,7 +177,18 @@ impl Tiered {
     }
 
     pub fn produce_sized(&self, topic: &str, number: i64, value_bytes: usize) {
-        let (mut batch, mut value) = (BatchBuilder::new(BatchOptions::default()), vec![0; value_bytes]);
+        assert_eq!(self.try_produce(topic, number, value_bytes, BatchOptions::default()).0, ErrorCode::None);
+    }
+
+    /// Returns the response's error and base offset.
+    pub fn try_produce(
+        &self,
+        topic: &str,
+        number: i64,
+        value_bytes: usize,
+        options: BatchOptions,
+    ) -> (ErrorCode, i64) {
+        let (mut batch, mut value) = (BatchBuilder::new(options), vec![0; value_bytes]);
         value[..8].copy_from_slice(&number.to_be_bytes());
         batch.append(self.timestamp(number), None, Some(&value), &[]);
         let partition_data =
@@ -187,7 +198,8 @@ impl Tiered {
         let request =
             produce::ProduceRequest { transactional_id: None, acks: -1, timeout_ms: 1_900, topic_data };
         let response: ProduceResponse = self.send(topic, 12, request);
-        assert_eq!(response.responses[0].partition_responses[0].error_code, 0);
+        let result = &response.responses[0].partition_responses[0];
+        (ErrorCode::from_code(result.error_code), result.base_offset)
     }
 
     /// Sends one Fetch with an offset for each topic. Returns each topic's error and [`numbers`].

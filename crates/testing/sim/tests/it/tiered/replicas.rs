@@ -1,7 +1,9 @@
 //! Replicas that are added, moved, damaged or elected uncleanly.
 
+use headwater_base::{ErrorCode, ProducerEpoch, ProducerId};
 use headwater_log::dir::remove_folder;
 use headwater_log::disk::Disk;
+use headwater_records::BatchOptions;
 
 use super::fixture::{FILLED, Tiered, partition};
 use crate::three::TOPIC;
@@ -22,6 +24,29 @@ fn a_new_replica_copies_only_the_local_log_and_serves_both_tiers() {
     tiered.produce(TOPIC, 55..65);
     tiered.await_segments(TOPIC, &[0, 10, 20, 30, 40, 50]);
     tiered.assert_reads(TOPIC, 0..65);
+}
+
+#[test]
+fn a_new_replica_recognizes_resent_batches_that_are_only_in_remote_storage() {
+    let tiered = Tiered::new(&[2], 1);
+    let send = |base_sequence: i32| {
+        let (producer_id, producer_epoch) = (ProducerId(7), ProducerEpoch(0));
+        let options = BatchOptions { producer_id, producer_epoch, base_sequence, ..BatchOptions::default() };
+        tiered.try_produce(TOPIC, 9 * i64::from(base_sequence), 100, options)
+    };
+    tiered.produce(TOPIC, 0..9);
+    for sequence in 1..5 {
+        let offset = send(sequence).1;
+        tiered.produce(TOPIC, offset + 1..offset + 9);
+    }
+    tiered.await_local_start(&[2], 40);
+    tiered.reassign(&[3]);
+    tiered.records_with(TOPIC, &[3]);
+    tiered.stop(2);
+    tiered.three.until(|_| send(1).0 != ErrorCode::KafkaStorageError);
+    assert_eq!([1, 2, 3, 4].map(send), [9, 18, 27, 36].map(|offset| (ErrorCode::None, offset)));
+    assert_eq!(send(0).0, ErrorCode::OutOfOrderSequenceNumber, "this batch was never appended");
+    tiered.assert_reads(TOPIC, 0..45);
 }
 
 #[test]
