@@ -33,3 +33,10 @@ pub enum RemoteError {
     #[error("the replica has changed")]
     Outdated,
 }
+
+impl RemoteError {
+    /// Whether requests for other objects may succeed, for example because only this one is locked.
+    pub(crate) fn may_concern_one_object(&self) -> bool {
+        matches!(self, Self::Store { cause: StoreError::Failed(_), .. })
+    }
+}

@@ -6,6 +6,7 @@ mod fetch;
 mod file;
 mod search;
 
+use std::fmt::Display;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ use headwater_runtime::sync::{Permits, lock};
 use headwater_storage::throttle::Throttle;
 use headwater_tier::RemoteSegment;
 use headwater_tier::layout::{Manifest, ObjectKind};
-use headwater_tier::window::WindowIndex;
+use headwater_tier::window::{Corruption, WindowIndex};
 
 use crate::context::Context;
 use crate::error::RemoteError;
@@ -156,7 +157,9 @@ impl Reader {
         open: Arc<OpenSegment>,
         number: usize,
     ) -> Result<(WindowFile, u64), RemoteError> {
-        let (context, range) = (&self.context, open.index.range(number));
+        let (context, batches) = (&self.context, open.index.range(number));
+        // Also download the next batch's base offset, which shows whether that of the window's last batch is too high.
+        let range = batches.start..(batches.end + size_of::<i64>() as u64).min(open.segment.bytes);
         let stored = open.manifest.stored_range(range.clone());
         let stored = stored.map_err(|error| invalid(&open.segment, ObjectKind::Manifest, &error))?;
         self.throttle
@@ -169,14 +172,13 @@ impl Reader {
         };
         context.counters.fetch_bytes.add_shared(stored.len() as u64);
         let verify = move || {
-            let bytes = open
-                .manifest
-                .decode_range(range, stored)
-                .map_err(|error| invalid(&open.segment, ObjectKind::Log, &error))?;
-            let window = open
-                .index
-                .verify(number, bytes)
-                .map_err(|error| invalid(&open.segment, ObjectKind::Log, &error))?;
+            let invalid = |error: &dyn Display| invalid(&open.segment, ObjectKind::Log, error);
+            let mut bytes = open.manifest.decode_range(range, stored).map_err(|error| invalid(&error))?;
+            let next = bytes.split_off(bytes.len().min((batches.end - batches.start) as usize));
+            let window = open.index.verify(number, bytes).map_err(|error| invalid(&error))?;
+            if next.first_chunk().is_some_and(|base| i64::from_be_bytes(*base) < window.end_offset().0) {
+                return Err(invalid(&Corruption::Batch(window.end_offset())));
+            }
             lock(&open.window_ends)[number] = Some(window.end_offset());
             let bytes = window.memory_bytes();
             Ok((WindowFile(window), bytes))

@@ -19,6 +19,9 @@ use crate::context::Context;
 use crate::error::RemoteError;
 use crate::segments;
 
+/// The number of failed deletions after which a sweep assumes that the whole store is unavailable.
+const MAX_REFUSALS: usize = 16;
+
 pub(super) struct Sweeper<'a> {
     pub(super) context: &'a Context,
     pub(super) images: watch::Receiver<Arc<Image>>,
@@ -98,13 +101,19 @@ impl Sweeper<'_> {
                 self.removal.notify_one();
             }
         }
+        let mut refusals = Vec::new();
         for (segment, state) in partitions.iter().filter(|it| it.is_deleted).flat_map(|it| it.iter()) {
             let is_uploading = *state == SegmentState::CopyStarted
                 && segment.started_ms >= abandoned_before_ms(self.context);
             if !is_uploading && self.images.get().topics.by_id(segment.partition.topic_id).is_none() {
-                segments::delete(self.context, segment, *state).await?;
+                match segments::delete(self.context, segment, *state).await {
+                    Err(error) if error.may_concern_one_object() && refusals.len() < MAX_REFUSALS => {
+                        refusals.push(error)
+                    }
+                    outcome => outcome?,
+                }
             }
         }
-        Ok(())
+        refusals.pop().map_or(Ok(()), Err)
     }
 }

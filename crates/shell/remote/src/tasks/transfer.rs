@@ -19,6 +19,8 @@ use crate::segments::{self, Upload};
 
 /// The number of deletions after which a round copies a segment, so that a large deletion does not fill the disk.
 const DELETIONS_PER_ROUND: usize = 16;
+/// After a failed copy, the task pauses this many times as long as reading the segment took.
+const COOLDOWN_FACTOR: u32 = 10;
 
 /// A copy whose attempt failed. Its retries keep the segment id, so that an outage of the store adds no metadata records.
 struct UnfinishedCopy {
@@ -40,10 +42,13 @@ struct Transfers<'a> {
     context: &'a Context,
     replica: &'a Replica,
     unfinished: Option<UnfinishedCopy>,
+    /// The additional pause after a failed copy, which limits the disk reads of its retries.
+    cooldown: Duration,
 }
 
 pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
-    let mut transfers = Transfers { context: &context, replica: &replica, unfinished: None };
+    let mut transfers =
+        Transfers { context: &context, replica: &replica, unfinished: None, cooldown: Duration::ZERO };
     let mut schedule = Schedule::new(&context);
     loop {
         // Box the round, so that an idle replica's task stays small.
@@ -53,6 +58,9 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
             has_progressed |= matches!(outcome, Ok(true));
             has_failed |= outcome.is_err();
             replica.report(&context, activity, outcome.err().map(Arc::new));
+        }
+        if !transfers.cooldown.is_zero() {
+            context.runtime.sleep(std::mem::take(&mut transfers.cooldown)).await;
         }
         if !has_progressed {
             schedule.pause(has_failed, &replica.transfer_due).await;
@@ -114,7 +122,7 @@ impl Transfers<'_> {
             leader_epoch: tiers.local.leader_epoch.ok_or(RemoteError::Outdated)?,
             abandoned_before_ms: abandoned_before_ms(self.context),
         };
-        let mut has_deleted = false;
+        let (mut has_deleted, mut refusal) = (false, None);
         for (segment, state) in
             tiers.segments.iter().filter(|(it, state)| cleanup.deletes(it, *state)).take(DELETIONS_PER_ROUND)
         {
@@ -122,10 +130,13 @@ impl Transfers<'_> {
             if !self.still_leads(&tiers.local) || needed_from() != cleanup.needed_from {
                 return Err(RemoteError::Outdated);
             }
-            segments::delete(self.context, segment, *state).await?;
-            has_deleted = true;
+            match segments::delete(self.context, segment, *state).await {
+                Ok(()) => has_deleted = true,
+                Err(error) if error.may_concern_one_object() => refusal = refusal.or(Some(error)),
+                Err(error) => return Err(error),
+            }
         }
-        Ok(has_deleted)
+        refusal.filter(|_| !has_deleted).map_or(Ok(has_deleted), Err)
     }
 
     fn may_copy(&self, local: &LogView) -> bool {
@@ -173,9 +184,11 @@ impl Transfers<'_> {
                 .inspect_err(|_| context.counters.copy_errors.add_shared(1))?;
         }
         let (partition, local) = (Arc::clone(&self.replica.partition), tiers.local.clone());
+        let started = context.runtime.now();
         let Some(source) = context.copy_threads.run(move || partition.export(&local, from)).await? else {
             return Ok(false);
         };
+        let export_time = context.runtime.now().since(started);
         if source.epochs.is_empty() {
             return Err(RemoteError::NoLeaderEpoch(from));
         }
@@ -191,6 +204,7 @@ impl Transfers<'_> {
         if let Err(error) = self.attempt(&mut copy, &source, &tiers.local, is_retry).await {
             context.counters.copy_errors.add_shared(u64::from(!matches!(error, RemoteError::Outdated)));
             self.unfinished = Some(copy);
+            self.cooldown = export_time.min(context.values().task_interval).saturating_mul(COOLDOWN_FACTOR);
             return Err(error);
         }
         tracing::info!(partition = %self.replica.partition.name, start_offset = %source.offsets.start, end_offset = %source.offsets.end,
