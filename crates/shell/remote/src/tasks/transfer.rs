@@ -1,11 +1,13 @@
-//! A leader's uploads and deletions of remote segments.
+//! A leader's uploads and deletions of remote segments, and every replica's check that its store has the copies.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_base::{Offset, Uuid};
-use headwater_log::ExportedSegment;
+use headwater_log::{ExportedSegment, SegmentIndexes};
+use headwater_records::crc32c;
 use headwater_storage::partition::LogView;
+use headwater_tier::layout::ObjectKind;
 use headwater_tier::policy::{self, Cleanup};
 use headwater_tier::{RemoteSegment, SegmentState, records};
 
@@ -17,24 +19,36 @@ use crate::segments::{self, Upload};
 
 /// The number of deletions after which a round copies a segment, so that a large deletion does not fill the disk.
 const DELETIONS_PER_ROUND: usize = 16;
+/// After a failed copy, the task pauses this many times as long as reading the segment took.
+const COOLDOWN_FACTOR: u32 = 10;
 
 /// A copy whose attempt failed. Its retries keep the segment id, so that an outage of the store adds no metadata records.
 struct UnfinishedCopy {
     segment: RemoteSegment,
     /// The [generation](LogView::generation) of the log that the segment was read from.
     generation: u64,
+    /// A retry must write the same bytes, because a write of a failed attempt may reach the store after it.
+    index_checksums: [u32; 5],
     /// The objects are verified and are not written again, because COPY_SEGMENT_FINISHED may already be committed.
     is_verified: bool,
+}
+
+fn index_checksums(source: &ExportedSegment) -> [u32; 5] {
+    let SegmentIndexes { offsets, times, producer_snapshot, leader_epochs, transactions } = &source.indexes;
+    [offsets, times, producer_snapshot, leader_epochs, transactions].map(|index| crc32c(index))
 }
 
 struct Transfers<'a> {
     context: &'a Context,
     replica: &'a Replica,
     unfinished: Option<UnfinishedCopy>,
+    /// The additional pause after a failed copy, which limits the disk reads of its retries.
+    cooldown: Duration,
 }
 
 pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
-    let mut transfers = Transfers { context: &context, replica: &replica, unfinished: None };
+    let mut transfers =
+        Transfers { context: &context, replica: &replica, unfinished: None, cooldown: Duration::ZERO };
     let mut schedule = Schedule::new(&context);
     loop {
         // Box the round, so that an idle replica's task stays small.
@@ -45,6 +59,9 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
             has_failed |= outcome.is_err();
             replica.report(&context, activity, outcome.err().map(Arc::new));
         }
+        if !transfers.cooldown.is_zero() {
+            context.runtime.sleep(std::mem::take(&mut transfers.cooldown)).await;
+        }
         if !has_progressed {
             schedule.pause(has_failed, &replica.transfer_due).await;
         }
@@ -54,14 +71,36 @@ pub(super) async fn run(context: Arc<Context>, replica: Arc<Replica>) {
 impl Transfers<'_> {
     /// Deletes some segments and copies one. Returns for each of the two whether there was anything to do.
     async fn round(&mut self) -> [Result<bool, RemoteError>; 2] {
-        if !self.replica.partition.leads() {
+        let max_age =
+            if self.replica.partition.leads() { Duration::ZERO } else { self.context.values().task_interval };
+        let tiers = match self.replica.refresh(self.context, max_age).await {
+            Ok(tiers) => tiers,
+            Err(error) => return [Ok(false), Err(error)],
+        };
+        let confirmed = self.confirm(&tiers).await;
+        if tiers.local.leader_epoch.is_none() {
             self.unfinished = None;
-            return [Ok(false), Ok(false)];
+            return [Ok(false), confirmed.map(|()| false)];
         }
-        match self.replica.refresh(self.context, Duration::ZERO).await {
-            Ok(tiers) => [self.delete(&tiers).await, self.copy(&tiers).await],
-            Err(error) => [Ok(false), Err(error)],
+        let (deleted, copied) = (self.delete(&tiers).await, self.copy(&tiers).await);
+        [deleted, if matches!(copied, Ok(false)) { confirmed.map(|()| false) } else { copied }]
+    }
+
+    /// Looks up the manifests of the copied local segments. Otherwise a broker with a wrong location, or with a directory that is
+    /// not shared, would delete records that it cannot read afterwards.
+    async fn confirm(&self, tiers: &Tiers) -> Result<(), RemoteError> {
+        let is_enabled = self.replica.partition.settings().tier.is_enabled;
+        for span in tiers
+            .remote
+            .spans_from(tiers.confirmed_end)
+            .iter()
+            .take_while(|it| is_enabled && it.offsets.end <= tiers.tiered_end)
+        {
+            let _permit = self.context.confirmations.acquire(1).await;
+            segments::get(self.context, &span.segment, ObjectKind::Manifest, None).await?;
+            self.replica.confirm(span.offsets.end);
         }
+        Ok(())
     }
 
     fn still_leads(&self, local: &LogView) -> bool {
@@ -83,7 +122,7 @@ impl Transfers<'_> {
             leader_epoch: tiers.local.leader_epoch.ok_or(RemoteError::Outdated)?,
             abandoned_before_ms: abandoned_before_ms(self.context),
         };
-        let mut has_deleted = false;
+        let (mut has_deleted, mut refusal) = (false, None);
         for (segment, state) in
             tiers.segments.iter().filter(|(it, state)| cleanup.deletes(it, *state)).take(DELETIONS_PER_ROUND)
         {
@@ -91,10 +130,13 @@ impl Transfers<'_> {
             if !self.still_leads(&tiers.local) || needed_from() != cleanup.needed_from {
                 return Err(RemoteError::Outdated);
             }
-            segments::delete(self.context, segment, *state).await?;
-            has_deleted = true;
+            match segments::delete(self.context, segment, *state).await {
+                Ok(()) => has_deleted = true,
+                Err(error) if error.may_concern_one_object() => refusal = refusal.or(Some(error)),
+                Err(error) => return Err(error),
+            }
         }
-        Ok(has_deleted)
+        refusal.filter(|_| !has_deleted).map_or(Ok(has_deleted), Err)
     }
 
     fn may_copy(&self, local: &LogView) -> bool {
@@ -142,15 +184,18 @@ impl Transfers<'_> {
                 .inspect_err(|_| context.counters.copy_errors.add_shared(1))?;
         }
         let (partition, local) = (Arc::clone(&self.replica.partition), tiers.local.clone());
+        let started = context.runtime.now();
         let Some(source) = context.copy_threads.run(move || partition.export(&local, from)).await? else {
             return Ok(false);
         };
+        let export_time = context.runtime.now().since(started);
         if source.epochs.is_empty() {
             return Err(RemoteError::NoLeaderEpoch(from));
         }
         let retried = self.unfinished.take().filter(|it| {
             (it.generation, &it.segment.offsets, it.segment.bytes)
                 == (tiers.local.generation, &source.offsets, source.slice.len)
+                && (it.is_verified || it.index_checksums == index_checksums(&source))
                 && tiers.segments.state_of(it.segment.id) == Some(SegmentState::CopyStarted)
         });
         let is_retry = retried.is_some();
@@ -159,12 +204,11 @@ impl Transfers<'_> {
         if let Err(error) = self.attempt(&mut copy, &source, &tiers.local, is_retry).await {
             context.counters.copy_errors.add_shared(u64::from(!matches!(error, RemoteError::Outdated)));
             self.unfinished = Some(copy);
+            self.cooldown = export_time.min(context.values().task_interval).saturating_mul(COOLDOWN_FACTOR);
             return Err(error);
         }
         tracing::info!(partition = %self.replica.partition.name, start_offset = %source.offsets.start, end_offset = %source.offsets.end,
             bytes = source.slice.len, segment = %copy.segment.id, "copied a segment to remote storage");
-        self.replica.refresh(context, Duration::ZERO).await?;
-        self.replica.retention_due.notify_one();
         Ok(true)
     }
 
@@ -182,7 +226,12 @@ impl Transfers<'_> {
             broker: self.context.storage.config().node_id,
             started_ms: runtime.wall_clock_ms(),
         };
-        UnfinishedCopy { segment, generation: local.generation, is_verified: false }
+        UnfinishedCopy {
+            segment,
+            generation: local.generation,
+            index_checksums: index_checksums(source),
+            is_verified: false,
+        }
     }
 
     async fn attempt(

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use headwater_base::{LeaderEpoch, Offset};
 use headwater_log::checkpoint::EpochEntry;
 use headwater_log::epochs::LeaderEpochs;
-use headwater_log::{AbortedTransaction, ExportedSegment, LogError, LogPrefix, Uncopied};
+use headwater_log::{AbortedTransaction, BatchSearch, ExportedSegment, LogError, LogPrefix, Uncopied};
 
 use super::{FetchBound, FollowError, Partition, Retired, Role, State};
 
@@ -73,6 +73,24 @@ impl Partition {
         }
     }
 
+    /// Waits until an append needs a producer's earlier batches from remote storage.
+    pub async fn next_batch_search(&self) -> BatchSearch {
+        loop {
+            if let Some(search) = self.state().log.take_batch_search() {
+                return search;
+            }
+            self.batch_search_due.notified().await;
+        }
+    }
+
+    /// Adds the batches that a search has found to the producer state.
+    pub fn finish_batch_search(&self, view: &LogView, search: &BatchSearch) {
+        let mut state = self.state();
+        if state.matches(self, view) {
+            state.log.finish_batch_search(search);
+        }
+    }
+
     /// Advances the log start offset past expired remote records, and checkpoints it before their objects are deleted.
     ///
     /// # Errors
@@ -93,8 +111,8 @@ impl Partition {
         directory.checkpoints.write_starts(&*directory.disk, [Arc::clone(self)])
     }
 
-    /// Applies local retention, given that all local records below `tiered_end` are in remote storage. On a full disk it deletes all
-    /// copied segments.
+    /// Applies local retention, given that all local records below `tiered_end` are in remote storage. It deletes only segments
+    /// below `deletable_end`, and on a full disk all of those.
     ///
     /// # Errors
     /// I/O errors.
@@ -102,10 +120,13 @@ impl Partition {
         self: &Arc<Self>,
         view: &LogView,
         tiered_end: Offset,
+        deletable_end: Offset,
         now_ms: i64,
     ) -> Result<Option<Retired>, LogError> {
         let _reshaping = self.reshaping();
-        let Some(start) = self.inspected(self.plan_local_retention(view, tiered_end, now_ms))? else {
+        let Some(start) =
+            self.inspected(self.plan_local_retention(view, tiered_end, deletable_end, now_ms))?
+        else {
             return Ok(None);
         };
         if self.state().log.recovery_point() < start {
@@ -137,6 +158,7 @@ impl Partition {
         &self,
         view: &LogView,
         tiered_end: Offset,
+        deletable_end: Offset,
         now_ms: i64,
     ) -> Result<Option<Offset>, LogError> {
         let is_full = self.is_out_of_space();
@@ -151,7 +173,7 @@ impl Partition {
         if state.is_only_replica() {
             state.log.split_missing(tiered_end)?;
         }
-        let limit = tiered_end.min(view.last_stable);
+        let limit = deletable_end.min(view.last_stable);
         let start = if is_full { limit } else { state.log.retained_from(limit, now_ms)? };
         Ok(Some(start).filter(|start| *start > state.log.local_start_offset()))
     }
